@@ -36,7 +36,7 @@ final class CannedClient extends Thread {
   /**
    * A DNS query for the SRV records of {@code mysql.service.p.serf}.
    */
-  private static final String QUESTION =
+  private static final String DNS_QUERY =
       "\0\1\1\0\0\1\0\0\0\0\0\0" + "\5mysql\7service\1p\4serf\0" + "\0\41\0\1";
 
   private static final int DNS_TIMEOUT_MILLIS = 10_000;
@@ -63,15 +63,15 @@ final class CannedClient extends Thread {
   @Override
   public void run() {
     try {
-      ask();
-      askDns();
+      sendHttpRequests();
+      sendDnsQuery();
     } catch (IOException e) {
       // The port may have been in use. The classes loaded so far are still recorded.
     }
     System.exit(0);
   }
 
-  private void ask() throws IOException {
+  private void sendHttpRequests() throws IOException {
     for (String[] request : REQUESTS) {
       String body = request[2].replace('\'', '"');
       try (Socket socket = connect()) {
@@ -90,8 +90,8 @@ final class CannedClient extends Thread {
     }
   }
 
-  private void askDns() throws IOException {
-    byte[] question = QUESTION.getBytes(US_ASCII);
+  private void sendDnsQuery() throws IOException {
+    byte[] question = DNS_QUERY.getBytes(US_ASCII);
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(InetAddress.getLoopbackAddress(), dnsPort);
       socket.setSoTimeout(DNS_TIMEOUT_MILLIS);

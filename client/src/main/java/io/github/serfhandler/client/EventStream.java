@@ -16,7 +16,7 @@ public final class EventStream extends SerfStream<SerfEvent> {
    */
   public static final String END_QUERY = "stream_end";
 
-  private static final Duration END_LIMIT = Duration.ofSeconds(10);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   private final IdleMoment idle;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -55,7 +55,7 @@ public final class EventStream extends SerfStream<SerfEvent> {
     if (!closing.compareAndSet(false, true)) {
       idle.cancel();
     } else if (isOpen()) {
-      idle.run(END_LIMIT, super::close);
+      idle.run(CLOSE_TIMEOUT, super::close);
     }
     super.close();
   }

@@ -23,27 +23,27 @@ final class IdleMoment {
   /**
    * Timeout of each command, which bounds how long a hanging Serf agent delays closing a stream.
    */
-  static final Duration COMMAND_LIMIT = Duration.ofSeconds(1);
+  static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
   /**
    * Timeout of the query. The Serf agent rejects later responses, but delivers the query regardless.
    */
-  private static final Duration NO_ANSWERS = Duration.ofMillis(10);
+  private static final Duration QUERY_TIMEOUT = Duration.ofMillis(10);
 
   /**
    * How long to wait for the query's own log line, which the Serf agent has already written.
    */
-  private static final Duration FIRST_LINE = Duration.ofMillis(200);
+  private static final Duration FIRST_LINE_TIMEOUT = Duration.ofMillis(200);
 
   /**
    * How long to wait for any further log line.
    */
-  private static final Duration NEXT_LINE = Duration.ofMillis(2);
+  private static final Duration NEXT_LINE_TIMEOUT = Duration.ofMillis(2);
 
   /**
    * The text that the Serf agent logs before it handles an event ({@code Agent.eventLoop} in agent.go, 0.9.4).
    */
-  private static final String BEGIN = "agent: Received event: ";
+  private static final String EVENT_LOG_PREFIX = "agent: Received event: ";
 
   private final SerfClientOptions options;
 
@@ -91,7 +91,7 @@ final class IdleMoment {
                   QueryRequest.builder(EventStream.END_QUERY)
                       .payload(token)
                       .filterNodes(List.of(agent.agentName()))
-                      .timeout(NO_ANSWERS)
+                      .timeout(QUERY_TIMEOUT)
                       .end(QueryEnd.TIMEOUT)
                       .build());
           if (!awaitDelivery(token, end)) {
@@ -126,14 +126,14 @@ final class IdleMoment {
    */
   private static boolean isNewestEvent(LogStream log) {
     boolean newest = true;
-    Duration patience = FIRST_LINE;
-    Optional<LogEvent> next = log.poll(patience);
+    Duration pollTimeout = FIRST_LINE_TIMEOUT;
+    Optional<LogEvent> next = log.poll(pollTimeout);
     while (next.isPresent()) {
-      if (next.get() instanceof LogLine line && line.text().contains(BEGIN)) {
+      if (next.get() instanceof LogLine line && line.text().contains(EVENT_LOG_PREFIX)) {
         newest = line.text().contains(EventStream.END_QUERY);
-        patience = newest ? NEXT_LINE : patience;
+        pollTimeout = newest ? NEXT_LINE_TIMEOUT : pollTimeout;
       }
-      next = log.poll(patience);
+      next = log.poll(pollTimeout);
     }
     return newest;
   }

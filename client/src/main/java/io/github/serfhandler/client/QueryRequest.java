@@ -26,12 +26,12 @@ public record QueryRequest(
   /**
    * Bytes available for the payload and the node filter under Serf's default query size limit.
    */
-  private static final int ROOM = 700;
+  private static final int MAX_PAYLOAD_AND_FILTER_BYTES = 700;
 
   /**
    * Minimum relay factor of a repeated query: the number of other nodes that relay each response.
    */
-  private static final int RELAYS = 2;
+  private static final int RETRY_RELAY_FACTOR = 2;
 
   public QueryRequest {
     filterNodes = List.copyOf(filterNodes);
@@ -73,13 +73,13 @@ public record QueryRequest(
     for (String name : names) {
       size += name.getBytes(UTF_8).length + 3;
     }
-    return size <= ROOM;
+    return size <= MAX_PAYLOAD_AND_FILTER_BYTES;
   }
 
   /**
    * Returns the retry of this query for the nodes that have not responded, with responses relayed by other nodes.
    */
-  QueryRequest again(Set<String> silent, Duration rest) {
+  QueryRequest retryFor(Set<String> silent, Duration rest) {
     boolean isFiltered = !filterNodes.isEmpty() || hasRoom(payload, silent);
     return new QueryRequest(
         name,
@@ -87,7 +87,7 @@ public record QueryRequest(
         isFiltered ? List.copyOf(silent) : List.of(),
         filterTags,
         rest,
-        Math.max(relayFactor, RELAYS),
+        Math.max(relayFactor, RETRY_RELAY_FACTOR),
         requestAck,
         end,
         expected,

@@ -23,7 +23,7 @@ final class RunningQuery {
   /**
    * Upper bound for the Serf agent's default query timeout, which is 40 s with Serf's wan profile.
    */
-  private static final Duration AGENTS_OWN = Duration.ofSeconds(60);
+  private static final Duration MAX_AGENT_TIMEOUT = Duration.ofSeconds(60);
 
   private final QueryRequest request;
   private final Wire wire;
@@ -53,7 +53,7 @@ final class RunningQuery {
 
   QueryOutcome run(CommandLock starts, Duration commandTimeout) {
     Deadline deadline = Deadline.in(commandTimeout);
-    Duration open = request.timeout().isZero() ? AGENTS_OWN : request.timeout();
+    Duration open = request.timeout().isZero() ? MAX_AGENT_TIMEOUT : request.timeout();
     boolean repeats = !request.repeatAfter().isZero();
     try {
       wire.open(deadline);
@@ -66,7 +66,7 @@ final class RunningQuery {
           repeats = false;
           Duration rest = Duration.ofNanos(Math.max(1, end.remainingNanos()));
           start(
-              request.again(missing, request.timeout().isZero() ? Duration.ZERO : rest),
+              request.retryFor(missing, request.timeout().isZero() ? Duration.ZERO : rest),
               starts,
               Deadline.in(commandTimeout));
           deadline = Deadline.in(open.plus(commandTimeout));

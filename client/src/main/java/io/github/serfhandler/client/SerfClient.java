@@ -306,7 +306,7 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
    * @return the stream; the caller closes it at the end of the program
    */
   public EventStream stream(EventFilter filter) {
-    return stream(filter, IdleMoment.COMMAND_LIMIT);
+    return stream(filter, IdleMoment.COMMAND_TIMEOUT);
   }
 
   /**

@@ -20,7 +20,7 @@ public record SerfClientOptions(
     int queueCapacity,
     boolean reconnects) {
 
-  private static final int QUEUE = 4096;
+  private static final int DEFAULT_QUEUE_CAPACITY = 4096;
 
   /**
    * Creates options with the default stream behavior: a queue of 4096 records and automatic reconnection.
@@ -31,7 +31,7 @@ public record SerfClientOptions(
       OptionalInt agentUid,
       Duration connectTimeout,
       Duration commandTimeout) {
-    this(address, authKey, agentUid, connectTimeout, commandTimeout, QUEUE, true);
+    this(address, authKey, agentUid, connectTimeout, commandTimeout, DEFAULT_QUEUE_CAPACITY, true);
   }
 
   /**
@@ -94,7 +94,7 @@ public record SerfClientOptions(
     private OptionalInt agentUid = OptionalInt.empty();
     private Duration connectTimeout = Duration.ofSeconds(3);
     private Duration commandTimeout = Duration.ofSeconds(10);
-    private int queueCapacity = QUEUE;
+    private int queueCapacity = DEFAULT_QUEUE_CAPACITY;
     private boolean reconnects = true;
 
     private Builder() {}

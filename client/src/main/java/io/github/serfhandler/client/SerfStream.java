@@ -314,13 +314,13 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
         new SerfConnectionException(
             "the thread that read a stream of " + target + " has died", true, null);
     try {
-      why = readUntilTheEnd();
+      why = readWithReconnect();
     } finally {
       end(why);
     }
   }
 
-  private SerfException readUntilTheEnd() {
+  private SerfException readWithReconnect() {
     Connection open;
     synchronized (this) {
       open = current;

@@ -158,7 +158,7 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       int vanishing = Math.min(-more - leaving - failing, Math.max(0, -more));
       boolean isOver = isOver(time, settings);
       boolean isGrowing = failing > 0 || vanishing > 0;
-      boolean isReturning = more > 0 && isMost(settings);
+      boolean isReturning = more > 0 && isMostLost(settings);
       int lostBefore = isOver ? 0 : lost;
       // A Serf agent that knows only itself has also forgotten the failed nodes.
       boolean isAlone = now.nodes().size() <= 1;
@@ -176,7 +176,7 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     /**
      * Returns whether most nodes are lost, which suggests that the local node is the one that is partitioned.
      */
-    boolean isMost(GuardSettings settings) {
+    boolean isMostLost(GuardSettings settings) {
       int all = lost + forgotten;
       return all >= settings.minimum() && all > settings.fraction() * (all + alive);
     }
@@ -186,7 +186,7 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
      */
     boolean isOver(Instant now, GuardSettings settings) {
       return !growing
-          && now.isAfter(last.plus(isMost(settings) ? settings.hold() : settings.window()));
+          && now.isAfter(last.plus(isMostLost(settings) ? settings.hold() : settings.window()));
     }
   }
 

@@ -35,7 +35,7 @@ public final class MassLossGuard {
   /**
    * How long instances are retained for a possible restart of Serf. Serf needs 2 to 4 s to leave, start and rejoin. serf-handler restores lost tags within 1 to 2 s, or up to 5 s after another tag change.
    */
-  static final Duration RESTART = Duration.ofSeconds(10);
+  static final Duration RESTART_GRACE = Duration.ofSeconds(10);
 
   private final GuardSettings settings;
   private GuardState state;
@@ -69,15 +69,15 @@ public final class MassLossGuard {
    * Runs one pass and returns the view including retained instances. This overload is for a long-running process that knows no local services.
    */
   public View pass(Catalog catalog, ProductSubscription subscription, Instant time) {
-    return pass(catalog, subscription, Own.UNKNOWN, /* isOnce= */ false, time);
+    return pass(catalog, subscription, Own.UNKNOWN, /* isOneShot= */ false, time);
   }
 
   /**
    * Runs one pass and returns the view including retained instances. The same catalog may yield a different view once the earliest {@link RetainedInstance#until} has passed.
-   * @param isOnce whether this is a one-shot run, so that there may be no later pass to end a retention; if true, nothing is retained for a restart of Serf
+   * @param isOneShot whether this is a one-shot run, so that there may be no later pass to end a retention; if true, nothing is retained for a restart of Serf
    */
   public View pass(
-      Catalog catalog, ProductSubscription subscription, Own own, boolean isOnce, Instant time) {
+      Catalog catalog, ProductSubscription subscription, Own own, boolean isOneShot, Instant time) {
     View current = with(catalog.view(subscription), own.instances(), subscription);
     added = List.of();
     if (!settings.enabled()) {
@@ -85,7 +85,7 @@ public final class MassLossGuard {
       return current;
     }
     Pass pass =
-        new Pass(catalog, current, subscription, own, isOnce, time.truncatedTo(ChronoUnit.MILLIS));
+        new Pass(catalog, current, subscription, own, isOneShot, time.truncatedTo(ChronoUnit.MILLIS));
     for (String product : current.products().keySet()) {
       Set<String> services = new TreeSet<>(current.services(product).keySet());
       services.addAll(catalog.services(product));
@@ -97,7 +97,7 @@ public final class MassLossGuard {
       }
       for (String service : services) {
         if (subscription.sees(product, service)) {
-          pass.compare(product, service);
+          pass.queueIfChanged(product, service);
         }
       }
     }
@@ -181,11 +181,11 @@ public final class MassLossGuard {
 
   /**
    * The conclusions of a pass about a service that has lost instances. Immutable.
-   * @param isNetwork whether the local node or the whole service appears partitioned, so that the unreachable instances may still be healthy
+   * @param isPartition whether the local node or the whole service appears partitioned, so that the unreachable instances may still be healthy
    * @param isRestart whether Serf shows no instance at all, so that Serf may be restarting
    * @param isReplaced whether the service has a new instance
    */
-  private record Evidence(boolean isNetwork, boolean isRestart, boolean isReplaced) {}
+  private record Evidence(boolean isPartition, boolean isRestart, boolean isReplaced) {}
 
   /** One pass over all services. */
   private final class Pass {
@@ -193,14 +193,14 @@ public final class MassLossGuard {
     final View current;
     final ProductSubscription subscription;
     final Own own;
-    final boolean isOnce;
+    final boolean isOneShot;
     final Instant now;
     final Wave wave;
 
     /**
      * Whether the local node has lost contact with most nodes.
      */
-    final boolean isCutOff;
+    final boolean isPartitioned;
 
     /**
      * Whether the local Serf agent knows no other node, as after a restart.
@@ -225,16 +225,16 @@ public final class MassLossGuard {
         View current,
         ProductSubscription subscription,
         Own own,
-        boolean isOnce,
+        boolean isOneShot,
         Instant now) {
       this.catalog = catalog;
       this.current = current;
       this.subscription = subscription;
       this.own = own;
-      this.isOnce = isOnce;
+      this.isOneShot = isOneShot;
       this.now = now;
       this.wave = lastWave().next(catalog, now, settings);
-      this.isCutOff = wave.isMost(settings) && !wave.isOver(now, settings);
+      this.isPartitioned = wave.isMostLost(settings) && !wave.isOver(now, settings);
       this.isAlone = catalog.nodes().size() <= 1 && catalog.failed() == 0;
       for (Loss one : state.losses()) {
         Loss loss = state.wave().alive() < 0 ? one.with(registered(one.instance())) : one;
@@ -293,7 +293,7 @@ public final class MassLossGuard {
     /**
      * Queues a service for {@link #check} if it has changed or has recorded losses.
      */
-    void compare(String product, String service) {
+    void queueIfChanged(String product, String service) {
       List<Instance> before = state.alive().withDown(product, service);
       List<Instance> alive = current.withDown(product, service);
       Map<Instance, Loss> knownHere = known.getOrDefault(product + "/" + service, Map.of());
@@ -302,7 +302,7 @@ public final class MassLossGuard {
       }
       List<Instance> joined = difference(alive, before);
       joined.removeAll(knownHere.keySet());
-      joined.forEach(instance -> used.add(place(instance)));
+      joined.forEach(instance -> used.add(endpoint(instance)));
       changed.add(new Service(product, service, before, alive, joined, knownHere));
     }
 
@@ -318,15 +318,15 @@ public final class MassLossGuard {
         boolean isEmpty = shown.isEmpty();
         Evidence evidence =
             new Evidence(
-                isCutOff || isAlone || (isEmpty && isMassLoss(found)),
-                own.instances().containsAll(shown) && !isOnce,
+                isPartitioned || isAlone || (isEmpty && isMassLoss(found)),
+                own.instances().containsAll(shown) && !isOneShot,
                 more.stream().anyMatch(shown::contains));
         found.replaceAll(loss -> retain(loss, evidence));
-        found.removeIf(loss -> !now.isBefore(endOf(loss, evidence)));
+        found.removeIf(loss -> !now.isBefore(expiryOf(loss, evidence)));
         removeReplaced(found, one.alive().size());
         for (Loss loss : found) {
           if (loss.retained()) {
-            Instant end = endOf(loss, evidence);
+            Instant end = expiryOf(loss, evidence);
             RetainedInstance kept =
                 new RetainedInstance(
                     one.product(), one.service(), loss.instance(), end, loss.cause());
@@ -429,7 +429,7 @@ public final class MassLossGuard {
      */
     private Optional<Cause> cause(Instance instance, @Nullable Cause last) {
       Node node = catalog.node(instance.node()).orElse(null);
-      if (instance.port() > 0 && used.contains(place(instance))) {
+      if (instance.port() > 0 && used.contains(endpoint(instance))) {
         return Optional.empty();
       } else if (node == null) {
         // A running Serf agent forgets a node one day after the node failed.
@@ -437,14 +437,14 @@ public final class MassLossGuard {
       } else if (node.status() == MemberStatus.FAILED) {
         return describes(node, instance) ? Optional.of(Cause.FAILED) : Optional.empty();
       } else if (node.status() == MemberStatus.ALIVE) {
-        return node.name().equals(own.node()) || node.hasRemoved() || describesOthers(node)
+        return node.name().equals(own.node()) || node.removesServicesExplicitly() || announcesNewService(node)
             ? Optional.empty()
             : Optional.of(last == Cause.LEFT ? Cause.LEFT : Cause.UNTAGGED);
       }
       return last == null || !last.isOutOfSight() ? Optional.of(Cause.LEFT) : Optional.empty();
     }
 
-    private static InetSocketAddress place(Instance instance) {
+    private static InetSocketAddress endpoint(Instance instance) {
       return new InetSocketAddress(instance.addr(), instance.port());
     }
 
@@ -453,7 +453,7 @@ public final class MassLossGuard {
     }
 
     /** Returns whether a node has a service that it did not have before. */
-    private boolean describesOthers(Node node) {
+    private boolean announcesNewService(Node node) {
       for (ServiceRegistration one : node.services()) {
         String product = one.product();
         String service = one.service();
@@ -473,11 +473,11 @@ public final class MassLossGuard {
     private Loss retain(Loss loss, Evidence evidence) {
       boolean isEvident =
           switch (loss.cause()) {
-            case FAILED -> evidence.isNetwork() && isRecent(loss);
+            case FAILED -> evidence.isPartition() && isRecent(loss);
             // Serf only forgets a node that was just alive if the Serf agent restarts.
             case FORGOTTEN ->
-                evidence.isNetwork()
-                    || (!isOnce
+                evidence.isPartition()
+                    || (!isOneShot
                         && state.alive().has(loss.product(), loss.service(), loss.instance()));
             case LEFT, UNTAGGED -> evidence.isRestart();
           };
@@ -503,15 +503,15 @@ public final class MassLossGuard {
     /**
      * Returns when the record of a loss expires.
      */
-    private Instant endOf(Loss loss, Evidence evidence) {
+    private Instant expiryOf(Loss loss, Evidence evidence) {
       Instant end = loss.at().plus(settings.hold());
       Instant soon =
           switch (loss.cause()) {
-            case LEFT, UNTAGGED -> isOnce ? now : loss.at().plus(RESTART);
+            case LEFT, UNTAGGED -> isOneShot ? now : loss.at().plus(RESTART_GRACE);
             case FAILED, FORGOTTEN -> {
               if (!loss.retained()) {
                 yield isRecent(loss) ? end : now;
-              } else if (evidence.isNetwork()) {
+              } else if (evidence.isPartition()) {
                 yield end;
               }
               // Other nodes are returning, so this instance gets one window to follow.

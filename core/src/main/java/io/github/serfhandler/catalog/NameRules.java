@@ -28,7 +28,7 @@ public final class NameRules {
           + " row";
 
   private static final int HASH_BYTES = 5;
-  private static final int MAX_START = 40;
+  private static final int MAX_PREFIX_LENGTH = 40;
 
   private NameRules() {}
 
@@ -41,7 +41,7 @@ public final class NameRules {
     }
     String lower = name.toLowerCase(Locale.ROOT);
     StringBuilder legal = new StringBuilder();
-    for (int i = 0; i < lower.length() && legal.length() < MAX_START; i++) {
+    for (int i = 0; i < lower.length() && legal.length() < MAX_PREFIX_LENGTH; i++) {
       if (isLetterOrDigit(lower.charAt(i))) {
         legal.append(lower.charAt(i));
       } else if (i > 0 && isLetterOrDigit(lower.charAt(i - 1))) {

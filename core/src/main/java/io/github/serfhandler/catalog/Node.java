@@ -76,7 +76,7 @@ public record Node(
   /**
    * Returns whether a service that is missing from the tags was removed on purpose, rather than lost by Serf.
    */
-  boolean hasRemoved() {
+  boolean removesServicesExplicitly() {
     return tags().containsKey(RECORD) || tags().getOrDefault("svc", "").endsWith(ENDED);
   }
 

@@ -52,7 +52,7 @@ final class TagReader {
   /**
    * Whether the tags are exempt from the size limits because they did not come from Serf.
    */
-  private final boolean isLong;
+  private final boolean isUnlimited;
 
   /** Whether a tag describes services in the long form, as {@code PRODUCT.service_type}. */
   private final boolean hasLongForm;
@@ -68,12 +68,12 @@ final class TagReader {
   /**
    * Whether the {@code products} tag contains {@code *}.
    */
-  private boolean isOfAll;
+  private boolean hasWildcard;
 
   private TagReader(Member member, Map<String, String> tags) {
     this.member = member;
     this.tags = tags;
-    this.isLong = !tags.equals(member.tags());
+    this.isUnlimited = !tags.equals(member.tags());
     boolean longForm = false;
     boolean details = false;
     for (String tag : tags.keySet()) {
@@ -110,7 +110,7 @@ final class TagReader {
     }
     List<String> products = names("products");
     if (hasLongForm) {
-      Collection<String> described = isOfAll ? withServiceTypes(products) : products;
+      Collection<String> described = hasWildcard ? withServiceTypes(products) : products;
       for (String product : described) {
         readLongForm(product, described);
       }
@@ -167,7 +167,7 @@ final class TagReader {
         add(product, service, port, null);
       } else if (text != null) {
         report(portTag, text, Addresses.PORT_RULE);
-      } else if (!runs(portTag)) {
+      } else if (!hasServiceForPortTag(portTag)) {
         report(portTag, "", "missing; set it to the service's port");
       }
     }
@@ -182,7 +182,7 @@ final class TagReader {
       if (tag.startsWith(prefix)
           && tag.endsWith(".service_port")
           && products.stream().noneMatch(one -> one.startsWith(prefix) && tag.startsWith(one + "."))
-          && !runs(tag)) {
+          && !hasServiceForPortTag(tag)) {
         return true;
       }
     }
@@ -192,7 +192,7 @@ final class TagReader {
   /**
    * Returns whether the service to which a port tag refers has already been read.
    */
-  private boolean runs(String portTag) {
+  private boolean hasServiceForPortTag(String portTag) {
     for (ServiceRegistration one : services) {
       if (portTag.equals(one.product() + "." + one.service() + ".service_port")) {
         return true;
@@ -338,7 +338,7 @@ final class TagReader {
   private void add(ServiceRegistration added) {
     if (services.contains(added)) {
       return;
-    } else if (services.size() < MAX_SERVICES || isLong) {
+    } else if (services.size() < MAX_SERVICES || isUnlimited) {
       services.add(added);
     } else {
       report("svc", added.toString(), "more than " + MAX_SERVICES + " services on one node");
@@ -373,7 +373,7 @@ final class TagReader {
       if (NameRules.isLegal(name)) {
         names.add(name);
       } else if (name.equals(ProductSubscription.ALL) && tag.equals("products")) {
-        isOfAll = true;
+        hasWildcard = true;
       } else {
         report(tag, name, NameRules.RULE);
       }
@@ -386,7 +386,7 @@ final class TagReader {
    */
   private String list(String tag) {
     String value = tags.getOrDefault(tag, "");
-    if (value.length() <= MAX_LIST || isLong) {
+    if (value.length() <= MAX_LIST || isUnlimited) {
       return value;
     }
     report(tag, value.substring(0, 40), "longer than " + MAX_LIST + " characters; ignored");

@@ -36,8 +36,8 @@ public final class TimeSlot {
       }
     }
     names.sort(Comparator.comparingLong(TimeSlot::checksum).thenComparing(name -> name));
-    int place = Math.max(0, names.indexOf(self));
-    return spread.multipliedBy(place).dividedBy(Math.max(1, names.size()));
+    int slot = Math.max(0, names.indexOf(self));
+    return spread.multipliedBy(slot).dividedBy(Math.max(1, names.size()));
   }
 
   private static long checksum(String name) {

@@ -100,47 +100,47 @@ public final class ClusterQuery {
 
   /**
    * Queries all nodes and waits for the expected ones.
-   * @param question the query name and payload; set a timeout only to override Serf's default
+   * @param request the query name and payload; set a timeout only to override Serf's default
    * @param expected the nodes to wait for; other nodes may respond in the meantime
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
-  public Answers all(QueryRequest.Builder question, Collection<String> expected) {
-    return ask(question, expected, members);
+  public Answers all(QueryRequest.Builder request, Collection<String> expected) {
+    return ask(request, expected, members);
   }
 
   /**
    * Queries only the given nodes and waits for them.
    */
-  public Answers only(QueryRequest.Builder question, Collection<String> nodes) {
+  public Answers only(QueryRequest.Builder request, Collection<String> nodes) {
     // If the node filter does not fit, the query goes to all nodes.
-    if (QueryRequest.hasRoom(question.build().payload(), nodes)) {
-      question.filterNodes(nodes);
+    if (QueryRequest.hasRoom(request.build().payload(), nodes)) {
+      request.filterNodes(nodes);
     }
-    return ask(question, nodes, Set.copyOf(nodes));
+    return ask(request, nodes, Set.copyOf(nodes));
   }
 
   private Answers ask(
-      QueryRequest.Builder question, Collection<String> expected, Set<String> counted) {
+      QueryRequest.Builder request, Collection<String> expected, Set<String> accepted) {
     SortedMap<String, Payload> answers = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedMap<String, String> busy = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedSet<String> silent = new TreeSet<>(NaturalOrder.INSTANCE);
     silent.addAll(expected);
-    if (serfOnly.containsAll(counted)) {
+    if (serfOnly.containsAll(accepted)) {
       return new Answers(answers, busy, silent);
     }
-    Duration limit = question.build().timeout();
+    Duration limit = request.build().timeout();
     // The time until silent nodes are asked again grows with the size of the cluster.
-    Duration patience = Duration.ofSeconds(String.valueOf(members.size()).length());
-    if (!limit.isZero() && limit.dividedBy(2).compareTo(patience) < 0) {
-      patience = limit.dividedBy(2);
+    Duration retryDelay = Duration.ofSeconds(String.valueOf(members.size()).length());
+    if (!limit.isZero() && limit.dividedBy(2).compareTo(retryDelay) < 0) {
+      retryDelay = limit.dividedBy(2);
     }
     List<String> awaited = expected.stream().filter(node -> !serfOnly.contains(node)).toList();
     Map<String, Payload> all =
         client
             .query(
-                question.expect(awaited).repeatAfter(patience).build(),
+                request.expect(awaited).repeatAfter(retryDelay).build(),
                 (node, answer) -> {
-                  if (!counted.contains(node) || answer.size() > MAX_ANSWER_BYTES) {
+                  if (!accepted.contains(node) || answer.size() > MAX_ANSWER_BYTES) {
                     return false;
                   }
                   String text = answer.text();

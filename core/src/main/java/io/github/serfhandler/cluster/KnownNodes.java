@@ -56,7 +56,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** The number of other nodes that are remembered, and whose status is queried. */
   public static final int MAX_NODES = 1000;
 
-  private static final int MAX_TRIED = 20;
+  private static final int MAX_PROBED = 20;
   private static final long MIN_REAP_MILLIS = Duration.ofHours(23).toMillis();
   private static final long MAX_MISSING_MILLIS = Duration.ofDays(7).toMillis();
 
@@ -143,7 +143,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     /**
      * Returns this entry updated from the Serf agent's current member list.
      */
-    private Known as(Node node, long now) {
+    private Known updatedFrom(Node node, long now) {
       Known next = of(node, now);
       boolean stays = next.hasLeft() ? hasLeft() : next.hasFailed() && hasFailed();
       long left = !next.hasLeft() ? 0 : stays ? since : now;
@@ -175,7 +175,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           port);
     }
 
-    private Known answering() {
+    private Known withHandler() {
       return new Known(address, status, isListed, since, failedAt, true, hasAnswered, 0, port);
     }
 
@@ -234,18 +234,18 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /**
    * Returns the known nodes updated from the current member list, or this object if nothing changed.
    * @param agent the name of this node
-   * @param isOtherAgent whether the local Serf agent may have been restarted since the last update
+   * @param mayHaveRestarted whether the local Serf agent may have been restarted since the last update
    * @param now the current time in epoch milliseconds
    */
-  public KnownNodes next(String agent, Catalog catalog, boolean isOtherAgent, long now) {
+  public KnownNodes next(String agent, Catalog catalog, boolean mayHaveRestarted, long now) {
     String here = catalog.node(agent).map(KnownNodes::addressOf).orElse("");
     SortedMap<String, Known> next = new TreeMap<>();
     if (agent.equals(self) || (!here.isEmpty() && here.equals(address))) {
       nodes.forEach(
           (name, known) -> {
             if (catalog.node(name).isPresent()) {
-              next.put(name, known.as(catalog.node(name).get(), now));
-            } else if (isOtherAgent || !known.isListed || known.status == MemberStatus.ALIVE) {
+              next.put(name, known.updatedFrom(catalog.node(name).get(), now));
+            } else if (mayHaveRestarted || !known.isListed || known.status == MemberStatus.ALIVE) {
               next.put(name, known.missing(known.status, now));
             } else if (known.hasFailed()) {
               // The node was reaped or removed permanently.
@@ -284,7 +284,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * Like {@link #next}, but for the first update of a process. It is unknown how long nodes have been missing, so they get no time to rejoin.
    */
   public KnownNodes afterAbsence(String agent, Catalog catalog, long now) {
-    return next(agent, catalog, /* isOtherAgent= */ true, now - JOIN_MILLIS);
+    return next(agent, catalog, /* mayHaveRestarted= */ true, now - JOIN_MILLIS);
   }
 
   /**
@@ -309,12 +309,12 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /**
    * Returns a copy which records that serf-handler runs on the given nodes.
    */
-  public KnownNodes answering(Collection<String> names) {
+  public KnownNodes withHandler(Collection<String> names) {
     if (names.stream().allMatch(this::hasHandler)) {
       return this;
     }
     SortedMap<String, Known> next = new TreeMap<>(nodes);
-    names.forEach(name -> next.computeIfPresent(name, (same, known) -> known.answering()));
+    names.forEach(name -> next.computeIfPresent(name, (same, known) -> known.withHandler()));
     return next.equals(nodes) ? this : new KnownNodes(self, address, next);
   }
 
@@ -335,7 +335,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   /**
-   * Returns a copy with the results of probing the addresses from {@link #toTry}.
+   * Returns a copy with the results of probing the addresses from {@link #addressesToProbe}.
    */
   public KnownNodes with(Map<String, Port> found) {
     SortedMap<String, Known> next = new TreeMap<>(nodes);
@@ -368,8 +368,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /**
    * Returns the addresses to probe, by node name: those where Serf may be running although the node is not an alive member. Only nodes on which serf-handler has responded are included, because any member can claim any address.
    */
-  public Map<String, InetSocketAddress> toTry(long now) {
-    return places(
+  public Map<String, InetSocketAddress> addressesToProbe(long now) {
+    return socketAddresses(
         (name, known) ->
             known.hasHandler && (known.isGone(now) || known.hasFailed() || !known.isListed));
   }
@@ -377,25 +377,25 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /**
    * Returns the addresses, by name, of those given nodes on which serf-handler has responded before.
    */
-  public Map<String, InetSocketAddress> places(Collection<String> names) {
+  public Map<String, InetSocketAddress> socketAddresses(Collection<String> names) {
     Set<String> wanted = Set.copyOf(names);
-    return places((name, known) -> known.hasHandler && wanted.contains(name));
+    return socketAddresses((name, known) -> known.hasHandler && wanted.contains(name));
   }
 
-  private Map<String, InetSocketAddress> places(BiPredicate<String, Known> filter) {
+  private Map<String, InetSocketAddress> socketAddresses(BiPredicate<String, Known> filter) {
     List<Map.Entry<String, String>> all = new ArrayList<>(addresses(filter).entrySet());
     Collections.shuffle(all);
-    Map<String, InetSocketAddress> places = new HashMap<>();
-    for (Map.Entry<String, String> node : all.subList(0, Math.min(MAX_TRIED, all.size()))) {
+    Map<String, InetSocketAddress> socketAddresses = new HashMap<>();
+    for (Map.Entry<String, String> node : all.subList(0, Math.min(MAX_PROBED, all.size()))) {
       String address = node.getValue();
       int colon = address.lastIndexOf(':');
       InetAddress host = Addresses.parse(address.substring(0, colon).replaceAll("[\\[\\]]", ""));
       if (host != null) {
         int port = Integer.parseInt(address.substring(colon + 1));
-        places.put(node.getKey(), new InetSocketAddress(host, port));
+        socketAddresses.put(node.getKey(), new InetSocketAddress(host, port));
       }
     }
-    return places;
+    return socketAddresses;
   }
 
   /**
@@ -417,7 +417,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /**
    * Returns the addresses, by name, of the nodes that are not members although Serf is running there.
    */
-  public Map<String, String> apart(long now) {
+  public Map<String, String> splitOff(long now) {
     return addresses((name, known) -> known.isGone(now) && known.port == Port.OPEN);
   }
 

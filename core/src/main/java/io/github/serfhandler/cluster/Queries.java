@@ -38,7 +38,7 @@ public final class Queries {
       reserve(DrainAckQuery.NAME, DrainAckQuery::payload, DrainAckQuery::parse, Payload::of);
   public static final QueryType<DependencyQuery, Payload> DEPENDENCIES =
       reserve(ConsumerReports.QUERY, DependencyQuery::payload, DependencyQuery::parse, Payload::of);
-  public static final QueryType<ReachabilityQuery, List<ReachabilityQuery.Doubt>> REACHABILITY =
+  public static final QueryType<ReachabilityQuery, List<ReachabilityQuery.UnconfirmedTarget>> REACHABILITY =
       reserve(
           ReachabilityQuery.NAME,
           ReachabilityQuery::payload,

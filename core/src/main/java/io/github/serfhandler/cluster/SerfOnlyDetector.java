@@ -67,7 +67,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
   private final WorkerThread worker = new WorkerThread();
 
   @GuardedBy("this")
-  private boolean hasLooked;
+  private boolean hasChecked;
 
   /**
    * The members that showed no sign of serf-handler at the last check.
@@ -103,7 +103,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
   /**
    * Schedules a query if there are new members without a sign of serf-handler. On the first call the query is immediate; later it is delayed so that serf-handler has time to start and announce itself there. Does not block.
    */
-  public void look() {
+  public void checkMembers() {
     if (plan()) {
       worker.start("serf-only", this::step, log);
       worker.signal();
@@ -111,7 +111,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
   }
 
   /**
-   * Schedules a query like {@link #look}, but does not start the thread. Returns whether there are new members to query.
+   * Schedules a query like {@link #checkMembers}, but does not start the thread. Returns whether there are new members to query.
    */
   boolean plan() {
     Snapshot snapshot = memory.snapshot();
@@ -120,11 +120,11 @@ public final class SerfOnlyDetector implements AutoCloseable {
       boolean hasNew = !seen.containsAll(names);
       if (hasNew) {
         pause = firstPause(snapshot);
-        long wait = hasLooked ? ThreadLocalRandom.current().nextLong(pause / 2, pause) : 0;
-        askWithin(wait);
+        long wait = hasChecked ? ThreadLocalRandom.current().nextLong(pause / 2, pause) : 0;
+        scheduleWithin(wait);
       }
       seen = names;
-      hasLooked = true;
+      hasChecked = true;
       return hasNew;
     }
   }
@@ -134,7 +134,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
   }
 
   @GuardedBy("this")
-  private void askWithin(long nanos) {
+  private void scheduleWithin(long nanos) {
     long now = nanoTime.getAsLong();
     if (due == null || nanos < due - now) {
       due = now + nanos;
@@ -157,7 +157,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
     if (!open.isEmpty()) {
       long lastPause = GROWTH * firstPause(snapshot);
       synchronized (this) {
-        askWithin(pause);
+        scheduleWithin(pause);
         pause = Math.min(2 * pause, lastPause);
       }
       try (SerfClient client = agent.get()) {

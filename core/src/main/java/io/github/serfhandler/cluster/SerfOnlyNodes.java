@@ -39,7 +39,7 @@ public final class SerfOnlyNodes {
   /**
    * The timeout for {@link #QUERY}, which is sufficient unless a packet is lost or a node is slow.
    */
-  private static final Duration BRIEF = Duration.ofSeconds(1);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
 
   private SerfOnlyNodes() {}
 
@@ -61,7 +61,7 @@ public final class SerfOnlyNodes {
     List<String> informant = List.of(informant(self, members));
     List<String> handlers =
         new ClusterQuery(client, informant)
-            .only(Queries.HANDLER_NODES.request("").timeout(BRIEF), informant)
+            .only(Queries.HANDLER_NODES.request("").timeout(QUERY_TIMEOUT), informant)
             .decode(Queries.HANDLER_NODES)
             .get(informant.get(0));
     if (handlers == null) {

@@ -42,7 +42,7 @@ class ConfigFiles {
   private static final String FILE = ".json";
   private static final String RECORD = ".record";
   private static final String BROKEN = ".broken";
-  private static final String LENT = ".turn";
+  private static final String STAGED = ".turn";
   private static final String OFFERED = ".offer";
   private static final String RECORDS = "config";
 
@@ -96,7 +96,7 @@ class ConfigFiles {
   }
 
   private Path lent(Key key) {
-    return beside(key, LENT);
+    return beside(key, STAGED);
   }
 
   /**
@@ -258,19 +258,19 @@ class ConfigFiles {
   /**
    * Returns a key's staged or rolled-back version; empty if that version or a newer one has been published.
    */
-  Optional<StagingFile> readLent(Key key, Optional<KeyHistoryFile> record) {
+  Optional<StagingFile> readStaged(Key key, Optional<KeyHistoryFile> record) {
     return StagingFile.read(store, lent(key))
         .filter(
             file ->
                 record.isEmpty()
-                    || record.get().newest().version().number() < file.lent().version().number());
+                    || record.get().newest().version().number() < file.staged().version().number());
   }
 
   /**
    * Returns the keys that have a staged or rolled-back version.
    */
-  List<Key> lentKeys() {
-    return keysWith(LENT);
+  List<Key> stagedKeys() {
+    return keysWith(STAGED);
   }
 
   /** Returns the keys that have an offered version. */
@@ -303,14 +303,14 @@ class ConfigFiles {
     batch.writePrivate(lent(key), ByteBuffer.wrap(file.bytes()));
   }
 
-  void removeLent(Key key) {
+  void removeStaged(Key key) {
     boolean unused = batch.remove(lent(key));
   }
 
   /**
    * Records that a message from the publisher of a staged version has just arrived.
    */
-  void touchLent(Key key, long millis) {
+  void touchStaged(Key key, long millis) {
     try {
       Files.setLastModifiedTime(lent(key), FileTime.fromMillis(millis));
     } catch (IOException e) {
@@ -319,9 +319,9 @@ class ConfigFiles {
   }
 
   /**
-   * Returns the time of the last {@link #touchLent}, in epoch milliseconds.
+   * Returns the time of the last {@link #touchStaged}, in epoch milliseconds.
    */
-  long lentMillis(Key key) {
+  long stagedMillis(Key key) {
     return FileFingerprint.of(lent(key)).timeNanos() / 1_000_000;
   }
 
@@ -452,7 +452,7 @@ class ConfigFiles {
   /**
    * Restores the history file that was set aside.
    */
-  void takeRecordBack(Key key) {
+  void restoreSetAside(Key key) {
     batch.rename(beside(key, RECORD + BROKEN), record(key));
   }
 

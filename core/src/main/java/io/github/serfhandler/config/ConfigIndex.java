@@ -59,12 +59,12 @@ public final class ConfigIndex implements AutoCloseable {
   /** Creates an empty index; {@link #refresh(Collection)} fills it. */
   public ConfigIndex(ConfigStore store, Clock clock) {
     this(new Data(store, clock));
-    store.limit().keepInMemory();
+    store.limit().limitToHeap();
   }
 
   private ConfigIndex(Data data) {
     this.data = data;
-    data.users.add(this);
+    data.handles.add(this);
   }
 
   /**
@@ -95,7 +95,7 @@ public final class ConfigIndex implements AutoCloseable {
   private static final class Data {
     final ConfigStore store;
     final Clock clock;
-    final List<ConfigIndex> users = new CopyOnWriteArrayList<>();
+    final List<ConfigIndex> handles = new CopyOnWriteArrayList<>();
     final Map<String, Product> products = new ConcurrentHashMap<>();
 
     Data(ConfigStore store, Clock clock) {
@@ -107,7 +107,7 @@ public final class ConfigIndex implements AutoCloseable {
      * Drops the products that no component needs.
      */
     void forgetUnwanted() {
-      products.keySet().removeIf(product -> users.stream().noneMatch(u -> u.wants(product)));
+      products.keySet().removeIf(product -> handles.stream().noneMatch(u -> u.wants(product)));
     }
   }
 
@@ -217,7 +217,7 @@ public final class ConfigIndex implements AutoCloseable {
    * Passes a change to all components that need its product.
    */
   private void publish(Change change) {
-    for (ConfigIndex user : data.users) {
+    for (ConfigIndex user : data.handles) {
       if (user.wants(change.key().product())) {
         user.add(change);
         Runnable onChange = user.signal;
@@ -247,7 +247,7 @@ public final class ConfigIndex implements AutoCloseable {
   @Override
   public void close() {
     synchronized (data) {
-      data.users.remove(this);
+      data.handles.remove(this);
       data.forgetUnwanted();
     }
   }
@@ -289,7 +289,7 @@ public final class ConfigIndex implements AutoCloseable {
             && last != null
             && next != null
             && !last.content().equals(next.content())) {
-          data.users.stream().filter(u -> u.wants(product)).forEach(u -> u.rewritten.add(key));
+          data.handles.stream().filter(u -> u.wants(product)).forEach(u -> u.rewritten.add(key));
         }
       }
     }
@@ -329,7 +329,7 @@ public final class ConfigIndex implements AutoCloseable {
       throws InterruptedException {
     String name = key.name();
     long now = data.clock.millis();
-    KeyState state = data.store.look(key);
+    KeyState state = data.store.readState(key);
     Optional<KeyState> before = Optional.ofNullable(known.keys.get(name));
     Optional<KeyState> current = Optional.empty();
     if (state.newest().isPresent() || state.drift().isPresent()) {

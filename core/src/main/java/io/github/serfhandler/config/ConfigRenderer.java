@@ -141,7 +141,7 @@ public final class ConfigRenderer implements Renderer {
       case YAML -> yaml(content, "", out);
       case PROPERTIES -> properties(flat(content), content.order().isEmpty(), out);
       case ENV ->
-          flat(content).forEach((name, value) -> out.text(name + "=" + word(name, value) + "\n"));
+          flat(content).forEach((name, value) -> out.text(name + "=" + envValue(name, value) + "\n"));
     }
   }
 
@@ -284,7 +284,7 @@ public final class ConfigRenderer implements Renderer {
   /**
    * Quotes a value for a {@code .env} file. Quotes are omitted where possible, because Docker treats them as part of the value. Otherwise single quotes are used, or double quotes if the value contains an apostrophe, because systemd does not concatenate {@code 'it'\''s'}.
    */
-  private String word(String name, String value) {
+  private String envValue(String name, String value) {
     if (PLAIN_VALUE.matcher(value).matches()) {
       return value;
     }

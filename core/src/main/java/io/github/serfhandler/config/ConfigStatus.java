@@ -213,7 +213,7 @@ public record ConfigStatus(
   /**
    * Returns the payload of the response to a query in the legacy format.
    */
-  byte[] firstPayload() {
+  byte[] legacyPayload() {
     return payload(LegacyStatusFormat::json, /* asEarlier= */ true);
   }
 

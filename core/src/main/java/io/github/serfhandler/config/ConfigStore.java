@@ -46,7 +46,7 @@ public final class ConfigStore {
   /**
    * How long an automatic rollback is remembered, since an operator may still try to abort that rolling update.
    */
-  private static final long TAKEN_BACK_MILLIS = Duration.ofMinutes(10).toMillis();
+  private static final long ROLLED_BACK_MILLIS = Duration.ofMinutes(10).toMillis();
 
   /**
    * How a key's value file differs from its history file.
@@ -134,32 +134,32 @@ public final class ConfigStore {
       return new KeyState(
           record.isPresent() ? Optional.of(record.get().newest()) : Optional.empty(),
           Optional.ofNullable(drift),
-          drift == Drift.TRYING ? lent.map(file -> file.lent().version()) : Optional.empty());
+          drift == Drift.TRYING ? lent.map(file -> file.staged().version()) : Optional.empty());
     }
 
     /**
      * Returns whether the value file should contain a staged version.
      */
-    boolean isLent() {
-      return lent.isPresent() && !lent.get().lent().isReturned();
+    boolean isStaged() {
+      return lent.isPresent() && !lent.get().staged().isReturned();
     }
 
     /**
      * Returns the version that the value file should contain; null if the file should not exist.
      */
     @Nullable Version shown() {
-      return isLent()
-          ? lent.orElseThrow().lent().version()
+      return isStaged()
+          ? lent.orElseThrow().staged().version()
           : record.isPresent() ? record.get().newest().version() : null;
     }
 
     private @Nullable Drift drift() {
       if (lent.isPresent()) {
         Version version = file.update().map(Update::version).orElse(null);
-        boolean isShown = lent.get().lent().version().equals(version);
-        if (isShown || (isLent() && isPublished(version))) {
-          return isShown && isLent() ? Drift.TRYING : Drift.BEHIND;
-        } else if (isLent()) {
+        boolean isShown = lent.get().staged().version().equals(version);
+        if (isShown || (isStaged() && isPublished(version))) {
+          return isShown && isStaged() ? Drift.TRYING : Drift.BEHIND;
+        } else if (isStaged()) {
           return file.update().isPresent() ? Drift.EDITED : Drift.BROKEN;
         }
       }
@@ -230,7 +230,7 @@ public final class ConfigStore {
   /**
    * Whether the restoration of set-aside history files has been reported. Guarded by the lock.
    */
-  private boolean tookRecordsBack;
+  private boolean reportedRestoredHistory;
 
   /**
    * Creates a store in which a new file gets the mode of the other files of its product.
@@ -274,11 +274,11 @@ public final class ConfigStore {
     this.lock = new ConfigLock(files.confDir(), lockTimeout);
     this.limit = new KeyLimit(files, maxKeys, notices);
     this.clock = clock;
-    this.history = kept(history);
+    this.history = historyLength(history);
     this.notices = notices;
   }
 
-  private static int kept(int history) {
+  private static int historyLength(int history) {
     if (history < 0 || history > MAX_HISTORY) {
       throw new IllegalArgumentException("a history of " + history + ": 0 to " + MAX_HISTORY);
     }
@@ -287,7 +287,7 @@ public final class ConfigStore {
 
   /** Sets the length of the history and the mode of new files, as the constructor does. */
   public void configure(int history, OptionalInt mode) {
-    this.history = kept(history);
+    this.history = historyLength(history);
     files.mode(mode);
   }
 
@@ -337,7 +337,7 @@ public final class ConfigStore {
   public void lend(Update update, LentVersion lent) throws InterruptedException {
     lock.acquire();
     try {
-      new Staging(this, files).lend(update, lent).ifPresent(notices);
+      new Staging(this, files).stage(update, lent).ifPresent(notices);
     } finally {
       lock.release();
     }
@@ -350,9 +350,9 @@ public final class ConfigStore {
   public boolean giveBack(Key key, String fault) throws InterruptedException {
     lock.acquire();
     try {
-      boolean wasLent = new Staging(this, files).giveBack(key, fault);
+      boolean wasLent = new Staging(this, files).rollBack(key, fault);
       if (wasLent) {
-        files.touchLent(key, clock.millis());
+        files.touchStaged(key, clock.millis());
       }
       return wasLent;
     } finally {
@@ -397,7 +397,7 @@ public final class ConfigStore {
    */
   public Map<Key, LentVersion> lent() throws InterruptedException {
     Map<Key, LentVersion> found = new TreeMap<>();
-    for (Key key : files.lentKeys()) {
+    for (Key key : files.stagedKeys()) {
       Optional<LentVersion> lent = lent(key);
       if (lent.isPresent()) {
         if (!lent.get().isReturned()) {
@@ -414,7 +414,7 @@ public final class ConfigStore {
    */
   public Optional<LentVersion> lent(Key key) {
     try {
-      return files.readLent(key, files.readRecord(key)).map(StagingFile::lent);
+      return files.readStaged(key, files.readRecord(key)).map(StagingFile::staged);
     } catch (BrokenException e) {
       return Optional.empty(); // The broken file is reported when its product is read.
     }
@@ -423,24 +423,24 @@ public final class ConfigStore {
   /**
    * Returns the version that was rolled back in the last ten minutes; empty if there is none.
    */
-  Optional<LentVersion> takenBack(Key key) {
+  Optional<LentVersion> recentlyRolledBack(Key key) {
     return lent(key)
         .filter(LentVersion::isReturned)
-        .filter(any -> Math.abs(clock.millis() - lentHeardMillis(key)) < TAKEN_BACK_MILLIS);
+        .filter(any -> Math.abs(clock.millis() - lentHeardMillis(key)) < ROLLED_BACK_MILLIS);
   }
 
   /**
    * Records, for a later process, that a message from the publisher of a staged version has just arrived.
    */
   public void heardOfLent(Key key) {
-    files.touchLent(key, clock.millis());
+    files.touchStaged(key, clock.millis());
   }
 
   /**
    * Returns when {@link #heardOfLent} was last called, in epoch milliseconds.
    */
   public long lentHeardMillis(Key key) {
-    return files.lentMillis(key);
+    return files.stagedMillis(key);
   }
 
   /**
@@ -504,8 +504,8 @@ public final class ConfigStore {
       return content.isPresent()
           ? content
           : files
-              .readLent(key, record)
-              .filter(file -> file.lent().version().equals(version))
+              .readStaged(key, record)
+              .filter(file -> file.staged().version().equals(version))
               .flatMap(StagingFile::content)
               .or(() -> offered(key, version));
     } catch (BrokenException e) {
@@ -574,7 +574,7 @@ public final class ConfigStore {
     files.checkProduct(product);
     SortedMap<String, KeyState> states = new TreeMap<>();
     for (String name : files.names(product)) {
-      KeyState state = look(new Key(product, name));
+      KeyState state = readState(new Key(product, name));
       if (state.newest().isPresent() || state.drift().isPresent()) {
         states.put(name, state);
       }
@@ -587,7 +587,7 @@ public final class ConfigStore {
    */
   public KeyState state(Key key) throws InterruptedException {
     files.checkProduct(key.product());
-    return look(key);
+    return readState(key);
   }
 
   /**
@@ -639,7 +639,7 @@ public final class ConfigStore {
         files.removeFile(key);
         files.sync();
         files.removeRecord(key);
-        files.removeLent(key);
+        files.removeStaged(key);
         if (exists) {
           messages.add("removed " + shown + ": " + reason);
         }
@@ -731,7 +731,7 @@ public final class ConfigStore {
   /**
    * Returns the state of a key. The caller must have checked the product's directories.
    */
-  KeyState look(Key key) throws InterruptedException {
+  KeyState readState(Key key) throws InterruptedException {
     try {
       KeyState state = shown(key, files.readRecord(key)).state();
       // Any other state may be an update in progress, and is examined under the lock.
@@ -806,12 +806,12 @@ public final class ConfigStore {
       if (record.isEmpty()) {
         record = files.readSetAside(key);
         if (record.isPresent()) {
-          files.takeRecordBack(key);
+          files.restoreSetAside(key);
           files.sync();
-          if (!tookRecordsBack) {
+          if (!reportedRestoredHistory) {
             notices.accept("using the records again that another version had renamed to *.broken");
           }
-          tookRecordsBack = true;
+          reportedRestoredHistory = true;
         }
       }
     } catch (BrokenException e) {
@@ -830,11 +830,11 @@ public final class ConfigStore {
             && file.update().isPresent()
             && file.update().get().version().equals(record.get().newest().version());
     return new StoredKey(
-        record, file, isPublished ? Optional.empty() : files.readLent(key, record));
+        record, file, isPublished ? Optional.empty() : files.readStaged(key, record));
   }
 
   private StoredKey stored(Key key, Optional<KeyHistoryFile> record) {
-    return new StoredKey(record, files.readFile(key), files.readLent(key, record));
+    return new StoredKey(record, files.readFile(key), files.readStaged(key, record));
   }
 
   /**
@@ -890,7 +890,7 @@ public final class ConfigStore {
         files.removeFile(key);
       } else {
         Optional<JsonObject> content =
-            stored.isLent()
+            stored.isStaged()
                 ? stored.lent().orElseThrow().content()
                 : content(stored.record(), version);
         files.writeFile(

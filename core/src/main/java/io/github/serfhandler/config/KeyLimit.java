@@ -28,7 +28,7 @@ public final class KeyLimit {
   private final ConfigFiles files;
   private final Consumer<String> notices;
   private volatile int max;
-  private volatile boolean toldOfMemory;
+  private volatile boolean warnedOfMemory;
 
   /**
    * The number of history files; -1 if unknown.
@@ -57,7 +57,7 @@ public final class KeyLimit {
   /**
    * Lowers the limit to what fits into the heap. Must be called by any component that keeps per-key state in memory.
    */
-  void keepInMemory() {
+  void limitToHeap() {
     max = Math.min(max, inMemory());
   }
 
@@ -70,8 +70,8 @@ public final class KeyLimit {
    * Warns the user, once, if there are more keys than this process has memory for.
    */
   void checkMemory(int found) {
-    if (found > max && !toldOfMemory) {
-      toldOfMemory = true;
+    if (found > max && !warnedOfMemory) {
+      warnedOfMemory = true;
       notice(found, max).ifPresent(notices);
     }
   }
@@ -116,8 +116,8 @@ public final class KeyLimit {
    */
   private void makeRoom() {
     keys = files.countRecords();
-    keysAtCheck = Math.max(near(max), keys + max / 20);
-    if (keys < near(max)) {
+    keysAtCheck = Math.max(warningThreshold(max), keys + max / 20);
+    if (keys < warningThreshold(max)) {
       return;
     }
     files.writeMaxKeys(max);
@@ -141,12 +141,12 @@ public final class KeyLimit {
   /**
    * Returns the number of keys at which the user is warned.
    */
-  private static int near(int max) {
+  private static int warningThreshold(int max) {
     return max - max / 5;
   }
 
   private static Optional<String> notice(int existing, int max) {
-    return existing < near(max)
+    return existing < warningThreshold(max)
         ? Optional.empty()
         : Optional.of(
             "this node keeps %d keys, and will reject new ones from %d on; %s"

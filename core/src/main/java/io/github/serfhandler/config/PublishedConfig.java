@@ -90,10 +90,10 @@ public final class PublishedConfig {
     }
     try {
       Optional<KeyHistoryFile> record = files.readRecord(key);
-      boolean isTried =
-          files.readLent(key, record).filter(file -> !file.lent().isReturned()).isPresent();
+      boolean isStaged =
+          files.readStaged(key, record).filter(file -> !file.staged().isReturned()).isPresent();
       boolean isOrdered =
-          isTried || (record.isPresent() && !record.get().newest().order().isEmpty());
+          isStaged || (record.isPresent() && !record.get().newest().order().isEmpty());
       return isOrdered ? content : content.sorted();
     } catch (KeyHistoryFile.BrokenException e) {
       return content.sorted(); // The store repairs and reports it.

@@ -690,10 +690,10 @@ public final class Replica {
    */
   public Optional<byte[]> answerStatus(String question, Set<String> products)
       throws InterruptedException {
-    if (!LegacyStatusFormat.isQuestion(question)) {
+    if (!LegacyStatusFormat.isQuery(question)) {
       return status(question, products).map(ConfigStatus::payload);
     }
-    return status(LegacyStatusFormat.subject(question), products).map(ConfigStatus::firstPayload);
+    return status(LegacyStatusFormat.subject(question), products).map(ConfigStatus::legacyPayload);
   }
 
   /**
@@ -760,7 +760,7 @@ public final class Replica {
             state.newest().isPresent() ? store.storedMillis(key) : 0,
             rejection == null ? pending : rejection.reason,
             state.newest().map(Entry::order),
-            store.takenBack(key).map(LentVersion::version).map(Version::number),
+            store.recentlyRolledBack(key).map(LentVersion::version).map(Version::number),
             store.previous(key).map(Version::number),
             !pending.isEmpty() && !effects.isStuck(key)));
   }

@@ -13,18 +13,18 @@ public final class SignatureFormat {
    */
   public static final String NO_FLEET = "";
 
-  private static final int FIRST_LENGTH = 86;
+  private static final int LEGACY_LENGTH = 86;
 
   /** Length of a signature in characters. */
-  static final int LENGTH = FleetIdentity.LENGTH + FIRST_LENGTH;
+  static final int LENGTH = FleetIdentity.LENGTH + LEGACY_LENGTH;
 
-  private static final String FIRST_PURPOSE = "serf-handler config 1";
+  private static final String LEGACY_PURPOSE = "serf-handler config 1";
   private static final String PURPOSE = "serf-handler config 2";
 
   private SignatureFormat() {}
 
   static boolean isValid(String text) {
-    return (text.length() == LENGTH || text.length() == FIRST_LENGTH) && isBase64Url(text);
+    return (text.length() == LENGTH || text.length() == LEGACY_LENGTH) && isBase64Url(text);
   }
 
   /**
@@ -56,25 +56,25 @@ public final class SignatureFormat {
    * Returns the {@link FleetIdentity} part of a well-formed signature.
    */
   static String fleet(String text) {
-    return text.substring(0, text.length() - FIRST_LENGTH);
+    return text.substring(0, text.length() - LEGACY_LENGTH);
   }
 
   /**
    * Returns the Ed25519 part of a well-formed signature.
    */
   static byte[] signature(String text) {
-    return Base64.getUrlDecoder().decode(text.substring(text.length() - FIRST_LENGTH));
+    return Base64.getUrlDecoder().decode(text.substring(text.length() - LEGACY_LENGTH));
   }
 
   /**
    * Returns the bytes to sign: one line each for the purpose, cluster identity, product, key, version number, and the content's hash or {@code deleted}. No value can contain a line break. Signing the hash rather than the content allows an announcement to be verified before its content is fetched. A staged version has an additional line, so that its signature cannot be used to publish it.
-   * @param turn the nodes that may stage the version; empty for a publication
+   * @param batchScope the nodes that may stage the version; empty for a publication
    */
-  public static byte[] signedBytes(String fleet, Key key, Version version, String turn) {
+  public static byte[] signedBytes(String fleet, Key key, Version version, String batchScope) {
     String state = version.deleted() ? "deleted" : version.sha256();
     String number = Long.toString(version.number());
-    String purpose = fleet.equals(NO_FLEET) ? FIRST_PURPOSE : PURPOSE + "\n" + fleet;
+    String purpose = fleet.equals(NO_FLEET) ? LEGACY_PURPOSE : PURPOSE + "\n" + fleet;
     String text = String.join("\n", purpose, key.product(), key.name(), number, state);
-    return (turn.isEmpty() ? text : text + "\nturn " + turn).getBytes(StandardCharsets.US_ASCII);
+    return (batchScope.isEmpty() ? text : text + "\nturn " + batchScope).getBytes(StandardCharsets.US_ASCII);
   }
 }

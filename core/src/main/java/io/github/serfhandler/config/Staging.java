@@ -22,12 +22,12 @@ final class Staging {
    * Stages a version. An edited value file is replaced and a copy is kept, as for an update.
    * @return a message for the user if something is unusual
    */
-  Optional<String> lend(Update update, LentVersion lent) {
+  Optional<String> stage(Update update, LentVersion staged) {
     Key key = update.key();
     files.check(key);
     StoredKey stored = store.read(key);
     Version published = stored.record().map(record -> record.newest().version()).orElse(null);
-    if (published != null && published.number() >= lent.version().number()) {
+    if (published != null && published.number() >= staged.version().number()) {
       throw new RejectedException("it has " + published + " by now");
     }
     if (stored.record().isEmpty() && stored.lent().isEmpty() && stored.file().isPresent()) {
@@ -37,14 +37,14 @@ final class Staging {
     }
     byte[] bytes = update.fileBytes();
     files.prepareFile(key);
-    Optional<String> notice = store.restoreEdited(key, stored, lent.version());
-    files.writeLent(key, new StagingFile(lent, update.content()));
+    Optional<String> notice = store.restoreEdited(key, stored, staged.version());
+    files.writeLent(key, new StagingFile(staged, update.content()));
     files.sync();
     try {
       files.writeFile(key, bytes, stored.access());
       files.sync();
     } catch (StoreException e) {
-      files.removeLent(key); // Otherwise the next access would write the file.
+      files.removeStaged(key); // Otherwise the next access would write the file.
       throw e;
     }
     return notice;
@@ -55,16 +55,16 @@ final class Staging {
    * @param fault see {@link LentVersion}
    * @return false if no version was staged
    */
-  boolean giveBack(Key key, String fault) {
+  boolean rollBack(Key key, String fault) {
     StoredKey stored = store.read(key);
-    if (!stored.isLent()) {
+    if (!stored.isStaged()) {
       KeyState unused = store.complete(key, stored);
       return false;
     }
     if (stored.isEdited()) {
       files.keepEdited(key, stored.file().start());
     }
-    StagingFile returned = stored.lent().orElseThrow().returned(fault);
+    StagingFile returned = stored.lent().orElseThrow().rolledBack(fault);
     files.writeLent(key, returned);
     files.sync();
     StoredKey next = new StoredKey(stored.record(), stored.file(), Optional.of(returned));

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * The file {@code KEY.turn}, which holds a staged version with its content, or a rolled-back version. Immutable.
  * @param content the content; empty after a rollback
  */
-record StagingFile(LentVersion lent, Optional<JsonObject> content) {
+record StagingFile(LentVersion staged, Optional<JsonObject> content) {
   private static final long FORMAT = 1;
   private static final int MAX_BYTES = Update.MAX_FILE_BYTES + 128 * 1024;
 
@@ -50,7 +50,7 @@ record StagingFile(LentVersion lent, Optional<JsonObject> content) {
     if (content.isPresent() && !content.get().sha256().equals(version.sha256())) {
       return Optional.empty();
     }
-    LentVersion lent =
+    LentVersion staged =
         new LentVersion(
             version,
             content.isPresent() ? Math.toIntExact(object.required("turn").asLong()) : 0,
@@ -58,7 +58,7 @@ record StagingFile(LentVersion lent, Optional<JsonObject> content) {
             object.required("from").asText(),
             object.member("fault").map(JsonValue::asText).orElse(""),
             object.member("broken").map(StagingFile::texts).orElse(Set.of()));
-    return Optional.of(new StagingFile(lent, content));
+    return Optional.of(new StagingFile(staged, content));
   }
 
   private static Set<String> texts(JsonValue array) {
@@ -71,18 +71,18 @@ record StagingFile(LentVersion lent, Optional<JsonObject> content) {
     JsonObject.Builder object =
         JsonObject.builder()
             .put("format", FORMAT)
-            .put("version", lent.version().number())
-            .put("sha256", lent.version().sha256())
-            .put("turn", lent.turn())
-            .put("position", lent.position())
-            .put("from", lent.from());
-    if (!lent.fault().isEmpty()) {
-      object.put("fault", lent.fault());
+            .put("version", staged.version().number())
+            .put("sha256", staged.version().sha256())
+            .put("turn", staged.turn())
+            .put("position", staged.position())
+            .put("from", staged.from());
+    if (!staged.fault().isEmpty()) {
+      object.put("fault", staged.fault());
     }
-    if (!lent.brokenBefore().isEmpty()) {
+    if (!staged.brokenBefore().isEmpty()) {
       object.put(
           "broken",
-          JsonArray.ofTexts(lent.brokenBefore().stream().sorted().limit(MAX_BROKEN).toList()));
+          JsonArray.ofTexts(staged.brokenBefore().stream().sorted().limit(MAX_BROKEN).toList()));
     }
     content.ifPresent(value -> object.put("content", value));
     return (object.build().compact() + "\n").getBytes(StandardCharsets.UTF_8);
@@ -91,7 +91,7 @@ record StagingFile(LentVersion lent, Optional<JsonObject> content) {
   /**
    * Returns the file as it is after a rollback.
    */
-  StagingFile returned(String fault) {
-    return new StagingFile(lent.returned(fault), Optional.empty());
+  StagingFile rolledBack(String fault) {
+    return new StagingFile(staged.returned(fault), Optional.empty());
   }
 }

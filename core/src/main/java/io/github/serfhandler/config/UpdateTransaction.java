@@ -111,7 +111,7 @@ final class UpdateTransaction {
     Optional<String> kept =
         record.isPresent()
             ? store.restoreEdited(key, stored, update.version())
-            : keepOriginal(update, bytes, file);
+            : backUpUnmanaged(update, bytes, file);
     if (kept.isPresent()) {
       notice = Optional.of(notice.isPresent() ? notice.get() + "; " + kept.get() : kept.get());
     }
@@ -211,7 +211,7 @@ final class UpdateTransaction {
   /**
    * Backs up an unmanaged value file, and returns a message about it.
    */
-  private Optional<String> keepOriginal(Update update, byte[] bytes, VisibleFile file) {
+  private Optional<String> backUpUnmanaged(Update update, byte[] bytes, VisibleFile file) {
     if (!file.isPresent() || file.isOriginal()) {
       return Optional.empty();
     }
@@ -302,14 +302,14 @@ final class UpdateTransaction {
     /**
      * Whether this update supersedes a staged version.
      */
-    final boolean hasLent;
+    final boolean hasStaged;
 
-    Write(int index, Update update, byte[] bytes, KeyHistoryFile record, boolean hasLent) {
+    Write(int index, Update update, byte[] bytes, KeyHistoryFile record, boolean hasStaged) {
       this.index = index;
       this.update = update;
       this.bytes = bytes;
       this.record = record;
-      this.hasLent = hasLent;
+      this.hasStaged = hasStaged;
     }
 
     @Override
@@ -317,8 +317,8 @@ final class UpdateTransaction {
       try {
         if (isRecorded) {
           files.writeFile(update.key(), bytes, record.access());
-          if (hasLent) {
-            files.removeLent(update.key());
+          if (hasStaged) {
+            files.removeStaged(update.key());
           }
         } else if (failure == null) {
           files.writeRecord(update.key(), record);

@@ -53,7 +53,7 @@ public final class ChangeLogger implements SnapshotListener {
   private long passes;
   private long updates;
   private long writeFailures;
-  private boolean unwritten;
+  private boolean statusDirty;
   private Instant written = Instant.EPOCH;
 
   private volatile List<Problem> agentProblems = List.of();
@@ -174,7 +174,7 @@ public final class ChangeLogger implements SnapshotListener {
         || !result.failures().equals(before.failures())
         || !result.view().retained().equals(before.view().retained())
         || result.members().size() != before.members().size()) {
-      unwritten = true;
+      statusDirty = true;
     }
     writeStatus();
   }
@@ -200,7 +200,7 @@ public final class ChangeLogger implements SnapshotListener {
    * Writes the status file if the status has changed, at most once a second.
    */
   public void writeStatus() {
-    if (unwritten
+    if (statusDirty
         && !Duration.between(written, clock.instant()).abs().minusSeconds(1).isNegative()) {
       write();
     }
@@ -231,7 +231,7 @@ public final class ChangeLogger implements SnapshotListener {
   }
 
   private void write() {
-    unwritten = false;
+    statusDirty = false;
     written = clock.instant();
     file.writeStatus(
         JsonObject.builder()

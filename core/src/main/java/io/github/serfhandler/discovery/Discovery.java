@@ -120,7 +120,7 @@ public final class Discovery {
   /**
    * Enables round-trip time estimates. They are fetched only while a file uses them.
    */
-  public void measure(NodeDistances by) {
+  public void enableDistances(NodeDistances by) {
     distances = by;
     for (FileSpec spec : specs) {
       try {
@@ -136,7 +136,7 @@ public final class Discovery {
    * Makes later snapshots include local services that are missing from this node's tags.
    * @param missing returns the healthy services that this node has announced but that its current tags no longer contain; must not block
    */
-  public void restoreOwn(Function<Node, List<ServiceRegistration>> missing) {
+  public void setMissingLocalServices(Function<Node, List<ServiceRegistration>> missing) {
     withoutTags = missing;
   }
 
@@ -145,7 +145,7 @@ public final class Discovery {
    * @param ofCatalog adds the registered data to a catalog; must not block
    * @param ofLost adds the registered data to an instance that is listed although no tags describe it
    */
-  public void complete(UnaryOperator<Catalog> ofCatalog, UnaryOperator<Instance> ofLost) {
+  public void setRegistrationOverlay(UnaryOperator<Catalog> ofCatalog, UnaryOperator<Instance> ofLost) {
     registered = ofCatalog;
     registeredOfLost = ofLost;
   }
@@ -302,7 +302,7 @@ public final class Discovery {
 
   private void writeProducts(Snapshot snapshot) {
     List<String> products =
-        selection.remembered(
+        selection.productsToSave(
             snapshot.catalog(), snapshot.self(), snapshot.subscription(), lastProducts);
     if (!products.equals(lastProducts)) {
       store.write(productsFile(confDir), (String.join(":", products) + "\n").getBytes(UTF_8));

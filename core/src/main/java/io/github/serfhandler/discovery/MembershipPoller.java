@@ -30,7 +30,7 @@ public final class MembershipPoller {
   /**
    * How much pause time may accumulate before steps are actually delayed.
    */
-  private static final long OWED_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long BURST_ALLOWANCE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Supplier<AgentStats> stats;
   private final Supplier<List<Member>> members;
@@ -62,7 +62,7 @@ public final class MembershipPoller {
   /**
    * The {@code nanoTime} at which the accumulated pause time will have elapsed.
    */
-  private long restedAt;
+  private long throttledUntil;
 
   /**
    * Creates a poller, which does nothing until the first {@link #step}.
@@ -91,7 +91,7 @@ public final class MembershipPoller {
     nextRead = now;
     nextPass = now;
     fastUntil = now;
-    restedAt = now;
+    throttledUntil = now;
   }
 
   /**
@@ -120,7 +120,7 @@ public final class MembershipPoller {
    */
   public Duration step() {
     long begin = nanoTime.getAsLong();
-    long pause = restedAt - OWED_NANOS - begin;
+    long pause = throttledUntil - BURST_ALLOWANCE_NANOS - begin;
     if (pause > 0) {
       return Duration.ofNanos(pause);
     }
@@ -129,7 +129,7 @@ public final class MembershipPoller {
       isStale = false;
       // A refresh skips the request to the Serf agent unless a read of the member list is due.
       boolean isKnown = known != null && !hinted && begin - nextRead < 0;
-      boolean changed = (stale && isKnown) || look(begin) || stale;
+      boolean changed = (stale && isKnown) || pollMembers(begin) || stale;
       if (changed || begin - nextPass >= 0) {
         pass();
       }
@@ -137,8 +137,8 @@ public final class MembershipPoller {
         long end = nanoTime.getAsLong();
         fastUntil = end + FAST_TIME.toNanos();
         if (lastChanged) {
-          long rest = Math.max(restedAt - begin, 0) + (1 + PAUSE_FACTOR) * (end - begin);
-          restedAt = Math.min(begin + rest, end + PAUSE_MAX.toNanos() + OWED_NANOS);
+          long rest = Math.max(throttledUntil - begin, 0) + (1 + PAUSE_FACTOR) * (end - begin);
+          throttledUntil = Math.min(begin + rest, end + PAUSE_MAX.toNanos() + BURST_ALLOWANCE_NANOS);
         }
       }
       lastChanged = changed;
@@ -154,7 +154,7 @@ public final class MembershipPoller {
    * Polls the Serf agent and returns whether the members have changed.
    */
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
-  private boolean look(long begin) {
+  private boolean pollMembers(long begin) {
     boolean due = hinted || begin - nextRead >= 0;
     if (!due || known == null) {
       AgentStats now = stats.get();

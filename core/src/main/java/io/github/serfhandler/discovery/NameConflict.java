@@ -28,17 +28,17 @@ import org.jspecify.annotations.Nullable;
  * <p>The Serf agents of the cluster vote on a conflict, and the agent that joined last exits about two seconds later. If systemd restarts it, this repeats every few seconds. The cause appears only in the logs of the Serf agents: in the log of the losing agent ({@link #reason}), and in the logs of the members that it tried to join ({@link #problems}). A conflict ends when the other machine has joined under another name or has stopped trying.
  */
 public final class NameConflict implements SnapshotListener, AutoCloseable {
-  private static final Duration NEW = Duration.ofSeconds(10);
+  private static final Duration STARTUP_WINDOW = Duration.ofSeconds(10);
 
   /**
    * How long a machine must claim the name of a live member before the conflict is reported. A machine that merely changed its address also claims its name, until the others notice that the old address is dead.
    */
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(20);
 
   /**
    * The maximum lifetime of a conflict after its last log line. The losing agent may restart only about every 15 s.
    */
-  private static final Duration LASTING = Duration.ofMinutes(1);
+  private static final Duration EXPIRY = Duration.ofMinutes(1);
 
   /**
    * How much later than expected the next join attempt may arrive.
@@ -48,7 +48,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   /**
    * On a new connection, the Serf agent replays its last log lines, however old, within this time.
    */
-  private static final Duration REPETITION = Duration.ofSeconds(1);
+  private static final Duration REPLAY_WINDOW = Duration.ofSeconds(1);
 
   /**
    * Bounds the number of tracked conflicts, because any sender can claim names.
@@ -99,8 +99,8 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
         return false;
       }
       // Serf writes no brackets around an IPv6 address here.
-      String place = Addresses.text(addr) + ":" + node.member().port();
-      return (place.equals(theirs) || place.equals(mine))
+      String endpoint = Addresses.text(addr) + ":" + node.member().port();
+      return (endpoint.equals(theirs) || endpoint.equals(mine))
           && !SafeText.escape(node.name()).equals(name);
     }
   }
@@ -113,16 +113,16 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
       return new Lines(first, next.last, Math.max(pause, next.last - last));
     }
 
-    boolean isLasting() {
-      return last - first >= PATIENCE.toNanos();
+    boolean isPersistent() {
+      return last - first >= GRACE_PERIOD.toNanos();
     }
 
     /**
      * Returns whether the conflict has expired or two expected join attempts have not occurred. The second test waits for the grace period, because the first lines do not reveal the interval.
      */
     boolean isOver(long now) {
-      return now - last >= LASTING.toNanos()
-          || (isLasting() && now - last >= 2 * pause + DELAY.toNanos());
+      return now - last >= EXPIRY.toNanos()
+          || (isPersistent() && now - last >= 2 * pause + DELAY.toNanos());
     }
   }
 
@@ -148,7 +148,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   @Override
   public void lost(SerfException cause, boolean wasReachable) {
-    if (wasReachable && !isWithin(NEW, reachedAt)) {
+    if (wasReachable && !isWithin(STARTUP_WINDOW, reachedAt)) {
       reason = "";
     }
   }
@@ -186,11 +186,11 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
           String name = SafeText.escape(conflict.group(1));
           String mine = SafeText.escape(conflict.group(2));
           String theirs = SafeText.escape(conflict.group(3));
-          if (conflict.group(1).equals(self) && isWithin(NEW, reachedAt)) {
+          if (conflict.group(1).equals(self) && isWithin(STARTUP_WINDOW, reachedAt)) {
             reason =
                 "the machine at %s has the node name %s, too, so the Serf agent of this one (%s) ends; give this machine another name: node_name in the configuration of Serf, or else its host name. If it has only got a new address, Serf can join in a minute"
                     .formatted(theirs, name, mine);
-          } else if (!isWithin(REPETITION, connectedAt) && !line.text().contains(DEAD)) {
+          } else if (!isWithin(REPLAY_WINDOW, connectedAt) && !line.text().contains(DEAD)) {
             add(new Conflict(name, mine, theirs));
           }
         }
@@ -221,7 +221,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   public synchronized List<Problem> problems() {
     forgetOld();
     return conflicts.entrySet().stream()
-        .filter(one -> one.getValue().isLasting())
+        .filter(one -> one.getValue().isPersistent())
         .map(one -> one.getKey().problem())
         .toList();
   }

@@ -38,7 +38,7 @@ public final class NodeDistances {
   /**
    * The time of the last request for each node, oldest first.
    */
-  private final LinkedHashMap<String, Long> asked = new LinkedHashMap<>();
+  private final LinkedHashMap<String, Long> lastRequested = new LinkedHashMap<>();
 
   private NodeDistances(
       Function<String, Optional<Coordinate>> agent, LongSupplier nanoTime, int maxCalls) {
@@ -52,7 +52,7 @@ public final class NodeDistances {
    * @param agent returns the coordinate of a node
    * @param nanoTime a monotonic clock in nanoseconds
    */
-  public static NodeDistances resident(
+  public static NodeDistances forDaemon(
       Function<String, Optional<Coordinate>> agent, LongSupplier nanoTime) {
     return new NodeDistances(agent, nanoTime, MAX_CALLS);
   }
@@ -75,13 +75,13 @@ public final class NodeDistances {
     }
     shown.remove("");
     shown.remove(self);
-    asked.keySet().retainAll(shown);
+    lastRequested.keySet().retainAll(shown);
     distances.keySet().retainAll(shown);
     List<String> due = due(shown);
     Optional<Coordinate> own = due.isEmpty() ? Optional.empty() : coordinate(self);
     for (String node : due) {
-      asked.remove(node);
-      asked.put(node, nanoTime.getAsLong());
+      lastRequested.remove(node);
+      lastRequested.put(node, nanoTime.getAsLong());
       if (own.isPresent()) {
         coordinate(node).ifPresent(there -> update(node, own.get(), there));
       }
@@ -92,8 +92,8 @@ public final class NodeDistances {
   private List<String> due(Set<String> shown) {
     long pause = Math.max(INTERVAL_NANOS, shown.size() * INTERVAL_PER_NODE_NANOS);
     long now = nanoTime.getAsLong();
-    shown.forEach(node -> asked.putIfAbsent(node, now - pause));
-    return asked.entrySet().stream()
+    shown.forEach(node -> lastRequested.putIfAbsent(node, now - pause));
+    return lastRequested.entrySet().stream()
         .filter(node -> now - node.getValue() >= pause)
         .limit(maxCalls)
         .map(Map.Entry::getKey)

@@ -88,7 +88,7 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
   /**
    * Returns the product list to save as a fallback for later passes. This is the current list, unless that is {@link #isIncomplete incomplete} or the settings name every product; then {@code last} is returned. The default product stays first even while no node has it, because it may return.
    */
-  List<String> remembered(
+  List<String> productsToSave(
       Catalog catalog, String agentName, ProductSubscription shown, List<String> last) {
     boolean isFixed = products.isPresent() && !products.get().contains(ProductSubscription.ALL);
     if (isFixed || isIncomplete(catalog, agentName)) {

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * <p>For example, HAProxy prints five lines about one wrong keyword, which this class reduces to {@code line 12: unknown keyword 'foo' in 'global' section}. Process IDs and timestamps are removed, so that nodes with the same fault report identical text.
  */
 public final class Cause {
-  private static final List<String> SIGNS =
+  private static final List<String> ERROR_WORDS =
       List.of(
           "error",
           "alert",
@@ -43,7 +43,7 @@ public final class Cause {
    */
   private static final Pattern FRAME = Pattern.compile("^ +(?:File \"|at )");
 
-  private static final Pattern PLACE = Pattern.compile("^(?:parsing )?\\[[^]]*:(\\d+)] : ");
+  private static final Pattern LOCATION = Pattern.compile("^(?:parsing )?\\[[^]]*:(\\d+)] : ");
 
   private Cause() {}
 
@@ -64,7 +64,7 @@ public final class Cause {
       cause.append(' ').append(output.get(i).strip());
     }
     String text = PREFIX.matcher(cause).replaceFirst("");
-    return PLACE.matcher(text).replaceFirst("line $1: ").strip();
+    return LOCATION.matcher(text).replaceFirst("line $1: ").strip();
   }
 
   /**
@@ -111,6 +111,6 @@ public final class Cause {
     String text = line.toLowerCase(Locale.ROOT);
     return !FRAME.matcher(line).find()
         && !text.startsWith("traceback ")
-        && SIGNS.stream().anyMatch(text::contains);
+        && ERROR_WORDS.stream().anyMatch(text::contains);
   }
 }

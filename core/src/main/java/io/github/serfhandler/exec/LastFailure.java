@@ -51,7 +51,7 @@ public final class LastFailure {
   }
 
   /** Returns whether the last attempt succeeded. */
-  public boolean isSolved() {
+  public boolean isClear() {
     return text.isEmpty();
   }
 
@@ -59,8 +59,8 @@ public final class LastFailure {
    * Clears the failure after a success, and returns whether there was one.
    */
   @CanIgnoreReturnValue
-  public boolean solve() {
-    boolean solved = !isSolved();
+  public boolean clear() {
+    boolean solved = !isClear();
     text = "";
     output = "";
     cause = "";

@@ -19,22 +19,22 @@ public final class OwnRestart {
   /**
    * Returns whether this process has child processes and all of them are waiting for it to exit.
    */
-  public static boolean isAwaited() {
+  public static boolean hasOnlyRestartChildren() {
     List<ProcessHandle> programs = ProcessHandle.current().children().toList();
-    return !programs.isEmpty() && programs.stream().allMatch(OwnRestart::isPartOf);
+    return !programs.isEmpty() && programs.stream().allMatch(OwnRestart::isRestarting);
   }
 
   /**
    * Returns whether a process or one of its descendants is restarting or stopping serf-handler.
    */
-  static boolean isPartOf(ProcessHandle program) {
+  static boolean isRestarting(ProcessHandle program) {
     return Stream.concat(Stream.of(program), program.descendants()).anyMatch(OwnRestart::restarts);
   }
 
   /**
    * Starts a helper process that drains a program's output. Otherwise the pipe would close when this process exits, and the program would die on its next write, for example {@code supervisorctl} between the stop and the start.
    */
-  static void keepOutput(Process program) {
+  static void drainOutput(Process program) {
     String script =
         "exec 3</proc/%d/fd/1 && echo && exec cat <&3 >/dev/null".formatted(program.pid());
     try {

@@ -28,7 +28,7 @@ public record Program(
   public static final String FILE = "{}";
 
   private static final Pattern IN_SCRIPT = Pattern.compile("'[^']*'|\"\\{}\"|\\{}");
-  private static final Pattern OF_OTHERS = Pattern.compile("\\s-exec\\s|\\s-I ?\\{}");
+  private static final Pattern FIND_OR_XARGS = Pattern.compile("\\s-exec\\s|\\s-I ?\\{}");
 
   /**
    * Validates the components.
@@ -91,7 +91,7 @@ public record Program(
       if (isArgument) {
         all.set(i, argument.equals(FILE) ? path : argument);
       } else if (i == 2 && isShell(argv)) {
-        all.set(i, OF_OTHERS.matcher(argument).find() ? argument : inScript(argument, path));
+        all.set(i, FIND_OR_XARGS.matcher(argument).find() ? argument : inScript(argument, path));
       } else if (argument.startsWith("-") && argument.endsWith(FILE)) {
         all.set(i, argument.substring(0, argument.length() - FILE.length()) + path);
       }

@@ -37,12 +37,12 @@ public class ProgramRunner {
   /**
    * The longest time that a call needs to return after a timeout or an interrupt.
    */
-  public static final Duration END = TERM_TIMEOUT.plus(KILL_TIMEOUT).plus(OUTPUT_TIMEOUT);
+  public static final Duration MAX_TERMINATION_TIME = TERM_TIMEOUT.plus(KILL_TIMEOUT).plus(OUTPUT_TIMEOUT);
 
   /**
    * Empty standard input.
    */
-  public static final byte[] NOTHING = new byte[0];
+  public static final byte[] NO_INPUT = new byte[0];
 
   private static final int OUTPUT_BYTES = 64 * 1024;
   private static final int OUTPUT_LINES = 5;
@@ -126,7 +126,7 @@ public class ProgramRunner {
    * @param keepsOutput whether to capture the output in a temporary file, if there is space for one; a program that keeps running then writes to a deleted file
    * @throws InterruptedException if the thread was interrupted
    */
-  public ProgramResult runOrLeave(Program program, byte[] input, boolean keepsOutput)
+  public ProgramResult runWithoutKilling(Program program, byte[] input, boolean keepsOutput)
       throws InterruptedException {
     long begin = System.nanoTime();
     ProcessBuilder builder = builder(program);
@@ -229,8 +229,8 @@ public class ProgramRunner {
       }
       reader.join(OUTPUT_TIMEOUT.toMillis());
     } catch (InterruptedException e) {
-      if (OwnRestart.isPartOf(process.toHandle())) {
-        OwnRestart.keepOutput(process);
+      if (OwnRestart.isRestarting(process.toHandle())) {
+        OwnRestart.drainOutput(process);
         return new ProgramResult(ProgramResult.End.EXITED, 0, since(begin), List.of(), "");
       }
       kill(process);
@@ -285,7 +285,7 @@ public class ProgramRunner {
     ProcessBuilder builder = new ProcessBuilder(program.argv()).redirectErrorStream(true);
     program
         .directory()
-        .or(ProgramRunner::remadeDirectory)
+        .or(ProgramRunner::recreatedWorkingDirectory)
         .map(Path::toFile)
         .ifPresent(builder::directory);
     Map<String, String> own = program.environment();
@@ -294,7 +294,7 @@ public class ProgramRunner {
     Iterator<String> names = environment.keySet().iterator();
     while (names.hasNext()) {
       String name = names.next();
-      if (isSecret(name) || (handlesEvent && !own.containsKey(name) && isOfEvent(name))) {
+      if (isSecret(name) || (handlesEvent && !own.containsKey(name) && isEventVariable(name))) {
         names.remove();
       }
     }
@@ -312,7 +312,7 @@ public class ProgramRunner {
   /**
    * Returns the path of the initial working directory if that directory was deleted and then recreated, as often happens to a service's directory. In a deleted working directory, shells print errors and Java does not start.
    */
-  private static Optional<Path> remadeDirectory() {
+  private static Optional<Path> recreatedWorkingDirectory() {
     try {
       Path present = Files.readSymbolicLink(Path.of("/proc/self/cwd"));
       return present.toString().endsWith(" (deleted)")
@@ -344,7 +344,7 @@ public class ProgramRunner {
   /**
    * Returns whether a variable describes a Serf event. This process inherits such variables if the Serf agent started it as an event handler.
    */
-  private static boolean isOfEvent(String name) {
+  private static boolean isEventVariable(String name) {
     return name.startsWith("SERF_SELF_")
         || name.startsWith("SERF_TAG_")
         || name.startsWith("SERF_USER_")

@@ -176,7 +176,7 @@ public final class Directories {
     if (!OPENING.tryAcquire()) {
       throw FileStat.problem(file, "too many files of other users were replaced by pipes");
     }
-    try (SecureDirectoryStream<Path> open = PrivateDirectory.hold(directory)) {
+    try (SecureDirectoryStream<Path> open = PrivateDirectory.openHandle(directory)) {
       Path unused = PrivateDirectory.descriptor(directory, open);
       return (FileChannel) open.newByteChannel(file.getFileName(), options);
     } catch (AccessDeniedException e) {

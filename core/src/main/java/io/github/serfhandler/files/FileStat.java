@@ -72,7 +72,7 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
    * Parses a string produced by {@link #access}; empty if it is malformed.
    * @param text the saved attributes of a file that has since been removed
    */
-  static Optional<FileStat> ofAccess(String text) {
+  static Optional<FileStat> parseAccess(String text) {
     int owner = text.indexOf(' ') + 1;
     int group = text.indexOf(' ', owner) + 1;
     if (owner == 0 || group == 0) {
@@ -164,7 +164,7 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
    * Copies this owner and group to a new file, and returns whether the file has both afterwards.
    * @param now the current attributes of the new file
    */
-  boolean giveOwnerTo(Path file, FileStat now) {
+  boolean copyOwnerTo(Path file, FileStat now) {
     // Set the group first: users may change it to one of their groups, but may not change the owner.
     boolean hasGroup = setIfChanged(file, "unix:gid", gid, now.gid);
     return setIfChanged(file, "unix:uid", uid, now.uid) && hasGroup;

@@ -31,7 +31,7 @@ public final class Originals {
   /**
    * The suffix of a backup file. No program reads files with this extension.
    */
-  static final String ENDING = ".before-serf-handler";
+  static final String BACKUP_SUFFIX = ".before-serf-handler";
 
   private static final int MAX_COPIES = 99;
   private static final int MAX_LIST_BYTES = 1024 * 1024;
@@ -244,7 +244,7 @@ public final class Originals {
   }
 
   private static Path copyName(Path file, int number) {
-    return file.resolveSibling(file.getFileName() + ENDING + (number == 1 ? "" : "." + number));
+    return file.resolveSibling(file.getFileName() + BACKUP_SUFFIX + (number == 1 ? "" : "." + number));
   }
 
   private static void copyTo(Path copy, Path file, boolean link) throws IOException {

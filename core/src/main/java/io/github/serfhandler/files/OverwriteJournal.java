@@ -62,7 +62,7 @@ public final class OverwriteJournal {
         ByteBuffer next = ByteBuffer.wrap(recorded.get());
         byte[] old = new byte[Math.min(next.getInt(), next.remaining())];
         next.get(old);
-        if (isMixture(now.get(), old, next.slice())) {
+        if (isTornWrite(now.get(), old, next.slice())) {
           try (FileChannel channel =
               Directories.open(SafePath.of(target), Set.of(StandardOpenOption.WRITE))) {
             FileContents.overwrite(channel, ByteBuffer.wrap(old));
@@ -78,7 +78,7 @@ public final class OverwriteJournal {
   /**
    * Returns whether the content looks like a torn write: every byte is the old byte, the new byte, or zero because it never reached the disk.
    */
-  private static boolean isMixture(byte[] now, byte[] old, ByteBuffer next) {
+  private static boolean isTornWrite(byte[] now, byte[] old, ByteBuffer next) {
     if (now.length > Math.max(old.length, next.remaining())) {
       return false;
     }

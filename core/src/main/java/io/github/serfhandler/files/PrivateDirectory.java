@@ -33,15 +33,15 @@ final class PrivateDirectory implements AutoCloseable {
   /**
    * A path to this directory that other users cannot redirect.
    */
-  private final Path held;
+  private final Path pinnedPath;
 
   private final @Nullable DirectoryStream<Path> open;
   private final FileStat parent;
 
   private PrivateDirectory(
-      Path path, Path held, @Nullable DirectoryStream<Path> open, FileStat parent) {
+      Path path, Path pinnedPath, @Nullable DirectoryStream<Path> open, FileStat parent) {
     this.path = path;
-    this.held = held;
+    this.pinnedPath = pinnedPath;
     this.open = open;
     this.parent = parent;
   }
@@ -76,7 +76,7 @@ final class PrivateDirectory implements AutoCloseable {
    */
   static void remove(Path path) throws IOException {
     try (PrivateDirectory left = open(path, true);
-        DirectoryStream<Path> files = Files.newDirectoryStream(left.held, TempFiles.PREFIX + "*")) {
+        DirectoryStream<Path> files = Files.newDirectoryStream(left.pinnedPath, TempFiles.PREFIX + "*")) {
       for (Path file : files) {
         Files.deleteIfExists(file);
       }
@@ -87,14 +87,14 @@ final class PrivateDirectory implements AutoCloseable {
     if (!shared) {
       return new PrivateDirectory(path, path, null, FileStat.read(SafePath.parent(path)));
     }
-    SecureDirectoryStream<Path> open = hold(path);
+    SecureDirectoryStream<Path> open = openHandle(path);
     try {
-      Path held = descriptor(path, open);
-      FileStat now = FileStat.read(held);
+      Path pinnedPath = descriptor(path, open);
+      FileStat now = FileStat.read(pinnedPath);
       if (!now.isOwn() || (now.permissions() & 0777) != 0700) {
         throw FileStat.problem(path, "it was replaced right after its creation");
       }
-      return new PrivateDirectory(path, held, open, FileStat.read(held.resolve("..")));
+      return new PrivateDirectory(path, pinnedPath, open, FileStat.read(pinnedPath.resolve("..")));
     } catch (IOException e) {
       open.close();
       throw e;
@@ -105,7 +105,7 @@ final class PrivateDirectory implements AutoCloseable {
    * Opens a directory handle, which keeps referring to the same directory even if the path is redirected.
    */
   @SuppressWarnings("StreamResourceLeak") // The caller closes it.
-  static SecureDirectoryStream<Path> hold(Path directory) throws IOException {
+  static SecureDirectoryStream<Path> openHandle(Path directory) throws IOException {
     // Appending "." prevents blocking if the directory was replaced with a pipe.
     DirectoryStream<Path> open = Files.newDirectoryStream(directory.resolve("."));
     if (open instanceof SecureDirectoryStream<Path> secure) {
@@ -154,7 +154,7 @@ final class PrivateDirectory implements AutoCloseable {
   /**
    * Returns the attributes of the parent directory if its owner must own new files; empty if the current user owns them.
    */
-  Optional<FileStat> heir() {
+  Optional<FileStat> inheritedOwner() {
     return FileStat.isRoot() && !parent.isOwn() ? Optional.of(parent) : Optional.empty();
   }
 
@@ -162,14 +162,14 @@ final class PrivateDirectory implements AutoCloseable {
    * Returns an unused path in this directory.
    */
   Path newName() throws IOException {
-    return held.resolve(randomName());
+    return pinnedPath.resolve(randomName());
   }
 
   /**
    * Returns the path of an entry in the target's directory.
    */
   Path beside(Path name) {
-    return open == null ? path.resolveSibling(name) : held.resolve("..").resolve(name);
+    return open == null ? path.resolveSibling(name) : pinnedPath.resolve("..").resolve(name);
   }
 
   /**
@@ -177,8 +177,8 @@ final class PrivateDirectory implements AutoCloseable {
    */
   void makeDirectory(Path name) throws IOException {
     Path made = Files.createDirectory(newName());
-    giveToHeir(made);
-    if (heir().isPresent()) {
+    applyInheritedOwner(made);
+    if (inheritedOwner().isPresent()) {
       Files.setAttribute(made, "unix:mode", parent.permissions() & 0777, LinkOption.NOFOLLOW_LINKS);
     }
     try {
@@ -197,7 +197,7 @@ final class PrivateDirectory implements AutoCloseable {
   void makeFile(Path name, FileAttribute<?>... attributes) throws IOException {
     Path made = Files.createFile(newName(), attributes);
     try {
-      giveToHeir(made);
+      applyInheritedOwner(made);
       Files.createLink(beside(name), made); // A rename would replace another process's lock file.
     } catch (FileAlreadyExistsException e) {
       // Another process created the file first.
@@ -206,10 +206,10 @@ final class PrivateDirectory implements AutoCloseable {
     }
   }
 
-  private void giveToHeir(Path made) throws IOException {
-    if (heir().isPresent()) {
+  private void applyInheritedOwner(Path made) throws IOException {
+    if (inheritedOwner().isPresent()) {
       boolean unused =
-          heir().get().giveOwnerTo(made, FileStat.read(made, LinkOption.NOFOLLOW_LINKS));
+          inheritedOwner().get().copyOwnerTo(made, FileStat.read(made, LinkOption.NOFOLLOW_LINKS));
     }
   }
 

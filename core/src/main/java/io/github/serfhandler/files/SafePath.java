@@ -30,7 +30,7 @@ public record SafePath(Path file, boolean shared) {
   /**
    * A cache of directories whose paths contain no links and can be changed only by root and the current user.
    */
-  private static final Map<Path, Known> KNOWN = new ConcurrentHashMap<>();
+  private static final Map<Path, Known> CACHE = new ConcurrentHashMap<>();
 
   private record Known(Path path, FileStat stat, long readAt) {}
 
@@ -64,7 +64,7 @@ public record SafePath(Path file, boolean shared) {
   private static SafePath resolve(Path path, boolean followLast) throws IOException {
     Path absolute = path.toAbsolutePath();
     Path parent = absolute.getParent();
-    Known known = parent == null ? null : KNOWN.get(parent);
+    Known known = parent == null ? null : CACHE.get(parent);
     if (known != null && System.nanoTime() - known.readAt >= MAX_AGE_NANOS) {
       known = null;
     }
@@ -83,10 +83,10 @@ public record SafePath(Path file, boolean shared) {
     int links = 0;
     while (!names.isEmpty()) {
       if (known == null && !shared && !untrusted && links == 0 && current.equals(parent)) {
-        if (KNOWN.size() >= MAX_KNOWN) {
-          KNOWN.clear();
+        if (CACHE.size() >= MAX_KNOWN) {
+          CACHE.clear();
         }
-        KNOWN.put(current, new Known(current, directory, System.nanoTime()));
+        CACHE.put(current, new Known(current, directory, System.nanoTime()));
       }
       Path next = current.resolve(names.pop()).normalize();
       if (next.equals(current) || current.startsWith(next)) { // "." and ".."

@@ -67,7 +67,7 @@ public final class StagedFile implements AutoCloseable {
   /**
    * The attributes from which the new file takes its mode and owner: those of the existing file, or the saved ones of a removed file.
    */
-  private final Optional<FileStat> model;
+  private final Optional<FileStat> inheritedAttributes;
 
   /**
    * The directory that contains the temporary file; null if there is no temporary file.
@@ -103,7 +103,7 @@ public final class StagedFile implements AutoCloseable {
     this.existing = existing;
     this.bytes = bytes;
     this.options = options;
-    this.model = existing.isPresent() ? existing : FileStat.ofAccess(options.earlier);
+    this.inheritedAttributes = existing.isPresent() ? existing : FileStat.parseAccess(options.earlier);
     SafePath parent = target.parent();
     boolean overwrites =
         existing.isPresent()
@@ -168,7 +168,7 @@ public final class StagedFile implements AutoCloseable {
     if (copies && copyOldFile(own)) {
       Path unused = Files.setLastModifiedTime(temp, FileTime.from(Instant.now()));
     } else {
-      boolean isPrivate = options.secret || model.isPresent() || !options.access.isAsItIs();
+      boolean isPrivate = options.secret || inheritedAttributes.isPresent() || !options.access.isAsItIs();
       Path unused = Files.createFile(temp, isPrivate ? PRIVATE : BY_UMASK);
     }
     return FileChannel.open(
@@ -182,14 +182,14 @@ public final class StagedFile implements AutoCloseable {
    * Gives the new file the mode and owner of the old one, and then applies those that the caller requested.
    */
   private void setAccess(PrivateDirectory own) throws IOException {
-    Optional<FileStat> like = model.isPresent() ? model : own.heir();
+    Optional<FileStat> like = inheritedAttributes.isPresent() ? inheritedAttributes : own.inheritedOwner();
     if (like.isPresent()) {
       FileStat old = like.get();
       FileStat now = FileStat.read(temp, LinkOption.NOFOLLOW_LINKS);
-      boolean keptOwner = old.giveOwnerTo(temp, now);
+      boolean keptOwner = old.copyOwnerTo(temp, now);
       boolean keptMode = true;
       // Skip this if a mode was requested, because the old mode could be more permissive.
-      if (model.isPresent() && options.access.mode().isEmpty()) {
+      if (inheritedAttributes.isPresent() && options.access.mode().isEmpty()) {
         // Set the mode after chown, which clears the set-id bits. Keep those bits only if the owner was kept.
         int mode = keptOwner ? old.permissions() : old.permissions() & ~SET_ID_BITS;
         if (now.uid() != old.uid() || now.gid() != old.gid()) {
@@ -197,7 +197,7 @@ public final class StagedFile implements AutoCloseable {
         }
         keptMode = FileStat.setIfChanged(temp, "unix:mode", mode, now.permissions());
       }
-      if (model.isEmpty() && !options.secret && options.access.isAsItIs()) {
+      if (inheritedAttributes.isEmpty() && !options.secret && options.access.isAsItIs()) {
         keptMode = FileStat.setIfChanged(temp, "unix:mode", old.permissions() & 0666, -1);
       }
       if (!keptOwner || !keptMode) {

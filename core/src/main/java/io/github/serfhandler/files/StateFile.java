@@ -19,7 +19,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file in serf-handler's state directory, {@link #FOLDER}, that is rewritten when its content changes. No other process may modify it. Errors are logged and not thrown, except by {@link #keep}. Not thread-safe.
+ * A file in serf-handler's state directory, {@link #FOLDER}, that is rewritten when its content changes. No other process may modify it. Errors are logged and not thrown, except by {@link #writeOrThrow}. Not thread-safe.
  */
 public final class StateFile {
   /**
@@ -116,7 +116,7 @@ public final class StateFile {
    * Like {@link #write}, but throws on failure, for callers that confirm to a client that the text was persisted.
    * @throws StoreException if the file cannot be written; the previous text then remains the desired content
    */
-  public void keep(String text) {
+  public void writeOrThrow(String text) {
     String before = latest;
     latest = text;
     try {

@@ -68,19 +68,19 @@ public class BalancedConsumerHandler extends ConsumerHandler {
   protected void servicesChanged(View view) throws Exception {
     if (reload != null) {
       reload.reload(view);
-      boolean unused = Files.deleteIfExists(firstMarker());
+      boolean unused = Files.deleteIfExists(legacyMarker());
     }
   }
 
   @Override
   boolean isPending() {
-    return super.isPending() || (reload != null && Files.exists(firstMarker()));
+    return super.isPending() || (reload != null && Files.exists(legacyMarker()));
   }
 
   /**
    * Returns the legacy marker file that exists while a reload is pending.
    */
-  private Path firstMarker() {
+  private Path legacyMarker() {
     String name = name().replaceAll("[^a-zA-Z0-9]", "_");
     return node()
         .confDir()

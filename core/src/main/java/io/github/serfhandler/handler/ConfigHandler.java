@@ -80,12 +80,12 @@ public class ConfigHandler extends SerfHandler {
 
     @Override
     public void handle(UserEvent event) throws InterruptedException {
-      Payload unused = take(kind, event.payload(), "event");
+      Payload unused = handleMessage(kind, event.payload(), "event");
     }
 
     @Override
     public @Nullable Payload answer(QueryEvent query) throws InterruptedException {
-      return take(kind, query.payload(), "query");
+      return handleMessage(kind, query.payload(), "query");
     }
   }
 
@@ -102,7 +102,7 @@ public class ConfigHandler extends SerfHandler {
     return rejected.get();
   }
 
-  private @Nullable Payload take(ConfigEvent kind, Payload payload, String origin)
+  private @Nullable Payload handleMessage(ConfigEvent kind, Payload payload, String origin)
       throws InterruptedException {
     try {
       if (kind == ConfigEvent.DIGEST) {

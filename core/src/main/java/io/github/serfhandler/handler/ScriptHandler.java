@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a script for the events that match its filter. Called by one thread at a time.
  * <p>The script receives the same arguments, environment and standard input as under Serf ({@code invoke.go}, 0.9.4); {@code docs/reference/handlers.md} lists them. If it exits with status 0, its output is the response to a query. Any other status causes a {@link HandlerException}.
- * <p>An interrupt terminates the script within {@link ProgramRunner#END}.
+ * <p>An interrupt terminates the script within {@link ProgramRunner#MAX_TERMINATION_TIME}.
  */
 public final class ScriptHandler implements Handler {
   /**

@@ -49,9 +49,9 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
    */
   record Server(Instance instance, String name, int weight, boolean checked, boolean down) {
     /**
-     * Returns the address and port in the format of {@link RunningServer#place}.
+     * Returns the address and port in the format of {@link RunningServer#endpoint}.
      */
-    String place() {
+    String endpoint() {
       return Addresses.text(instance.addr()) + ' ' + instance.port();
     }
   }
@@ -108,13 +108,13 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
       }
     }
     List<Server> servers = new ArrayList<>(instances.size());
-    Set<InetSocketAddress> places = new HashSet<>();
+    Set<InetSocketAddress> endpoints = new HashSet<>();
     Set<String> names = new HashSet<>();
     List<String> checks = new ArrayList<>(instances.size());
     for (Instance instance : instances) {
       // An endpoint listed under two names would receive twice its share of traffic.
-      InetSocketAddress place = new InetSocketAddress(instance.addr(), instance.port());
-      if (!places.add(place)) {
+      InetSocketAddress endpoint = new InetSocketAddress(instance.addr(), instance.port());
+      if (!endpoints.add(endpoint)) {
         continue;
       }
       ServiceRegistration registration = instance.source();
@@ -126,7 +126,7 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
       if (!names.add(name)) { // A node may have several addresses with one port.
         name += "-" + Addresses.text(instance.addr()).replace(':', '_');
       }
-      boolean down = anyDown && !inService.contains(place);
+      boolean down = anyDown && !inService.contains(endpoint);
       servers.add(new Server(instance, name, down ? 0 : registration.weight(), checked, down));
     }
     return new Backend(

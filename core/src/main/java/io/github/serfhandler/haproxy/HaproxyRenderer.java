@@ -33,7 +33,7 @@ public final class HaproxyRenderer implements Renderer {
   /**
    * The placeholder address of spare servers, on which nothing listens. It is not {@code 0.0.0.0}, because HAProxy would then use the address that the client connected to.
    */
-  private static final String NOWHERE = "127.0.0.1:1";
+  private static final String PLACEHOLDER_ADDRESS = "127.0.0.1:1";
 
   /**
    * The {@code head} value that means that HAProxy loads {@code global} and {@code defaults} from another file.
@@ -89,7 +89,7 @@ public final class HaproxyRenderer implements Renderer {
 
   @Override
   public void prepare() {
-    String unused = opening();
+    String unused = globalSections();
   }
 
   @Override
@@ -128,21 +128,21 @@ public final class HaproxyRenderer implements Renderer {
             settings,
             snapshot,
             services -> written.ifPresent(before -> before.addTo(services, settings::has)));
-    String opening = opening();
+    String globalSections = globalSections();
     String socket =
         settings
             .socket()
-            .filter(path -> !hasSocket(opening, path))
+            .filter(path -> !hasSocket(globalSections, path))
             .map(path -> "    stats socket " + path + " mode 600 level admin\n")
             .orElse("");
-    List<String> fixed = new ArrayList<>(List.of(opening, socket));
+    List<String> fixed = new ArrayList<>(List.of(globalSections, socket));
     for (Backend backend : backends) {
       fixed.add(head(backend));
       fixed.add(spares(backend));
     }
     Iterator<String> parts = fixed.listIterator(2);
     out.ascii("# Written by serf-handler, which replaces it when the cluster changes.\n");
-    out.raw(opening.getBytes(ISO_8859_1));
+    out.raw(globalSections.getBytes(ISO_8859_1));
     out.ascii("\nglobal\n").ascii(socket);
     out.ascii("    setenv ").ascii(variable(settings)).ascii(' ');
     out.ascii(Backend.hash(String.join("\0", fixed) + "\0")).ascii('\n');
@@ -187,7 +187,7 @@ public final class HaproxyRenderer implements Renderer {
   }
 
   /** Returns the {@code global} and {@code defaults} sections. */
-  private String opening() {
+  private String globalSections() {
     if (settings.head().isPresent()) {
       headRead = FileFingerprint.of(settings.head().get());
       return read(settings.head().get());
@@ -236,10 +236,10 @@ public final class HaproxyRenderer implements Renderer {
     }
   }
 
-  private static boolean hasSocket(String opening, Path socket) {
+  private static boolean hasSocket(String globalSections, Path socket) {
     String path = Pattern.quote(socket.toString());
     return Pattern.compile("(?m)^[ \t]*stats[ \t]+socket[ \t]+(?:unix@)?" + path + "(?!\\S)")
-        .matcher(opening)
+        .matcher(globalSections)
         .find();
   }
 
@@ -278,7 +278,7 @@ public final class HaproxyRenderer implements Renderer {
   private String spares(Backend backend) {
     StringBuilder out = new StringBuilder(settings.slots() * 50);
     for (int i = 1; i <= settings.slots(); i++) {
-      out.append("    server spare").append(i).append(' ').append(NOWHERE);
+      out.append("    server spare").append(i).append(' ').append(PLACEHOLDER_ADDRESS);
       out.append(" weight 0").append(backend.checked() ? " check" : "").append(" disabled\n");
     }
     return out.toString();

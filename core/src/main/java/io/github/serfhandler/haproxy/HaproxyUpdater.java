@@ -67,7 +67,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   /**
    * How long a server must fail HAProxy's check before it is reported as unreachable. By then, its own node would have detected a failure of the service itself.
    */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
   /**
    * Matches a check that received 400 Bad Request or 421 Misdirected Request.
@@ -94,9 +94,9 @@ public final class HaproxyUpdater implements LiveUpdate {
   /**
    * The time since which each server has been failing HAProxy's check, keyed by {@link RunningServer#path}.
    */
-  private final Map<String, Long> stoppedSince = new HashMap<>();
+  private final Map<String, Long> failingSince = new HashMap<>();
 
-  private boolean hasLooked;
+  private boolean hasPolled;
 
   /**
    * Creates an updater.
@@ -137,7 +137,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     do {
       state = socket.send("show servers state");
       List<RunningServer> actual = RuntimeResponses.servers(state);
-      plan = new UpdatePlan(desired, actual, finishing(snapshot, actual));
+      plan = new UpdatePlan(desired, actual, mayDrain(snapshot, actual));
       Optional<String> unapplied = plan.addresses.stream().filter(done::contains).findFirst();
       if (unapplied.isEmpty()) {
         socket.run(plan.commands);
@@ -160,7 +160,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     List<Unreached> unreached = unreached(desired, RuntimeResponses.servers(state));
     return new Result(
         !current || plan.needsReload(),
-        Optional.of(plan.draining.isEmpty() && stoppedSince.isEmpty() ? DELAY : SHORT_DELAY),
+        Optional.of(plan.draining.isEmpty() && failingSince.isEmpty() ? DELAY : SHORT_DELAY),
         isNew ? problem : SafeText.shorten(String.join(", ", done), MAX_LOGGED),
         unreached);
   }
@@ -180,24 +180,24 @@ public final class HaproxyUpdater implements LiveUpdate {
           .filter(server -> server.checked() && !server.down())
           // The instance's own node already reports why it is down.
           .filter(server -> !server.instance().source().down())
-          .forEach(server -> nodes.put(server.place(), server.instance().node()));
+          .forEach(server -> nodes.put(server.endpoint(), server.instance().node()));
       SortedMap<String, String> reasons = new TreeMap<>();
       SortedMap<String, String> rejections = new TreeMap<>();
       for (RunningServer server : actual) {
-        String node = nodes.get(server.place());
-        if (node == null || !server.backend().equals(backend.name()) || server.isOut()) {
+        String node = nodes.get(server.endpoint());
+        if (node == null || !server.backend().equals(backend.name()) || server.isOutOfRotation()) {
           continue;
         }
         String check = checks.getOrDefault(server.path(), "");
         if (server.stopped()) {
           stopped.add(server.path());
           // A failure that predates this process gets no further grace period.
-          stoppedSince.putIfAbsent(server.path(), hasLooked ? now : now - PATIENCE.toNanos());
+          failingSince.putIfAbsent(server.path(), hasPolled ? now : now - GRACE_PERIOD.toNanos());
         }
-        long since = server.stopped() ? stoppedSince.getOrDefault(server.path(), now) : now;
+        long since = server.stopped() ? failingSince.getOrDefault(server.path(), now) : now;
         if (REJECTED.matcher(check).find()) {
           rejections.put(node, LegacyReasons.write(cause(check)));
-        } else if (now - since >= PATIENCE.toNanos()) {
+        } else if (now - since >= GRACE_PERIOD.toNanos()) {
           reasons.put(node, LegacyReasons.write(cause(check)));
         }
       }
@@ -209,8 +209,8 @@ public final class HaproxyUpdater implements LiveUpdate {
         unreached.add(new Unreached(service, rejections, /* isRejected= */ true));
       }
     }
-    stoppedSince.keySet().retainAll(stopped);
-    hasLooked = true;
+    failingSince.keySet().retainAll(stopped);
+    hasPolled = true;
     return unreached;
   }
 
@@ -250,7 +250,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     Map<String, RunningServer> servers = new HashMap<>();
     for (RunningServer server : RuntimeResponses.servers(socket.send("show servers state"))) {
       if (server.backend().equals(backend)) {
-        servers.merge(server.place(), server, (one, other) -> one.isOut() ? other : one);
+        servers.merge(server.endpoint(), server, (one, other) -> one.isOutOfRotation() ? other : one);
       }
     }
     Map<String, String> checks = RuntimeResponses.checks(socket.send("show stat -1 4 -1"));
@@ -269,7 +269,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       return Optional.of(problem("HAProxy has no server for it in " + backend));
     }
     String path = server.path();
-    if (server.isOut()) {
+    if (server.isOutOfRotation()) {
       String state =
           "HAProxy keeps %s %s".formatted(path, server.isMaint() ? "in maintenance" : "drained");
       // Weight 0 marks a server that serf-handler took out of rotation; see UpdatePlan.
@@ -339,7 +339,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   /**
    * Returns a predicate for the unwanted servers that may finish their connections. A server qualifies if its node left gracefully, or is alive and no longer announces the instance. It stops qualifying when it has no connections or the drain timeout has expired.
    */
-  private Predicate<RunningServer> finishing(Snapshot snapshot, List<RunningServer> actual)
+  private Predicate<RunningServer> mayDrain(Snapshot snapshot, List<RunningServer> actual)
       throws LiveUpdateException, InterruptedException {
     Set<String> graceful = new HashSet<>();
     for (Node node : snapshot.catalog().nodes()) {
@@ -372,6 +372,6 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   private static String key(RunningServer server) {
-    return server.path() + ' ' + server.place();
+    return server.path() + ' ' + server.endpoint();
   }
 }

@@ -40,7 +40,7 @@ record RunningServer(
   /**
    * Returns whether the server was forced into maintenance or drain.
    */
-  boolean isOut() {
+  boolean isOutOfRotation() {
     return forced() != 0;
   }
 
@@ -75,7 +75,7 @@ record RunningServer(
   /**
    * Returns the address and port, separated by a space.
    */
-  String place() {
+  String endpoint() {
     return addr + ' ' + port;
   }
 }

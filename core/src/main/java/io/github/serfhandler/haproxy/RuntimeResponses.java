@@ -40,7 +40,7 @@ final class RuntimeResponses {
     private LiveUpdateException invalid(String name) {
       return new LiveUpdateException(
           "HAProxy's state of a server has no valid %s: \"%s\"; reload HAProxy by hand, and report its version"
-              .formatted(name, shown(String.join(" ", fields))));
+              .formatted(name, excerpt(String.join(" ", fields))));
     }
 
     void set(String name, String value) {
@@ -104,19 +104,19 @@ final class RuntimeResponses {
     Map<String, Backend.Server> wanted = new HashMap<>();
     for (Backend backend : desired) {
       for (Backend.Server server : backend.servers()) {
-        wanted.put(backend.name() + ' ' + server.place(), server);
+        wanted.put(backend.name() + ' ' + server.endpoint(), server);
       }
     }
     String[] lines = answer.split("\n", 3);
     StringBuilder out = new StringBuilder(lines[0] + "\n" + lines[1] + "\n");
     for (Row row : rows(answer)) {
       RunningServer server = row.server();
-      Backend.Server inFile = wanted.get(server.backend() + ' ' + server.place());
+      Backend.Server inFile = wanted.get(server.backend() + ' ' + server.endpoint());
       if (inFile == null) {
         continue;
       }
       // Skip servers that are out of rotation with weight 0, which serf-handler controls. Also skip stopped servers without a check, which nothing would bring back up.
-      if (server.isOut() ? server.weight() != 0 : server.stopped() && inFile.checked()) {
+      if (server.isOutOfRotation() ? server.weight() != 0 : server.stopped() && inFile.checked()) {
         row.set("srv_name", inFile.name());
         row.set("srv_admin_state", String.valueOf(server.forced()));
         // An initial weight of 0 would make HAProxy end the drain.
@@ -158,10 +158,10 @@ final class RuntimeResponses {
     for (String line : lines) {
       List<String> fields = fields(line);
       if (status > 0 && text > 0 && fields.size() > text) {
-        String detail = fields.get(text).isEmpty() ? "" : ", " + shown(fields.get(text));
+        String detail = fields.get(text).isEmpty() ? "" : ", " + excerpt(fields.get(text));
         String number = code < 0 || fields.get(code).isEmpty() ? "" : "/" + fields.get(code);
         checks.put(
-            fields.get(0) + "/" + fields.get(1), shown(fields.get(status) + number) + detail);
+            fields.get(0) + "/" + fields.get(1), excerpt(fields.get(status) + number) + detail);
       }
     }
     return checks;
@@ -192,7 +192,7 @@ final class RuntimeResponses {
   private static LiveUpdateException unexpected(String what, String answer) {
     return new LiveUpdateException(
         "HAProxy's %s cannot be read, they begin with \"%s\"; check that the socket is HAProxy's, with level admin"
-            .formatted(what, shown(answer)));
+            .formatted(what, excerpt(answer)));
   }
 
   /**
@@ -205,7 +205,7 @@ final class RuntimeResponses {
   /**
    * Returns the beginning of a response on one line, for messages.
    */
-  static String shown(String text) {
+  static String excerpt(String text) {
     String start = text.substring(0, Math.min(text.length(), MAX_SHOWN));
     return start.replaceAll("[^ -~]", " ").strip() + (text.length() > MAX_SHOWN ? "..." : "");
   }

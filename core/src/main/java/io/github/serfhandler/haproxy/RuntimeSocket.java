@@ -18,7 +18,7 @@ import java.util.List;
  * Sends commands to HAProxy's runtime socket. Each command uses its own connection, which HAProxy closes after the response (management guide, 9.3, non-interactive mode). Confined to one thread.
  */
 final class RuntimeSocket {
-  private static final int MAX_ANSWER = 16 * 1024 * 1024;
+  private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
   private final Path socket;
   private final Duration timeout;
@@ -44,7 +44,7 @@ final class RuntimeSocket {
         throw new LiveUpdateException(
             ("HAProxy rejects \"%s\": %s; check that its configuration is the one written by"
                     + " serf-handler, and that the socket has level admin")
-                .formatted(command, RuntimeResponses.shown(reply)));
+                .formatted(command, RuntimeResponses.excerpt(reply)));
       }
     }
   }
@@ -56,8 +56,8 @@ final class RuntimeSocket {
     try {
       byte[] request = (command + "\n").getBytes(StandardCharsets.US_ASCII);
       byte[] answer =
-          TimedExchange.run(UnixDomainSocketAddress.of(socket), request, MAX_ANSWER + 1, timeout);
-      if (answer.length > MAX_ANSWER) {
+          TimedExchange.run(UnixDomainSocketAddress.of(socket), request, MAX_RESPONSE_BYTES + 1, timeout);
+      if (answer.length > MAX_RESPONSE_BYTES) {
         throw new LiveUpdateException(
             "HAProxy answers more than 16 MiB at " + socket + "; check that the socket is its own");
       }
@@ -78,7 +78,7 @@ final class RuntimeSocket {
       String message =
           ("cannot connect to HAProxy at %s: %s; check that it runs with this stats socket, and"
                   + " that this user may write to it")
-              .formatted(socket, RuntimeResponses.shown(String.valueOf(e.getMessage())));
+              .formatted(socket, RuntimeResponses.excerpt(String.valueOf(e.getMessage())));
       // The kernel refuses the connection if the process that created the socket has exited.
       throw e instanceof ConnectException
           ? new NotRunningException(message, e)

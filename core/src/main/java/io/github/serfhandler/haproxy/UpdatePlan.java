@@ -55,18 +55,18 @@ final class UpdatePlan {
 
   private void add(Backend backend, List<RunningServer> servers) {
     Map<String, Backend.Server> wanted = new LinkedHashMap<>();
-    backend.servers().forEach(server -> wanted.put(server.place(), server));
+    backend.servers().forEach(server -> wanted.put(server.endpoint(), server));
     Map<String, RunningServer> present = new HashMap<>();
     for (RunningServer server : servers) {
-      if (wanted.containsKey(server.place())) {
+      if (wanted.containsKey(server.endpoint())) {
         present.merge(
-            server.place(), server, (one, other) -> rank(other) < rank(one) ? other : one);
+            server.endpoint(), server, (one, other) -> rank(other) < rank(one) ? other : one);
       }
     }
     List<RunningServer> free = new ArrayList<>();
     List<RunningServer> leaving = new ArrayList<>();
     for (RunningServer server : servers) {
-      if (server.equals(present.get(server.place()))) {
+      if (server.equals(present.get(server.endpoint()))) {
         continue;
       }
       (!server.isMaint() && mayFinish.test(server) ? leaving : free).add(server);
@@ -77,7 +77,7 @@ final class UpdatePlan {
       RunningServer running = present.get(server.getKey());
       if (running == null) {
         filled |= !server.getValue().down() && fill(free, server.getValue());
-      } else if (!running.isOut() || running.weight() == 0) {
+      } else if (!running.isOutOfRotation() || running.weight() == 0) {
         keep(running, server.getValue());
       }
     }
@@ -94,7 +94,7 @@ final class UpdatePlan {
    * Ranks servers with the same endpoint: in rotation, then taken out by serf-handler, then taken out by an operator.
    */
   private static int rank(RunningServer server) {
-    return !server.isOut() ? 0 : server.weight() == 0 ? 1 : 2;
+    return !server.isOutOfRotation() ? 0 : server.weight() == 0 ? 1 : 2;
   }
 
   private void disable(RunningServer server) {
@@ -120,7 +120,7 @@ final class UpdatePlan {
       // The server's last check marked it down, and no further check will run.
       set(server, "health up");
     }
-    if (server.isOut()) {
+    if (server.isOutOfRotation()) {
       set(server, "state ready");
     }
     setWeight(server, wanted.weight());
@@ -133,10 +133,10 @@ final class UpdatePlan {
     for (RunningServer slot : free) {
       if (!wanted.checked() || slot.hasCheck()) {
         free.remove(slot);
-        if (slot.isOut()) {
+        if (slot.isOutOfRotation()) {
           setWeight(slot, 0);
         }
-        set(slot, "addr " + wanted.place().replace(" ", " port "));
+        set(slot, "addr " + wanted.endpoint().replace(" ", " port "));
         addresses.add(commands.get(commands.size() - 1));
         return true;
       }

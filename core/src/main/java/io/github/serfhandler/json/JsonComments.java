@@ -28,7 +28,7 @@ final class JsonComments {
       } else if (c == ' ' || c == '\n' || c == '\r' || c == '\t') {
         continue;
       } else if (c == '"') {
-        i = textEnd(text, i);
+        i = stringEnd(text, i);
       } else if ((c == '}' || c == ']') && comma >= 0) {
         out[comma] = ' ';
       }
@@ -53,7 +53,7 @@ final class JsonComments {
   /**
    * Returns the index of the closing quote of a string.
    */
-  private static int textEnd(String text, int start) {
+  private static int stringEnd(String text, int start) {
     int i = start + 1;
     while (i < text.length() && text.charAt(i) != '"') {
       i += text.charAt(i) == '\\' ? 2 : 1;

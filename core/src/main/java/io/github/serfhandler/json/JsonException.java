@@ -10,7 +10,7 @@ public final class JsonException extends RuntimeException {
     super(problem);
   }
 
-  static JsonException unlike(String expected, JsonValue found) {
+  static JsonException typeMismatch(String expected, JsonValue found) {
     return new JsonException("expected " + expected + ", found " + found.kind());
   }
 }

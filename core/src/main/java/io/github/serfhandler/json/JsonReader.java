@@ -168,7 +168,7 @@ final class JsonReader {
       throw expected("a number of at most " + JsonNumber.MAX_LENGTH + " characters");
     }
     if (end < text.length() && isWord(text.charAt(end))) {
-      throw problem(at, "expected a value, found " + likeANumber(end));
+      throw problem(at, "expected a value, found " + describeBadNumber(end));
     }
     JsonNumber number =
         end - at == 1 ? DIGITS[text.charAt(at) - '0'] : new JsonNumber(text.substring(at, end));
@@ -179,7 +179,7 @@ final class JsonReader {
   /**
    * Describes, for an error message, a token that starts like a number but continues at {@code end}.
    */
-  private String likeANumber(int end) {
+  private String describeBadNumber(int end) {
     char next = text.charAt(end);
     boolean isZero = text.charAt(end - 1) == '0' && (end - at == 1 || text.charAt(end - 2) == '-');
     if (isZero && next >= '0' && next <= '9') {

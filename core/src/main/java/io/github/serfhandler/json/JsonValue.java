@@ -126,38 +126,38 @@ public sealed interface JsonValue
    * @throws JsonException if it has another type; the other {@code as...} methods fail in the same way
    */
   default JsonObject asObject() {
-    throw JsonException.unlike("an object", this);
+    throw JsonException.typeMismatch("an object", this);
   }
 
   /** Returns this as an array. */
   default JsonArray asArray() {
-    throw JsonException.unlike("an array", this);
+    throw JsonException.typeMismatch("an array", this);
   }
 
   /**
    * Returns the content of a JSON string.
    */
   default String asText() {
-    throw JsonException.unlike("a text", this);
+    throw JsonException.typeMismatch("a text", this);
   }
 
   /**
    * Returns a JSON number as a 64-bit integer, regardless of its notation; {@code 1.0} is accepted.
    */
   default long asLong() {
-    throw JsonException.unlike("a number", this);
+    throw JsonException.typeMismatch("a number", this);
   }
 
   /** Returns the double nearest to a number. */
   default double asDouble() {
-    throw JsonException.unlike("a number", this);
+    throw JsonException.typeMismatch("a number", this);
   }
 
   /**
    * Returns this value as a boolean.
    */
   default boolean asBoolean() {
-    throw JsonException.unlike("true or false", this);
+    throw JsonException.typeMismatch("true or false", this);
   }
 
   /**

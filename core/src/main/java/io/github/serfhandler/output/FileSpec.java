@@ -36,7 +36,7 @@ public record FileSpec(io.github.serfhandler.files.FileSpec file) {
 
     /** Checks the new file before it replaces the old one. */
     public Builder check(Program program) {
-      file = file.check(today(program));
+      file = file.check(convert(program));
       return this;
     }
 
@@ -44,7 +44,7 @@ public record FileSpec(io.github.serfhandler.files.FileSpec file) {
      * Sets the command that runs after the file has changed.
      */
     public Builder reload(Program program) {
-      file = file.reload(today(program));
+      file = file.reload(convert(program));
       return this;
     }
 
@@ -61,7 +61,7 @@ public record FileSpec(io.github.serfhandler.files.FileSpec file) {
       return new FileSpec(file.build());
     }
 
-    private static io.github.serfhandler.exec.Program today(Program program) {
+    private static io.github.serfhandler.exec.Program convert(Program program) {
       return new io.github.serfhandler.exec.Program(
           program.argv(), program.timeout(), program.environment(), program.directory());
     }

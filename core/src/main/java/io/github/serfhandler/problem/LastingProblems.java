@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  */
 public final class LastingProblems implements Supplier<List<Problem>> {
   private final Supplier<List<Problem>> part;
-  private final Duration patience;
+  private final Duration gracePeriod;
   private final LongSupplier nanoTime;
 
   /**
@@ -26,12 +26,12 @@ public final class LastingProblems implements Supplier<List<Problem>> {
 
   /**
    * Creates a filter for a component's problems. Call {@link #get} about once a second.
-   * @param patience the grace period, during which a problem must be present on every call
+   * @param gracePeriod the grace period, during which a problem must be present on every call
    * @param nanoTime a clock like {@link System#nanoTime}
    */
-  public LastingProblems(Supplier<List<Problem>> part, Duration patience, LongSupplier nanoTime) {
+  public LastingProblems(Supplier<List<Problem>> part, Duration gracePeriod, LongSupplier nanoTime) {
     this.part = part;
-    this.patience = patience;
+    this.gracePeriod = gracePeriod;
     this.nanoTime = nanoTime;
   }
 
@@ -43,7 +43,7 @@ public final class LastingProblems implements Supplier<List<Problem>> {
     for (Problem problem : part.get()) {
       long first = seen.getOrDefault(problem.identity(), now);
       next.put(problem.identity(), first);
-      if (now - first >= patience.toNanos()) {
+      if (now - first >= gracePeriod.toNanos()) {
         lasting.add(problem);
       }
     }

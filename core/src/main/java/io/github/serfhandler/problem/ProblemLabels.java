@@ -62,19 +62,19 @@ final class ProblemLabels {
   private static List<String> labels(Problem problem) {
     String reason = problem.reason();
     if (!problem.remedy().isEmpty()) {
-      return labels(steady(reason), steady(problem.remedy()));
+      return labels(masked(reason), masked(problem.remedy()));
     }
     int end = reason.lastIndexOf("; "); // An error message ends with its remedy.
     return end < 0
-        ? labels(steady(reason), STATUS)
-        : labels(steady(reason.substring(0, end)), steady(reason.substring(end + 2)));
+        ? labels(masked(reason), STATUS)
+        : labels(masked(reason.substring(0, end)), masked(reason.substring(end + 2)));
   }
 
   private static List<String> labels(String cause, String remedy) {
     return List.of("cause", cause, "remedy", remedy);
   }
 
-  private static String steady(String text) {
+  private static String masked(String text) {
     String shown =
         text.substring(
             0,

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
 /**
- * Collects all current problems, worst first. Each call of {@link #look} polls every registered component. Thread-safe.
+ * Collects all current problems, worst first. Each call of {@link #evaluate} polls every registered component. Thread-safe.
  * <p>Identical problems on several nodes are merged. A problem keeps its detection time for as long as it persists, even across a restart. If several nodes detect the same problem, all of them show the earliest time.
  */
 public final class ProblemList {
@@ -58,7 +58,7 @@ public final class ProblemList {
   private volatile Map<String, Long> lastFound = Map.of();
   private volatile Supplier<Map<String, Long>> elsewhere = Map::of;
   private final ProblemLabels labels = new ProblemLabels();
-  private volatile Runnable onLook = () -> {};
+  private volatile Runnable onEvaluated = () -> {};
 
   /**
    * Creates a list with no registered components.
@@ -110,7 +110,7 @@ public final class ProblemList {
    * Polls all components and returns the current problems.
    * @param self the name of this node; empty if it is not known yet
    */
-  public synchronized List<Problem> look(String self) {
+  public synchronized List<Problem> evaluate(String self) {
     Map<Problem, Problem> found = new LinkedHashMap<>();
     List<String> here = self.isEmpty() ? List.of() : List.of(self);
     for (Supplier<List<Problem>> part : own.values()) {
@@ -122,7 +122,7 @@ public final class ProblemList {
     Map<String, Long> next = new HashMap<>();
     List<Problem> problems = new ArrayList<>();
     Map<String, Long> earlier = elsewhere.get();
-    Map<String, Long> told = new LinkedHashMap<>();
+    Map<String, Long> detectionTimes = new LinkedHashMap<>();
     for (Problem problem : found.values().stream().sorted(WORST_FIRST).toList()) {
       long first = now - started < START_MILLIS ? 0 : now;
       long since =
@@ -131,7 +131,7 @@ public final class ProblemList {
       if (!ofThisNode.contains(problem.statement()) && problems.size() < MAX_METRICS) {
         String key = problem.key();
         if (since > 0 && problem.since() == 0) {
-          told.put(key, since);
+          detectionTimes.put(key, since);
         }
         long other = earlier.getOrDefault(key, 0L);
         since = other > 0 && other <= now && (since == 0 || other < since) ? other : since;
@@ -139,10 +139,10 @@ public final class ProblemList {
       problems.add(problem.found(since));
     }
     times = next;
-    lastFound = Collections.unmodifiableMap(told);
+    lastFound = Collections.unmodifiableMap(detectionTimes);
     last = List.copyOf(problems.subList(0, Math.min(MAX_PROBLEMS, problems.size())));
     lastOwn = last.stream().filter(one -> ofThisNode.contains(one.statement())).toList();
-    onLook.run();
+    onEvaluated.run();
     return last;
   }
 
@@ -151,21 +151,21 @@ public final class ProblemList {
   }
 
   /**
-   * Sets a listener that runs after each {@link #look}, on the calling thread. It must not block.
+   * Sets a listener that runs after each {@link #evaluate}, on the calling thread. It must not block.
    */
-  public void onLook(Runnable listener) {
-    onLook = listener;
+  public void onEvaluated(Runnable listener) {
+    onEvaluated = listener;
   }
 
   /**
-   * Returns the result of the last {@link #look}.
+   * Returns the result of the last {@link #evaluate}.
    */
   public List<Problem> last() {
     return last;
   }
 
   /**
-   * Returns this node's own problems from the last {@link #look}. Other nodes can learn of these only from this node.
+   * Returns this node's own problems from the last {@link #evaluate}. Other nodes can learn of these only from this node.
    */
   public List<Problem> lastOwn() {
     return lastOwn;
@@ -187,7 +187,7 @@ public final class ProblemList {
   }
 
   /**
-   * Adds metrics for the last {@link #look}: the number of problems, and labelled series for each problem.
+   * Adds metrics for the last {@link #evaluate}: the number of problems, and labelled series for each problem.
    */
   public void collect(MetricSink sink) {
     List<Problem> problems = last;

@@ -119,7 +119,7 @@ public final class HostsRenderer implements Renderer {
       boolean legal = !block || simple || HostName.isLegal(name + lastSlot);
       Host owner = owners.getOrDefault(host.key, host);
       if (!legal || owner != host) {
-        leaveOut(host.service.path(), legal ? owner.service.path() : null, out, warnings);
+        omit(host.service.path(), legal ? owner.service.path() : null, out, warnings);
         continue;
       }
       List<Instance> instances = Instance.withLoad(host.service.instances());
@@ -159,7 +159,7 @@ public final class HostsRenderer implements Renderer {
         if (legal && owner == null) {
           out.address(addr).ascii('\t').ascii(name).ascii('\n');
         } else {
-          leaveOut(what, legal ? owner : null, out, warnings);
+          omit(what, legal ? owner : null, out, warnings);
         }
       }
     }
@@ -169,7 +169,7 @@ public final class HostsRenderer implements Renderer {
    * Writes a comment and a warning for an omitted name.
    * @param owner the service or node that already has the name; null if the name would be illegal
    */
-  private static void leaveOut(
+  private static void omit(
       String what, @Nullable String owner, Utf8Buffer out, List<String> warnings) {
     String reason =
         owner == null ? "its host name would be illegal" : owner + " has the same host name";

@@ -55,7 +55,7 @@ public final class ManagedBlock {
   /**
    * Returns whether the unnamed block appears to belong to another process: it is not empty and shares no line with {@code lines}, which rules out a simple edit.
    */
-  public static boolean isOfAnother(byte[] existing, ByteBuffer lines) {
+  public static boolean belongsToAnotherProcess(byte[] existing, ByteBuffer lines) {
     String text = new String(existing, ISO_8859_1);
     int[] begin = findLine(text, "# BEGIN serf-handler");
     int[] end = findLine(text, "# END serf-handler");

@@ -25,7 +25,7 @@ public final class WrittenServices {
   /** The maximum number of sections of services without instances. */
   static final int MAX_EMPTY = 1000;
 
-  private static final int MANY = MAX_EMPTY * 8 / 10;
+  private static final int WARNING_THRESHOLD = MAX_EMPTY * 8 / 10;
   private static final int MAX_BYTES = 64 << 20;
 
   /**
@@ -192,12 +192,12 @@ public final class WrittenServices {
    * Returns a warning when the number of empty sections approaches the eviction limit. Thread-safe.
    */
   public List<String> warnings() {
-    return emptySections < MANY
+    return emptySections < WARNING_THRESHOLD
         ? List.of()
         : List.of(
             ("more than %d services without instances have a section; of more than %d, those that"
                     + " ran for the shortest time lose it. Delete the file to remove them all: it is"
                     + " written again")
-                .formatted(MANY, MAX_EMPTY));
+                .formatted(WARNING_THRESHOLD, MAX_EMPTY));
   }
 }

@@ -29,7 +29,7 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   /**
    * Suffix of the reason given when an instance stays in rotation because its service fails open.
    */
-  public static final String KEPT = "because all its instances are out of service";
+  public static final String FAIL_OPEN_SUFFIX = "because all its instances are out of service";
 
   /**
    * The response of a node that has nothing left to apply.
@@ -135,7 +135,7 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
                         && one.product().equals(service.product()));
     return isRetained
         ? " stays in use: the mass-loss guard keeps it, as its node is out of sight"
-        : service.down() ? " stays in use, " + KEPT : " is still in use";
+        : service.down() ? " stays in use, " + FAIL_OPEN_SUFFIX : " is still in use";
   }
 
   private static String unused(ServiceRegistration service, Node node) {

@@ -93,7 +93,7 @@ class YamlReader {
           "not YAML: a control character; write it as an escape in double quotes");
     } catch (MarkedYamlEngineException e) {
       throw new RejectedException(
-          "not YAML: " + place(e.getProblemMark()) + "; " + YamlMistakes.cause(text, e));
+          "not YAML: " + position(e.getProblemMark()) + "; " + YamlMistakes.cause(text, e));
     } catch (StackOverflowError e) {
       throw new RejectedException("YAML that is " + TOO_DEEP);
     } catch (RuntimeException e) {
@@ -168,7 +168,7 @@ class YamlReader {
     String value = scalar.getValue();
     Tag type = scalar.getTag();
     if (type.equals(Tag.NULL)) {
-      notes.nothing(scalar);
+      notes.nullValue(scalar);
       return JsonNull.NULL;
     }
     if (type.equals(Tag.BOOL)) {
@@ -225,10 +225,10 @@ class YamlReader {
   }
 
   private static RejectedException rejected(Node node, String what) {
-    return new RejectedException("YAML of " + place(node.getStartMark()) + ": " + what);
+    return new RejectedException("YAML of " + position(node.getStartMark()) + ": " + what);
   }
 
-  private static String place(Optional<Mark> mark) {
+  private static String position(Optional<Mark> mark) {
     return mark.isEmpty()
         ? "an unknown line"
         : "line " + (mark.get().getLine() + 1) + ", column " + (mark.get().getColumn() + 1);

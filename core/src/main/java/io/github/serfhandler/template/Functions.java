@@ -85,7 +85,7 @@ final class Functions extends AbstractExtension {
   private final class TimeCheck extends AbstractRenderableNode {
     @Override
     public void render(PebbleTemplateImpl self, Writer out, EvaluationContextImpl context) {
-      time.checkNowAndThen();
+      time.checkPeriodically();
     }
 
     @Override
@@ -106,7 +106,7 @@ final class Functions extends AbstractExtension {
   public List<AttributeResolver> getAttributeResolver() {
     return List.of(
         (value, name, arguments, nodes, context, file, line) -> {
-          time.checkNowAndThen();
+          time.checkPeriodically();
           Object found = value instanceof Map<?, ?> map && arguments == null ? map.get(name) : null;
           return found == null ? null : new ResolvedAttribute(found);
         });
@@ -115,25 +115,25 @@ final class Functions extends AbstractExtension {
   @Override
   public Map<String, Function> getFunctions() {
     return Map.of(
-        "products", new Added(given -> model.products()),
-        "services", new Added(this::services, "product"),
-        "instances", new Added(this::instances, "product", "service", "down"),
-        "nodes", new Added(given -> model.nodes()),
-        "node", new Added(given -> model.node(text(given, "name")), "name"),
-        "tags", new Added(given -> model.tags(text(given, "node")), "node"),
-        "nearest", new Added(this::nearest, "instances"),
-        "config", new Added(this::config, "product", "key"),
-        "keys", new Added(given -> config.keys(text(given, "product")), "product"),
+        "products", new LambdaFunction(given -> model.products()),
+        "services", new LambdaFunction(this::services, "product"),
+        "instances", new LambdaFunction(this::instances, "product", "service", "down"),
+        "nodes", new LambdaFunction(given -> model.nodes()),
+        "node", new LambdaFunction(given -> model.node(text(given, "name")), "name"),
+        "tags", new LambdaFunction(given -> model.tags(text(given, "node")), "node"),
+        "nearest", new LambdaFunction(this::nearest, "instances"),
+        "config", new LambdaFunction(this::config, "product", "key"),
+        "keys", new LambdaFunction(given -> config.keys(text(given, "product")), "product"),
         "range", new LimitedRange());
   }
 
   @Override
   public Map<String, Filter> getFilters() {
     return Map.of(
-        "json", new Added(this::json),
-        "shell", new Added(this::shell),
+        "json", new LambdaFunction(this::json),
+        "shell", new LambdaFunction(this::shell),
         "merge", new Merge(),
-        "split", new Added(this::split, "delimiter"));
+        "split", new LambdaFunction(this::split, "delimiter"));
   }
 
   /**
@@ -336,11 +336,11 @@ final class Functions extends AbstractExtension {
   /**
    * Adapts a lambda as a Pebble function or filter. A filter receives its input as one of the arguments.
    */
-  private final class Added implements Function, Filter {
+  private final class LambdaFunction implements Function, Filter {
     private final java.util.function.Function<Map<String, Object>, @Nullable Object> body;
     private final List<String> parameters;
 
-    Added(
+    LambdaFunction(
         java.util.function.Function<Map<String, Object>, @Nullable Object> body,
         String... parameters) {
       this.body = body;

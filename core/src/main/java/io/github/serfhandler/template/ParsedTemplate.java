@@ -43,7 +43,7 @@ final class ParsedTemplate {
   private static final Pattern VALUE =
       Pattern.compile("Unexpected token \"(\\w+)\" of value \"(.*)\"", Pattern.DOTALL);
 
-  private static final Map<String, String> SIGNS =
+  private static final Map<String, String> TOKEN_SYMBOLS =
       Map.of(
           "EOF", "the end of the file",
           "PRINT_START", "{{",
@@ -164,7 +164,7 @@ final class ParsedTemplate {
     return new Writer() {
       @Override
       public void write(char[] text, int from, int count) {
-        time.checkNowAndThen();
+        time.checkPeriodically();
         out.text(text, from, count);
       }
 
@@ -182,14 +182,14 @@ final class ParsedTemplate {
   private RenderException failure(Throwable problem) {
     Throwable root = problem;
     Path file = path;
-    String place = path.toString();
+    String location = path.toString();
     for (Throwable cause = problem; cause != null; cause = cause.getCause()) {
       root = cause;
       if (cause instanceof PebbleException known
           && known.getLineNumber() != null
           && known.getLineNumber() > 0) {
         file = path.resolveSibling(known.getFileName());
-        place = file + ": line " + known.getLineNumber();
+        location = file + ": line " + known.getLineNumber();
       }
     }
     String text = root.getMessage();
@@ -225,7 +225,7 @@ final class ParsedTemplate {
       text += "; correct the template";
     }
     String message =
-        "cannot render " + place + ": " + SafeText.replace(SafeText.shorten(text, MAX_ERROR), '_');
+        "cannot render " + location + ": " + SafeText.replace(SafeText.shorten(text, MAX_ERROR), '_');
     return root instanceof Functions.MissingConfigException
         ? new MissingInputException(message)
         : new RenderException(message, problem);
@@ -238,14 +238,14 @@ final class ParsedTemplate {
     Matcher value = VALUE.matcher(text);
     if (value.matches()) {
       return "found %s where a value is expected"
-          .formatted(SIGNS.getOrDefault(value.group(1), value.group(2)));
+          .formatted(TOKEN_SYMBOLS.getOrDefault(value.group(1), value.group(2)));
     }
     Matcher tokens = TOKENS.matcher(text);
     if (!tokens.matches()) {
       return text;
     }
-    String found = SIGNS.getOrDefault(tokens.group(2), tokens.group(1));
-    String expected = SIGNS.getOrDefault(tokens.group(3), "something else");
+    String found = TOKEN_SYMBOLS.getOrDefault(tokens.group(2), tokens.group(1));
+    String expected = TOKEN_SYMBOLS.getOrDefault(tokens.group(3), "something else");
     return "found %s where %s is expected".formatted(found, expected);
   }
 

@@ -12,21 +12,21 @@ import java.util.concurrent.TimeUnit;
  */
 final class RenderTime implements AutoCloseable {
   private static final long QUICK = CpuTimeLimit.QUICK_NANOS;
-  private static final long TURN = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
    * Maximum wait for a time slice, so that a rendering that blocks on disk I/O during its slice does not hold up the others.
    */
   private static final long MAX_WAIT = TimeUnit.SECONDS.toNanos(1);
 
-  private static final Semaphore TURNS = new Semaphore(1, /* fair= */ true);
+  private static final Semaphore SLICE_PERMIT = new Semaphore(1, /* fair= */ true);
 
   private final Duration limit;
-  private final CpuTimeLimit processor;
+  private final CpuTimeLimit cpuLimit;
   private final long begin = System.nanoTime();
   private long waited;
-  private long turnBegan;
-  private boolean hasTurn;
+  private long sliceBegan;
+  private boolean hasSlice;
   private int calls;
 
   /**
@@ -34,13 +34,13 @@ final class RenderTime implements AutoCloseable {
    */
   RenderTime(Duration limit) {
     this.limit = limit;
-    this.processor = new CpuTimeLimit(limit);
+    this.cpuLimit = new CpuTimeLimit(limit);
   }
 
   /**
    * Calls {@link #check} on every 64th call, for operations that are cheaper than reading the clock.
    */
-  void checkNowAndThen() {
+  void checkPeriodically() {
     if (++calls % 64 == 0) {
       check();
     }
@@ -53,23 +53,23 @@ final class RenderTime implements AutoCloseable {
   void check() {
     long now = System.nanoTime();
     long used = now - begin - waited;
-    if (processor.isReachedAfter(used)) {
+    if (cpuLimit.isReachedAfter(used)) {
       throw new RenderException(
           "rendering takes longer than "
               + limit.toSeconds()
               + " s; look for loops inside loops, or for a macro that calls itself");
     }
-    if (used > QUICK && (!hasTurn || now - turnBegan > TURN)) {
-      waitForTurn();
-      turnBegan = System.nanoTime();
-      waited += turnBegan - now;
+    if (used > QUICK && (!hasSlice || now - sliceBegan > SLICE_NANOS)) {
+      waitForSlice();
+      sliceBegan = System.nanoTime();
+      waited += sliceBegan - now;
     }
   }
 
-  private void waitForTurn() {
+  private void waitForSlice() {
     close();
     try {
-      hasTurn = TURNS.tryAcquire(MAX_WAIT, TimeUnit.NANOSECONDS);
+      hasSlice = SLICE_PERMIT.tryAcquire(MAX_WAIT, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new RenderException("rendering was ended", e);
@@ -81,9 +81,9 @@ final class RenderTime implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (hasTurn) {
-      hasTurn = false;
-      TURNS.release();
+    if (hasSlice) {
+      hasSlice = false;
+      SLICE_PERMIT.release();
     }
   }
 }

@@ -37,15 +37,15 @@ public final class Connections<K> implements AutoCloseable {
    * Starts connecting to all endpoints.
    * @throws UncheckedIOException if the limit of open files is reached
    */
-  public Connections(Map<K, InetSocketAddress> places) {
+  public Connections(Map<K, InetSocketAddress> endpoints) {
     try {
       selector = Selector.open();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     try {
-      for (Map.Entry<K, InetSocketAddress> place : places.entrySet()) {
-        connect(place.getKey(), place.getValue());
+      for (Map.Entry<K, InetSocketAddress> endpoint : endpoints.entrySet()) {
+        connect(endpoint.getKey(), endpoint.getValue());
       }
     } catch (IOException e) {
       close();
@@ -56,8 +56,8 @@ public final class Connections<K> implements AutoCloseable {
   /**
    * Connects to all endpoints and returns the failures, as {@link #await} does.
    */
-  public static <K> Map<K, String> failures(Map<K, InetSocketAddress> places, Duration timeout) {
-    try (Connections<K> connections = new Connections<>(places)) {
+  public static <K> Map<K, String> failures(Map<K, InetSocketAddress> endpoints, Duration timeout) {
+    try (Connections<K> connections = new Connections<>(endpoints)) {
       return connections.await(timeout);
     }
   }
@@ -79,7 +79,7 @@ public final class Connections<K> implements AutoCloseable {
       channel.configureBlocking(false);
       hide(channel);
       if (channel.connect(address)) {
-        requireOther(channel);
+        rejectSelfConnection(channel);
         channel.close();
       } else {
         open.put(channel.register(selector, SelectionKey.OP_CONNECT), name);
@@ -93,7 +93,7 @@ public final class Connections<K> implements AutoCloseable {
   /**
    * Rejects a self-connection, which can occur when connecting to an unused port on the loopback interface.
    */
-  private static void requireOther(SocketChannel channel) throws IOException {
+  private static void rejectSelfConnection(SocketChannel channel) throws IOException {
     if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
       throw new ConnectException(REFUSED);
     }
@@ -123,7 +123,7 @@ public final class Connections<K> implements AutoCloseable {
     K name = open.remove(key);
     try (SocketChannel channel = (SocketChannel) key.channel()) {
       if (channel.finishConnect()) {
-        requireOther(channel);
+        rejectSelfConnection(channel);
       }
     } catch (IOException e) {
       if (name != null) {

@@ -23,7 +23,7 @@ public final class CpuTimeLimit {
   /**
    * The CPU time of this thread when the task became slow; negative until then.
    */
-  private long processorBegin = -1;
+  private long cpuTimeAtStart = -1;
 
   /**
    * Creates a limit for a task that starts now.
@@ -37,17 +37,17 @@ public final class CpuTimeLimit {
    * @param nanos the elapsed time of the task so far
    */
   public boolean isReachedAfter(long nanos) {
-    if (nanos > QUICK_NANOS && processorBegin < 0) {
-      processorBegin = processorTime();
+    if (nanos > QUICK_NANOS && cpuTimeAtStart < 0) {
+      cpuTimeAtStart = threadCpuTime();
     }
-    return nanos >= limit && (worked() + QUICK_NANOS >= limit || nanos >= BUSY_FACTOR * limit);
+    return nanos >= limit && (usedCpuTime() + QUICK_NANOS >= limit || nanos >= BUSY_FACTOR * limit);
   }
 
-  private long worked() {
-    return processorBegin < 0 ? 0 : processorTime() - processorBegin;
+  private long usedCpuTime() {
+    return cpuTimeAtStart < 0 ? 0 : threadCpuTime() - cpuTimeAtStart;
   }
 
-  private static long processorTime() {
+  private static long threadCpuTime() {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }
 }

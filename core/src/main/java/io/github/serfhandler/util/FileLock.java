@@ -35,7 +35,7 @@ public final class FileLock implements AutoCloseable {
     boolean locked = false;
     try {
       while (true) {
-        locked = isLocked(channel);
+        locked = attemptLock(channel);
         if (locked) {
           return Optional.of(new FileLock(channel));
         }
@@ -55,7 +55,7 @@ public final class FileLock implements AutoCloseable {
   public static Optional<FileLock> tryAcquire(FileChannel channel) throws IOException {
     boolean locked = false;
     try {
-      locked = isLocked(channel);
+      locked = attemptLock(channel);
       return locked ? Optional.of(new FileLock(channel)) : Optional.empty();
     } finally {
       if (!locked) {
@@ -65,7 +65,7 @@ public final class FileLock implements AutoCloseable {
   }
 
   @SuppressWarnings("resource") // Closing the channel releases the lock.
-  private static boolean isLocked(FileChannel channel) throws IOException {
+  private static boolean attemptLock(FileChannel channel) throws IOException {
     try {
       return channel.tryLock() != null;
     } catch (OverlappingFileLockException e) {

@@ -15,21 +15,21 @@ public final class OpenFiles {
   /**
    * File descriptors reserved for the JVM, serf-handler's own files, checks and programs.
    */
-  private static final int OWN = 80;
+  private static final int RESERVED = 80;
 
   private OpenFiles() {}
 
   /**
    * Returns how many connections a server may accept, so that clients can never prevent this process from opening files and starting programs.
-   * @param most the server's own limit
-   * @param share the server gets at most the file descriptor limit divided by this number
+   * @param serverLimit the server's own limit
+   * @param divisor the server gets at most the file descriptor limit divided by this number
    */
-  public static int connections(int most, int share) {
-    return connections(most, share, max());
+  public static int connections(int serverLimit, int divisor) {
+    return connections(serverLimit, divisor, max());
   }
 
-  static int connections(int most, int share, int max) {
-    return Math.max(1, Math.min(most, Math.min(max / share, max - OWN)));
+  static int connections(int serverLimit, int divisor, int max) {
+    return Math.max(1, Math.min(serverLimit, Math.min(max / divisor, max - RESERVED)));
   }
 
   /** Returns the limit; {@link Integer#MAX_VALUE} if there is none or it is unknown. */

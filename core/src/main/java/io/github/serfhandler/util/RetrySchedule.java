@@ -18,7 +18,7 @@ public final class RetrySchedule {
 
   private final long quietNanos;
   private final long maxNanos;
-  private final boolean firstAtOnce;
+  private final boolean isLeadingEdge;
   private final Backoff backoff;
   private boolean changed;
   private long settled;
@@ -43,17 +43,17 @@ public final class RetrySchedule {
    * @param maxRetry maximum delay after a failure; the first retry is after one second
    */
   public RetrySchedule(Duration quiet, Duration max, Duration maxRetry) {
-    this(quiet, max, maxRetry, /* firstAtOnce= */ false);
+    this(quiet, max, maxRetry, /* isLeadingEdge= */ false);
   }
 
   /**
    * Creates an empty schedule with optional leading-edge debouncing.
-   * @param firstAtOnce whether the first change after a quiet period triggers the work immediately; subsequent changes are still debounced
+   * @param isLeadingEdge whether the first change after a quiet period triggers the work immediately; subsequent changes are still debounced
    */
-  public RetrySchedule(Duration quiet, Duration max, Duration maxRetry, boolean firstAtOnce) {
+  public RetrySchedule(Duration quiet, Duration max, Duration maxRetry, boolean isLeadingEdge) {
     this.quietNanos = quiet.toNanos();
     this.maxNanos = max.toNanos();
-    this.firstAtOnce = firstAtOnce;
+    this.isLeadingEdge = isLeadingEdge;
     this.backoff = new Backoff(FIRST_RETRY, maxRetry);
   }
 
@@ -65,7 +65,7 @@ public final class RetrySchedule {
       changed = true;
       latest = now + maxNanos;
     }
-    boolean isFirst = firstAtOnce && (busyUntil == null || now - busyUntil >= 0);
+    boolean isFirst = isLeadingEdge && (busyUntil == null || now - busyUntil >= 0);
     busyUntil = now + quietNanos;
     settled = isFirst ? now : now + quietNanos - latest > 0 ? latest : now + quietNanos;
     backoff.reset();

@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A small pool of daemon threads for many {@link WorkerThread workers}, in which no worker can hold up the others. Thread-safe.
- * <p>A thread costs 100 KiB, and most steps take a millisecond. Therefore {@link #QUICK_STEPS} steps run at a time, the most overdue first. A step that waits for a program, or has run for {@link #PATIENCE}, stops counting towards that limit: it keeps its thread, and the pool starts another one. With 200 files of which 3 hang, there are 3 additional threads until those steps end.
+ * <p>A thread costs 100 KiB, and most steps take a millisecond. Therefore {@link #QUICK_STEPS} steps run at a time, the most overdue first. A step that waits for a program, or has run for {@link #SLOW_STEP_NANOS}, stops counting towards that limit: it keeps its thread, and the pool starts another one. With 200 files of which 3 hang, there are 3 additional threads until those steps end.
  * <p>A worker runs one step at a time, and each step sees the effects of the previous one.
  */
 public final class SharedThreads {
   private static final int QUICK_STEPS = 8;
-  private static final long PATIENCE = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long SLOW_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
    * One more than the number of concurrent steps, because an idle thread must notice when all others have become slow.
@@ -79,7 +79,7 @@ public final class SharedThreads {
     /**
      * Marks the running step as slow, so that other steps can start immediately.
      */
-    void slow() {
+    void markSlow() {
       synchronized (SharedThreads.this) {
         quickUntil = System.nanoTime();
         SharedThreads.this.notify();
@@ -139,7 +139,7 @@ public final class SharedThreads {
     } catch (InterruptedException e) {
       thread.interrupt(); // The pool was closed.
     } finally {
-      leave();
+      deregisterThread();
     }
   }
 
@@ -148,7 +148,7 @@ public final class SharedThreads {
     job.schedule(wait);
   }
 
-  private synchronized void leave() {
+  private synchronized void deregisterThread() {
     threads.remove(Thread.currentThread());
     notify();
   }
@@ -181,11 +181,11 @@ public final class SharedThreads {
         keepOneIdle(running + 1);
         first.due = now + MAX_WAIT;
         first.isRunning = true;
-        first.quickUntil = now + PATIENCE;
+        first.quickUntil = now + SLOW_STEP_NANOS;
         return first;
       } else if (threads.size() - (running - quick) > KEPT_THREADS) {
         // Deregister now, or the other idle threads would still count this one and exit too.
-        leave();
+        deregisterThread();
         return null;
       }
       wait((wait > 0 ? wait : untilSlow) / 1_000_000 + 1); // Round up to avoid waking too early.

@@ -221,7 +221,7 @@ public final class WorkerThread implements AutoCloseable {
   public <T, E extends Exception> T awaitProgram(Call<T, E> call) throws E, InterruptedException {
     SharedThreads.Job job = shared;
     if (job != null) {
-      job.slow();
+      job.markSlow();
     }
     return interruptibly(call);
   }

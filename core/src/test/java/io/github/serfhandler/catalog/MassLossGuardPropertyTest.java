@@ -91,7 +91,7 @@ class MassLossGuardPropertyTest {
       assertThat(shown).containsAll(alive).containsAll(held);
       assertThat(shown).hasSize(alive.size() + held.size());
       // A node that returns without its tags is held a few seconds longer.
-      Instant oldest = now.minus(HOLD).minus(MassLossGuard.RESTART);
+      Instant oldest = now.minus(HOLD).minus(MassLossGuard.RESTART_GRACE);
       assertThat(held)
           .allSatisfy(
               place -> {

@@ -51,19 +51,19 @@ class KnownNodesTest {
   @Test
   void missesNodesThatARestartedAgentDoesNotFind() {
     look(node(2, ALIVE), node(3, ALIVE));
-    known = known.answering(List.of("web3"));
+    known = known.withHandler(List.of("web3"));
     KnownNodes before = known;
     look(node(2, ALIVE), node(3, ALIVE));
     assertThat(known).isSameAs(before);
     lookAgain(node(2, ALIVE));
     // web3 may still rejoin.
-    assertThat(known.with(Map.of("web3", Port.OPEN)).apart(now)).isEmpty();
+    assertThat(known.with(Map.of("web3", Port.OPEN)).splitOff(now)).isEmpty();
     pass(Duration.ofSeconds(5));
     assertThat(known.lost()).isEqualTo(Map.of("web3", "10.0.0.3:7946"));
-    assertThat(known.toTry(now)).containsOnlyKeys("web3");
-    assertThat(known.apart(now)).isEmpty();
+    assertThat(known.addressesToProbe(now)).containsOnlyKeys("web3");
+    assertThat(known.splitOff(now)).isEmpty();
     known = known.with(Map.of("web3", Port.OPEN));
-    assertThat(known.apart(now)).isEqualTo(known.lost());
+    assertThat(known.splitOff(now)).isEqualTo(known.lost());
     look(node(2, ALIVE), node(3, ALIVE));
     assertThat(known).isEqualTo(before);
   }
@@ -71,12 +71,12 @@ class KnownNodesTest {
   @Test
   void expectsNoAnswerWhereSerfHandlerWasRemoved() {
     look(node(2, ALIVE), node(3, ALIVE));
-    known = known.answering(List.of("web2", "web3"));
+    known = known.withHandler(List.of("web2", "web3"));
     look(member("web2", "10.0.0.2", ALIVE, "serf_handler=removed"), node(3, ALIVE));
     look(node(2, ALIVE), node(3, ALIVE)); // The Serf agent of web2 has restarted and lost the tag.
     assertThat(known.hasHandler("web2")).isFalse();
     assertThat(known.hasHandler("web3")).isTrue();
-    known = known.answering(List.of("web2"));
+    known = known.withHandler(List.of("web2"));
     assertThat(known.hasHandler("web2")).isTrue();
   }
 
@@ -88,9 +88,9 @@ class KnownNodesTest {
     look(node(2, ALIVE), node(3, LEFT));
     assertThat(known.lost()).isEmpty();
     known = known.with(Map.of("web3", Port.OPEN));
-    assertThat(known.apart(now)).containsOnlyKeys("web3");
+    assertThat(known.splitOff(now)).containsOnlyKeys("web3");
     lookAgain(node(2, ALIVE)); // The restarted Serf agent does not know that web3 has left.
-    assertThat(known.apart(now)).containsOnlyKeys("web3");
+    assertThat(known.splitOff(now)).containsOnlyKeys("web3");
     assertThat(known.lost()).isEmpty();
     pass(Duration.ofDays(7));
     look(node(2, ALIVE));
@@ -100,12 +100,12 @@ class KnownNodesTest {
   @Test
   void findsNodesThatSerfForgotBecauseTheNetworkWasCutForADay() {
     look(node(2, ALIVE), node(3, ALIVE));
-    known = known.answering(List.of("web3"));
+    known = known.withHandler(List.of("web3"));
     look(node(2, ALIVE), node(3, FAILED));
     look(node(2, ALIVE));
     pass(Duration.ofSeconds(5));
     assertThat(known.lost()).isEmpty(); // An operator may have removed the node.
-    assertThat(known.toTry(now)).containsOnlyKeys("web3");
+    assertThat(known.addressesToProbe(now)).containsOnlyKeys("web3");
   }
 
   @Test
@@ -145,8 +145,8 @@ class KnownNodesTest {
     known = known.next("a", Catalog.of(trials), true, now);
     known = known.next("a", Catalog.of(trials.subList(0, 1)), true, now);
     pass(Duration.ofSeconds(5));
-    assertThat(known.toTry(now)).isEmpty(); // serf-handler has never responded on b.
-    assertThat(known.answering(List.of("b")).toTry(now)).containsOnlyKeys("b");
+    assertThat(known.addressesToProbe(now)).isEmpty(); // serf-handler has never responded on b.
+    assertThat(known.withHandler(List.of("b")).addressesToProbe(now)).containsOnlyKeys("b");
     assertThat(known.lost()).isEmpty(); // If b existed, a probe of its port would find it.
     assertThat(known.with(Map.of("b", Port.OPEN)).lost()).containsOnlyKeys("b");
   }
@@ -155,7 +155,7 @@ class KnownNodesTest {
   void isKeptOnDisk() {
     look(node(2, ALIVE), node(3, LEFT), member("web4", "fd00::4", FAILED));
     lookAgain(node(2, ALIVE));
-    known = known.answering(List.of("web2", "web7"));
+    known = known.withHandler(List.of("web2", "web7"));
     assertThat(known.hasHandler("web2")).isTrue();
     assertThat(known.hasHandler("web7")).isFalse();
     assertThat(known.nodes().get("web4").address()).isEqualTo("[fd00::4]:7946");

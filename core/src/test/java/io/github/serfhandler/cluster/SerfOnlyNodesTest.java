@@ -39,7 +39,7 @@ class SerfOnlyNodesTest {
   private final KnownNodes known =
       KnownNodes.NONE
           .next("web1", members, false, 0)
-          .answering(List.of("old"))
+          .withHandler(List.of("old"))
           .asked(List.of(), PLAIN, UNTIL);
 
   @AfterEach
@@ -94,7 +94,7 @@ class SerfOnlyNodesTest {
     KnownNodes later =
         known
             .asked(List.of("db1"), List.of(), 0)
-            .answering(List.of("db2"))
+            .withHandler(List.of("db2"))
             .asked(List.of(), PLAIN, UNTIL);
     KnownNodes saved = KnownNodes.parse(JsonValue.parse(later.json().compact()));
     assertThat(SerfOnlyNodes.of(members, saved, 0)).hasSize(7).doesNotContain("db1", "db2");

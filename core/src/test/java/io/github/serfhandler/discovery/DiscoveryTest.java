@@ -263,10 +263,10 @@ class DiscoveryTest {
             web("node3", "10.0.0.3", MemberStatus.ALIVE));
     discovery(OWN_TAGS).pass("node1", members);
     Discovery next = discovery(OWN_TAGS);
-    next.complete(
+    next.setRegistrationOverlay(
         UnaryOperator.identity(),
         one -> new Instance(one.node(), one.addr(), one.port(), one.source().with(metadata)));
-    next.restoreOwn(self -> List.of(new ServiceRegistration("p1", "web", 80)));
+    next.setMissingLocalServices(self -> List.of(new ServiceRegistration("p1", "web", 80)));
     Member started = Fixtures.member("node1", "10.0.0.1", MemberStatus.ALIVE, "products=p1:p2");
     PassResult result = next.pass("node1", Catalog.of(List.of(started)), List.of());
     assertThat(result.view().instances("p1", "web"))
@@ -279,7 +279,7 @@ class DiscoveryTest {
   void keepsItsOwnServicesWhileTheAgentRestarts() throws IOException {
     Discovery discovery = discovery(OWN_TAGS);
     List<ServiceRegistration> lost = new ArrayList<>();
-    discovery.restoreOwn(self -> self.services().isEmpty() ? lost : List.of());
+    discovery.setMissingLocalServices(self -> self.services().isEmpty() ? lost : List.of());
     Member other = web("node2", "10.0.0.2", MemberStatus.ALIVE);
     discovery.pass("node1", Catalog.of(List.of(SELF, other)), List.of());
     String before = text("services.json");

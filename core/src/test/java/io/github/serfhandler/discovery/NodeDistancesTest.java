@@ -34,7 +34,7 @@ class NodeDistancesTest {
 
   private final Line agent = new Line();
   private long now;
-  private final NodeDistances distances = NodeDistances.resident(agent::coordinate, () -> now);
+  private final NodeDistances distances = NodeDistances.forDaemon(agent::coordinate, () -> now);
 
   private static View view(List<String> nodes) {
     List<Instance> instances = new ArrayList<>();

@@ -62,7 +62,7 @@ class ProductSelectionTest {
         selection.subscription(catalog, catalog.node("self").orElseThrow(), Set.of(), before);
     assertThat(String.join(":", subscription.products())).isEqualTo(shown);
     assertThat(subscription.open()).isEqualTo(open);
-    assertThat(String.join(":", selection.remembered(catalog, "self", subscription, before)))
+    assertThat(String.join(":", selection.productsToSave(catalog, "self", subscription, before)))
         .isEqualTo(remembered);
   }
 }

@@ -61,7 +61,7 @@ class ProgramRunnerIT {
     ProgramRunner.export(Map.of("A", "all", "B", "all"));
     try {
       Program program = new Program(command, LONG, Map.of("B", "own"), Optional.empty());
-      assertThat(runner.run(program, ProgramRunner.NOTHING).output()).containsExactly("all own");
+      assertThat(runner.run(program, ProgramRunner.NO_INPUT).output()).containsExactly("all own");
     } finally {
       ProgramRunner.export(Map.of());
     }
@@ -77,7 +77,7 @@ class ProgramRunnerIT {
     try {
       List<String> command = List.of("/bin/sh", "-c", "echo out && touch ran");
       Program program = new Program(command, LONG, Map.of(), Optional.of(folder));
-      assertThat(runner.runOrLeave(program, ProgramRunner.NOTHING, true).succeeded()).isTrue();
+      assertThat(runner.runWithoutKilling(program, ProgramRunner.NO_INPUT, true).succeeded()).isTrue();
       assertThat(folder.resolve("ran")).exists();
     } finally {
       System.setProperty("java.io.tmpdir", before);
@@ -98,7 +98,7 @@ class ProgramRunnerIT {
     // Only the last lines of the output are kept, and the environment of a test may be long.
     List<String> command = List.of("/bin/sh", "-c", "env | grep -e SERF -e ETCD -e hunter2");
     Program program = new Program(command, LONG, variables, Optional.of(folder));
-    assertThat(runner.run(program, ProgramRunner.NOTHING).output())
+    assertThat(runner.run(program, ProgramRunner.NO_INPUT).output())
         .contains("SERF_HANDLER_CONF_DIR=conf")
         .noneMatch(line -> line.contains("hunter2"));
   }
@@ -106,7 +106,7 @@ class ProgramRunnerIT {
   @Test
   void doesNotUseAShell() throws Exception {
     Program program = Program.of(List.of("/bin/echo", "$(id)", ";id", "*"), LONG);
-    assertThat(runner.run(program, ProgramRunner.NOTHING).output()).containsExactly("$(id) ;id *");
+    assertThat(runner.run(program, ProgramRunner.NO_INPUT).output()).containsExactly("$(id) ;id *");
   }
 
   @Test
@@ -116,7 +116,7 @@ class ProgramRunnerIT {
     for (List<String> argv :
         List.of(List.of(script.toString()), List.of("/bin/sh", "-c", "./deploy.sh now"))) {
       Program program = new Program(argv, LONG, Map.of(), Optional.of(folder));
-      assertThat(runner.run(program, ProgramRunner.NOTHING).problem())
+      assertThat(runner.run(program, ProgramRunner.NO_INPUT).problem())
           .contains("deploy.sh has the line ends of Windows (CR LF); convert them");
     }
     assertThat(run("exit 127", LONG).problem()).isEmpty();
@@ -167,7 +167,7 @@ class ProgramRunnerIT {
     Files.setPosixFilePermissions(plain, PosixFilePermissions.fromString("rw-r--r--"));
     for (String path : List.of(folder + "/missing", plain.toString(), folder.toString())) {
       ProgramResult result =
-          runner.run(Program.of(List.of(path, "secret"), LONG), ProgramRunner.NOTHING);
+          runner.run(Program.of(List.of(path, "secret"), LONG), ProgramRunner.NO_INPUT);
       assertThat(result.end()).isEqualTo(ProgramResult.End.NOT_STARTED);
       assertThat(result.problem())
           .matches(
@@ -188,7 +188,7 @@ class ProgramRunnerIT {
   private ProgramResult run(String script, Duration timeout) throws InterruptedException {
     Program program =
         new Program(List.of("/bin/sh", "-c", script), timeout, Map.of(), Optional.of(folder));
-    return runner.run(program, ProgramRunner.NOTHING);
+    return runner.run(program, ProgramRunner.NO_INPUT);
   }
 
   /** Whether the process with the id in this file is running; a zombie is not. */

@@ -31,7 +31,7 @@ class OriginalsTest {
   }
 
   private Path copy(String name) {
-    return folder.resolve(name + Originals.ENDING);
+    return folder.resolve(name + Originals.BACKUP_SUFFIX);
   }
 
   @Test
@@ -43,7 +43,7 @@ class OriginalsTest {
     assertThat(copy("a.cfg")).hasContent("theirs");
     assertThat(Files.getPosixFilePermissions(copy("a.cfg")))
         .isEqualTo(PosixFilePermissions.fromString("rw-r-----"));
-    assertThat(folder.resolve("a.cfg" + Originals.ENDING + ".2")).doesNotExist();
+    assertThat(folder.resolve("a.cfg" + Originals.BACKUP_SUFFIX + ".2")).doesNotExist();
     assertThat(notices)
         .containsExactly(
             file + ": was not written by serf-handler; the old file is kept as " + copy("a.cfg"));
@@ -81,7 +81,7 @@ class OriginalsTest {
     Files.writeString(copy("a"), "of last year");
     replace(Files.writeString(folder.resolve("a"), "theirs"), "ours");
     assertThat(copy("a")).hasContent("of last year");
-    assertThat(folder.resolve("a" + Originals.ENDING + ".2")).hasContent("theirs");
+    assertThat(folder.resolve("a" + Originals.BACKUP_SUFFIX + ".2")).hasContent("theirs");
   }
 
   /** Another user could put a link to a secret in place of the file. */

@@ -50,14 +50,14 @@ class UpdatePlanPropertyTest {
     assertThat(places).containsAll(used);
     int missing = 0;
     for (Backend.Server server : wanted.servers()) {
-      String place = server.place();
+      String place = server.endpoint();
       boolean there = used.contains(place) || server.weight() == 0 || operators.contains(place);
       missing += there ? 0 : 1;
     }
     assertThat(missing == 0 || plan.needsReload()).isTrue();
     for (RunningServer server : haproxy.inUse()) {
       for (Backend.Server one : wanted.servers()) {
-        if (place(server).equals(one.place())) {
+        if (place(server).equals(one.endpoint())) {
           assertThat(server.weight()).isEqualTo(one.weight());
           assertThat(server.stopped() && !one.checked()).isFalse();
         }
@@ -85,12 +85,12 @@ class UpdatePlanPropertyTest {
 
   private static Set<String> places(Backend backend) {
     Set<String> places = new HashSet<>();
-    backend.servers().forEach(server -> places.add(server.place()));
+    backend.servers().forEach(server -> places.add(server.endpoint()));
     return places;
   }
 
   private static String place(RunningServer server) {
-    return server.place();
+    return server.endpoint();
   }
 
   private static FakeHaproxy haproxy(Random random) {

@@ -36,7 +36,7 @@ class ProblemListTest {
   void showsTheWorstFirstAndWhereItIs() {
     own = List.of(TAGS, OLD_FILE);
     others = List.of(DOWN);
-    assertThat(list.look("web1"))
+    assertThat(list.evaluate("web1"))
         .containsExactly(DOWN, OLD_FILE.on(List.of("web1")), TAGS.on(List.of("web1")))
         .isEqualTo(list.last());
     assertThat(list.lastOwn()).isEqualTo(list.last().subList(1, 3));
@@ -47,7 +47,7 @@ class ProblemListTest {
   void joinsProblemsThatSayTheSameOfSeveralNodes() {
     own = List.of(OLD_FILE);
     others = List.of(OLD_FILE.on(List.of("api1", "web2")).found(5), OLD_FILE.because("disk full"));
-    assertThat(list.look("web1"))
+    assertThat(list.evaluate("web1"))
         .containsExactlyInAnyOrder(
             OLD_FILE.on(List.of("api1", "web1", "web2")).found(5), OLD_FILE.because("disk full"));
   }
@@ -55,23 +55,23 @@ class ProblemListTest {
   @Test
   void remembersSinceWhenAProblemLasts() {
     own = List.of(TAGS); // A problem that the first check finds probably existed before startup.
-    assertThat(list.look("web1")).extracting(Problem::since).containsExactly(0L);
+    assertThat(list.evaluate("web1")).extracting(Problem::since).containsExactly(0L);
     clock.advance(Duration.ofMinutes(1));
     long found = clock.millis();
     own = List.of(DOWN);
-    assertThat(list.look("web1")).extracting(Problem::since).containsExactly(found);
+    assertThat(list.evaluate("web1")).extracting(Problem::since).containsExactly(found);
     clock.advance(Duration.ofMinutes(1));
     Problem more =
         Problem.critical(ProblemCode.INSTANCE_UNHEALTHY, "2 of 3 are down").naming("shop/web");
     own = List.of(more);
-    assertThat(list.look("web1")).extracting(Problem::since).containsExactly(found);
+    assertThat(list.evaluate("web1")).extracting(Problem::since).containsExactly(found);
 
     ProblemList next = new ProblemList(clock);
     next.restore(JsonValue.parse(ProblemList.json(list.last()).build().indented()));
     next.own("files", () -> own);
-    assertThat(next.look("web1")).containsExactly(more.on(List.of("web1")).found(found));
+    assertThat(next.evaluate("web1")).containsExactly(more.on(List.of("web1")).found(found));
     own = List.of();
-    assertThat(next.look("web1")).isEmpty();
+    assertThat(next.evaluate("web1")).isEmpty();
   }
 
   @Test
@@ -83,7 +83,7 @@ class ProblemListTest {
     many.add(DOWN);
     many.add(DOWN.because("another reason"));
     own = many;
-    assertThat(list.look("web1")).hasSize(200).startsWith(DOWN.on(List.of("web1")));
+    assertThat(list.evaluate("web1")).hasSize(200).startsWith(DOWN.on(List.of("web1")));
     List<String> gauges = new ArrayList<>();
     list.collect(
         new MetricSink() {
@@ -118,13 +118,13 @@ class ProblemListTest {
     clock.advance(Duration.ofMinutes(1));
     long first = clock.millis();
     others = List.of(DOWN.on(List.of("web2")));
-    assertThat(list.look("web1")).extracting(Problem::since).containsExactly(first);
+    assertThat(list.evaluate("web1")).extracting(Problem::since).containsExactly(first);
     clock.advance(Duration.ofMinutes(1));
-    assertThat(late.look("lb1")).extracting(Problem::since).containsExactly(first);
-    assertThat(list.look("web1")).extracting(Problem::since).containsExactly(first);
+    assertThat(late.evaluate("lb1")).extracting(Problem::since).containsExactly(first);
+    assertThat(list.evaluate("web1")).extracting(Problem::since).containsExactly(first);
     assertThat(late.found().values()).as("what it passes on").containsExactly(clock.millis());
     others = List.of(DOWN.on(List.of("web3")));
-    assertThat(late.look("lb1")).extracting(Problem::since).containsExactly(clock.millis());
+    assertThat(late.evaluate("lb1")).extracting(Problem::since).containsExactly(clock.millis());
   }
 
   @Test
@@ -136,7 +136,7 @@ class ProblemListTest {
         List.of(List.of(OLD_FILE, withoutCode), List.of(withoutCode, OLD_FILE))) {
       own = List.of(pair.get(0));
       others = List.of(pair.get(1).on(List.of("web2")));
-      assertThat(list.look("web1")).containsExactly(OLD_FILE.on(List.of("web1", "web2")));
+      assertThat(list.evaluate("web1")).containsExactly(OLD_FILE.on(List.of("web1", "web2")));
       assertThat(list.lastOwn()).hasSize(1);
     }
   }

@@ -39,7 +39,7 @@ class RenderedByNginxIT {
             Program.of(
                 List.of("nginx", "-t", "-e", "stderr", "-c", frame.toString()),
                 Duration.ofSeconds(60)),
-            ProgramRunner.NOTHING);
+            ProgramRunner.NO_INPUT);
   }
 
   private void assertAccepted(Snapshot snapshot) throws Exception {

@@ -59,7 +59,7 @@ class RenderedByPrometheusIT {
     return new ProgramRunner()
         .run(
             Program.of(List.of("promtool", "check", "config", config.toString()), TIMEOUT),
-            ProgramRunner.NOTHING);
+            ProgramRunner.NO_INPUT);
   }
 
   @Test

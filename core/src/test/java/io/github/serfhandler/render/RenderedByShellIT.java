@@ -46,7 +46,7 @@ class RenderedByShellIT {
                     Duration.ofSeconds(60),
                     Map.of(),
                     Optional.of(work)),
-                ProgramRunner.NOTHING);
+                ProgramRunner.NO_INPUT);
     assertThat(result.succeeded()).as("%s", result).isTrue();
     assertThat(result.output()).isEmpty();
     try (Stream<Path> files = Files.list(work)) {

@@ -266,7 +266,7 @@ class EarlierProgramsTest {
   private static ConfigSource open(String jar, String url) {
     Map<String, String> flags =
         Map.of("--handlers", PROGRAMS.resolve(jar).toString(), "--option", "url=" + url);
-    return Stores.own(SettingsLoader.load(Map.of(), flags), "http");
+    return Stores.custom(SettingsLoader.load(Map.of(), flags), "http");
   }
 
   private static ConfigSource open(ClassLoader loader, String url) {

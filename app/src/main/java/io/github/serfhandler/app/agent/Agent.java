@@ -104,7 +104,7 @@ final class Agent implements AutoCloseable {
         registry.housekeeping.forEach(Runnable::run);
         heap.trim();
       }
-      context.state().metrics().progress();
+      context.state().metrics().heartbeat();
       status.logger.writeStatus();
       status.machine.update();
       return next;

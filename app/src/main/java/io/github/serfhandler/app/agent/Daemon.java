@@ -49,7 +49,7 @@ public final class Daemon {
   /**
    * Polling interval while a shutdown waits for work to finish.
    */
-  private static final Duration FINISH_STEP = Duration.ofMillis(20);
+  private static final Duration SHUTDOWN_POLL_INTERVAL = Duration.ofMillis(20);
 
   private static final long LOG_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -94,7 +94,7 @@ public final class Daemon {
     metrics.source(
         "problems",
         sink -> {
-          state.cluster().look(/* isUrgent= */ false);
+          state.cluster().requestStatus(/* isUrgent= */ false);
           problems.collect(sink);
         });
     problems.own("reload", () -> settingsProblems);
@@ -200,7 +200,7 @@ public final class Daemon {
         }
         Plan next;
         try (running) {
-          next = follow(plan, running);
+          next = runUntilReload(plan, running);
         }
         if (next == null) {
           running.reportStop();
@@ -262,7 +262,7 @@ public final class Daemon {
   /**
    * Runs the work until a reload produces a new plan, which is returned, or until a signal stops it, which returns null.
    */
-  private @Nullable Plan follow(Plan plan, Agent running) throws InterruptedException {
+  private @Nullable Plan runUntilReload(Plan plan, Agent running) throws InterruptedException {
     Plan next = null;
     while (!stop.await(running.step())) {
       boolean finishing = next != null;
@@ -305,7 +305,7 @@ public final class Daemon {
    */
   private void finish(Plan plan, Agent running) throws InterruptedException {
     if (lock != null) {
-      lock.noteStop();
+      lock.markStopping();
     }
     Duration limit = plan.settings().value(SettingsTable.HANDLERS_TIMEOUT);
     long begin = System.nanoTime();
@@ -313,7 +313,7 @@ public final class Daemon {
     while (!running.finish(/* last= */ true)) {
       if (stop.isUrgent()
           || System.nanoTime() - begin > limit.toNanos()
-          || OwnRestart.isAwaited()) {
+          || OwnRestart.hasOnlyRestartChildren()) {
         running.stopNow();
         return;
       }
@@ -324,7 +324,7 @@ public final class Daemon {
             "waiting up to %d s for running handlers and reloads (handlers.timeout); files, DNS and API go on. To end them now, send the signal again"
                 .formatted(limit.toSeconds()));
       }
-      boolean unused = stop.await(shorter(running.step(), FINISH_STEP));
+      boolean unused = stop.await(shorter(running.step(), SHUTDOWN_POLL_INTERVAL));
     }
     long ended = System.nanoTime();
     logged = false;
@@ -335,7 +335,7 @@ public final class Daemon {
             Level.INFO,
             "waiting up to 10 s for a script in the Serf agent's event_handlers: the agent could crash if the event stream ended now. Move the script to handlers.scripts");
       }
-      boolean unused = stop.await(shorter(running.step(), FINISH_STEP));
+      boolean unused = stop.await(shorter(running.step(), SHUTDOWN_POLL_INTERVAL));
     }
   }
 

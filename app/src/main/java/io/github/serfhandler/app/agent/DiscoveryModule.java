@@ -36,9 +36,9 @@ final class DiscoveryModule implements AgentModule {
     Discovery discovery =
         Factories.discovery(
             settings, files, context.store(), Context::warn, context.records(), metadata);
-    discovery.measure(NodeDistances.resident(client::coordinate, System::nanoTime));
+    discovery.enableDistances(NodeDistances.forDaemon(client::coordinate, System::nanoTime));
     if (context.workload().mode() == Mode.AGENT) {
-      discovery.restoreOwn(context.state().services()::missingIn);
+      discovery.setMissingLocalServices(context.state().services()::missingIn);
     }
     FollowSettings intervals = intervals(settings, files);
     poller =

@@ -44,12 +44,12 @@ final class KeyEffects implements Replica.Effects {
         effects.add(
             "writes "
                 + file.path()
-                + file.reload().map(reload -> ", runs " + shown(reload)).orElse(""));
+                + file.reload().map(reload -> ", runs " + redacted(reload)).orElse(""));
       }
     }
     for (Rule rule : rules) {
       if (rule.run().isPresent() && rule.match().matches(key)) {
-        effects.add("runs " + shown(rule.run().get()));
+        effects.add("runs " + redacted(rule.run().get()));
       }
     }
     files.readers(key.toString()).forEach(program -> effects.add("restarts " + program));
@@ -59,7 +59,7 @@ final class KeyEffects implements Replica.Effects {
   /**
    * Formats a command without its arguments, which may be secret. The arguments of systemctl are shown.
    */
-  private static String shown(Program program) {
+  private static String redacted(Program program) {
     return program.argv().get(0).endsWith("systemctl")
         ? String.join(" ", program.argv())
         : program.toString();

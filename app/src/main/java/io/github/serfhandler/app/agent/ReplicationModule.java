@@ -26,7 +26,7 @@ final class ReplicationModule implements AgentModule {
   public void register(Registry registry) {
     AgentConnection connection = context.connection();
     messages.onChange(exchange::wake);
-    context.state().services().tell(exchange);
+    context.state().services().setRecordExchange(exchange);
     registry.lifecycle.add(
         Part.RECORDS,
         () -> {

@@ -58,7 +58,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
             conflict::reason);
     machine =
         new MachineProblems(
-            settings, () -> MissingPrograms.besideChecks(settings, System.getenv()));
+            settings, () -> MissingPrograms.excludingServiceChecks(settings, System.getenv()));
     report = new ProblemReport(context.state().problems(), problemsFile);
   }
 

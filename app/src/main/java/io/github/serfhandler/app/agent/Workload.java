@@ -75,7 +75,7 @@ public record Workload(
     try {
       if (work.mode() == Mode.AGENT) {
         work.files().forEach(file -> file.renderer().prepare());
-        SettingsReview.of(settings, work.files()).requireWorking();
+        SettingsReview.of(settings, work.files()).requireNoFailures();
       }
       return work;
     } catch (RuntimeException e) {
@@ -90,7 +90,7 @@ public record Workload(
   static Workload prepared(Function<Settings, Workload> planner, Settings settings) {
     Workload work = planner.apply(settings);
     try {
-      SettingsReview.requireHarmless(
+      SettingsReview.requireNoFileLoss(
           settings,
           work.files(),
           settings.get(SettingsTable.WATCH_DIR).filter(path -> work.sources().containsKey("dir")));

@@ -72,7 +72,7 @@ final class Arguments {
       return;
     }
     splitKey();
-    checkNumber();
+    checkArgumentCount();
   }
 
   /**
@@ -91,7 +91,7 @@ final class Arguments {
   /**
    * Checks the number of arguments against the usage line.
    */
-  private void checkNumber() {
+  private void checkArgumentCount() {
     String[] names = command.arguments().isEmpty() ? new String[0] : command.arguments().split(" ");
     boolean isOpen = command.arguments().endsWith(" ...");
     if (rest.size() > names.length && !isOpen) {

@@ -77,7 +77,7 @@ public final class Cli {
       return help(String.join(" ", List.of(args).subList(1, Math.min(3, args.length))));
     }
     if (first.startsWith("-")) {
-      return misuse("", "write the command first, its options behind it");
+      return usageError("", "write the command first, its options behind it");
     }
     boolean isGroup = table.group(first).isPresent();
     if (first.isEmpty() || (isGroup && args.length == 1)) {
@@ -91,7 +91,7 @@ public final class Cli {
     Optional<Command> command = table.find(name);
     return command.isPresent()
         ? run(command.get(), args, isGroup ? 2 : 1)
-        : misuse("", unknownCommand(name));
+        : usageError("", unknownCommand(name));
   }
 
   /**
@@ -103,7 +103,7 @@ public final class Cli {
 
   private int help(String name) {
     Optional<String> text = helpText(name);
-    return text.isPresent() ? print(text.get()) : misuse("", unknownCommand(name));
+    return text.isPresent() ? print(text.get()) : usageError("", unknownCommand(name));
   }
 
   /**
@@ -161,7 +161,7 @@ public final class Cli {
       }
       return flushed(command.run(call));
     } catch (UsageException | InvalidValueException e) {
-      int status = misuse(command.name(), String.valueOf(e.getMessage()));
+      int status = usageError(command.name(), String.valueOf(e.getMessage()));
       return command.isOptional(environment) ? ExitStatus.DONE : status;
     } catch (SettingsException e) {
       for (String problem : e.problems()) {
@@ -200,9 +200,9 @@ public final class Cli {
           flags,
           isolated ? null : defaultFile,
           command.settings(),
-          command.acceptsOpenSettings());
+          command.acceptsInsecureSettings());
     } catch (SettingsException e) {
-      return e.rest()
+      return e.validSettings()
           .filter(
               rest ->
                   command.wrongSettings() == WrongSettings.REPORT
@@ -248,7 +248,7 @@ public final class Cli {
         + "m in the environment";
   }
 
-  private int misuse(String command, String message) {
+  private int usageError(String command, String message) {
     String help = command.isEmpty() ? PROGRAM + " --help" : PROGRAM + " " + command + " --help";
     err.println(PROGRAM + ": " + message + (message.endsWith("?") ? " see " : "; see ") + help);
     return ExitStatus.USAGE;

@@ -19,7 +19,7 @@ public final class Command {
   private List<Setting<?>> options = List.of();
   private List<Setting<?>> settings = List.of();
   private @Nullable Setting<?> isolatedBy;
-  private boolean acceptsOpenSettings;
+  private boolean acceptsInsecureSettings;
   private boolean isOptional;
   private WrongSettings wrongSettings = WrongSettings.FAIL;
 
@@ -117,8 +117,8 @@ public final class Command {
   /**
    * Allows root to run this command with a settings file that other users can modify.
    */
-  public Command acceptOpenSettings() {
-    acceptsOpenSettings = true;
+  public Command acceptInsecureSettings() {
+    acceptsInsecureSettings = true;
     return this;
   }
 
@@ -176,8 +176,8 @@ public final class Command {
     return wrongSettings;
   }
 
-  boolean acceptsOpenSettings() {
-    return acceptsOpenSettings;
+  boolean acceptsInsecureSettings() {
+    return acceptsInsecureSettings;
   }
 
   /**

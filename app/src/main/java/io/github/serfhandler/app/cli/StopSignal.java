@@ -26,7 +26,7 @@ public final class StopSignal {
   /**
    * Base shutdown timeout, for closing the event stream and stopping background work.
    */
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
 
   private final Semaphore wakeUps = new Semaphore(0);
   private volatile boolean requested;
@@ -35,7 +35,7 @@ public final class StopSignal {
   private volatile boolean urgent;
   private final AtomicBoolean reload = new AtomicBoolean();
   private volatile Runnable overdue = () -> {};
-  private volatile Duration limit = LIMIT;
+  private volatile Duration limit = SHUTDOWN_TIMEOUT;
   private boolean hadTerminal;
 
   private StopSignal() {}
@@ -46,7 +46,7 @@ public final class StopSignal {
   public static StopSignal install() {
     StopSignal signal = new StopSignal();
     Thread main = Thread.currentThread();
-    Thread hook = new Thread(() -> signal.end(main), "stop-signal");
+    Thread hook = new Thread(() -> signal.runShutdownHook(main), "stop-signal");
     Runtime.getRuntime().addShutdownHook(hook);
     return signal;
   }
@@ -127,7 +127,7 @@ public final class StopSignal {
     }
   }
 
-  private void hurry() {
+  private void markUrgent() {
     urgent = true;
     wake();
   }
@@ -218,15 +218,15 @@ public final class StopSignal {
    * Sets how long work in progress may take to finish. The shutdown timeout is 20 s longer.
    */
   public void allowToFinish(Duration time) {
-    limit = LIMIT.plus(time);
+    limit = SHUTDOWN_TIMEOUT.plus(time);
   }
 
-  private void end(Thread main) {
+  private void runShutdownHook(Thread main) {
     request();
     try {
       main.join(GRACE_MILLIS);
-      handle("TERM", this::hurry);
-      handle("INT", this::hurry);
+      handle("TERM", this::markUrgent);
+      handle("INT", this::markUrgent);
       if (!noticed) {
         overdue.run();
       }

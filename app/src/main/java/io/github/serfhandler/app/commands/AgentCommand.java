@@ -145,7 +145,7 @@ final class AgentCommand {
     InetSocketAddress usual =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), DevCluster.FIRST_RPC_PORT);
     int offset = Math.floorMod(agent.hashCode() - usual.hashCode(), DNS_PORT - API_PORT);
-    Settings own = settings.withAgent(agent, "--dev");
+    Settings own = settings.withRpcAddr(agent, "--dev");
     // The example services have no listeners, so disable reachability checks.
     if (own.get(SettingsTable.USES).isEmpty()) {
       own = own.with(SettingsTable.USES, List.of(), "--dev");

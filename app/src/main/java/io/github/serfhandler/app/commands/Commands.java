@@ -68,7 +68,7 @@ public final class Commands implements CommandTable {
   /**
    * Commands that continue with a warning if the settings file has an error. Most are read-only and help with diagnosis. The others must still be able to take a service out of rotation and put it back.
    */
-  private static final Set<String> WITH_WRONG_SETTINGS =
+  private static final Set<String> TOLERATE_INVALID_SETTINGS =
       Set.of(
           "run",
           "once",
@@ -119,7 +119,7 @@ public final class Commands implements CommandTable {
     return all(name)
         .map(
             command ->
-                WITH_WRONG_SETTINGS.contains(name)
+                TOLERATE_INVALID_SETTINGS.contains(name)
                     ? command.ifSettingsAreWrong(WrongSettings.WARN)
                     : command);
   }

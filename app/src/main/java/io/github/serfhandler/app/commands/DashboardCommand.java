@@ -28,7 +28,7 @@ final class DashboardCommand {
     }
     Settings settings = invocation.settings();
     OptionalInt stranger =
-        PortOwner.stranger(
+        PortOwner.foreignUser(
             settings.value(SettingsTable.API_LISTEN), settings.value(SettingsTable.CONF_DIR));
     if (stranger.isPresent()) {
       throw new FailedException(

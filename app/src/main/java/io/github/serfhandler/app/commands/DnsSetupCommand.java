@@ -31,7 +31,7 @@ final class DnsSetupCommand {
   private static final Pattern RESOLVED_ADDRESS =
       Pattern.compile("(?m)^\\s*nameserver\\s+127\\.0\\.0\\.5[34]\\s*$");
 
-  private static final InetSocketAddress USUAL =
+  private static final InetSocketAddress DEFAULT_LISTEN =
       InetSocketAddress.createUnresolved("127.0.0.1", 8600);
 
   private DnsSetupCommand() {}
@@ -62,7 +62,7 @@ final class DnsSetupCommand {
           "the DNS server of serf-handler is off; turn it on with: dns.listen: 127.0.0.1:8600");
     }
     String domain = settings.value(SettingsTable.DNS_DOMAIN);
-    invocation.out().print(text(resolver, listen.orElse(USUAL), domain));
+    invocation.out().print(text(resolver, listen.orElse(DEFAULT_LISTEN), domain));
     return ExitStatus.DONE;
   }
 

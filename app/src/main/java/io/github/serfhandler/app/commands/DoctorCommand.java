@@ -26,7 +26,7 @@ final class DoctorCommand {
         .settings("*")
         .ifSettingsAreWrong(WrongSettings.REPORT)
         // doctor reports an insecure settings file and skips every check that could run a program named in it.
-        .acceptOpenSettings();
+        .acceptInsecureSettings();
   }
 
   private static int run(Invocation invocation) {

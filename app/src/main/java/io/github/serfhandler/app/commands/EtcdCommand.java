@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EtcdCommand implements Command.Work {
   /** How many nodes are asked for their version of a key. */
-  private static final int MAX_ASKED = 3;
+  private static final int MAX_QUERIED_NODES = 3;
 
   /**
    * Maximum number of version queries while no node responds. Without a response, etcd's revision could be lower than the nodes' version.
@@ -123,7 +123,7 @@ final class EtcdCommand implements Command.Work {
           answers.newest(update.key(), Factories.trust(invocation.settings()));
       LastChange locked = change.isV3() ? null : remember(update, invocation);
       try {
-        Update numbered = aboveNodes(update, newest);
+        Update numbered = withAcceptableVersion(update, newest);
         send(sign(numbered, answers, fleet, invocation.settings()), fleet);
         if (!numbered.version().equals(update.version())) {
           invocation.report(
@@ -190,7 +190,7 @@ final class EtcdCommand implements Command.Work {
     int queries = 0;
     do {
       Collections.shuffle(nodes);
-      answers = fleet.ask(key, nodes.subList(0, Math.min(MAX_ASKED, nodes.size())), Duration.ZERO);
+      answers = fleet.ask(key, nodes.subList(0, Math.min(MAX_QUERIED_NODES, nodes.size())), Duration.ZERO);
       queries++;
     } while (answers.statuses().isEmpty() && queries < MAX_QUERIES);
     return answers;
@@ -199,7 +199,7 @@ final class EtcdCommand implements Command.Work {
   /**
    * Returns the update with a version that the nodes accept: its own, or a higher one if the nodes are ahead of etcd.
    */
-  private static Update aboveNodes(Update update, Optional<Version> newest) {
+  private static Update withAcceptableVersion(Update update, Optional<Version> newest) {
     Version own = update.version();
     if (newest.isEmpty() || newest.get().number() < own.number() || newest.get().equals(own)) {
       return update;

@@ -120,7 +120,7 @@ final class EventCommand implements Command.Work {
       return ExitStatus.DONE;
     }
     ProgramRunner.export(settings.variables());
-    OutputTail printed = divert();
+    OutputTail printed = captureOutput();
     OneShotRun.Report report;
     try {
       SerfHandlerProxy proxy =
@@ -153,7 +153,7 @@ final class EventCommand implements Command.Work {
     if ((report.failed() && !query) || report.event() instanceof UnknownEvent) {
       invocation.report(report.summary());
     }
-    return report.endsAsFailed() ? ExitStatus.FAILED : ExitStatus.DONE;
+    return report.shouldExitWithFailure() ? ExitStatus.FAILED : ExitStatus.DONE;
   }
 
   /**
@@ -174,7 +174,7 @@ final class EventCommand implements Command.Work {
   /**
    * Captures what handlers print, because standard output is reserved for the query response.
    */
-  private static OutputTail divert() {
+  private static OutputTail captureOutput() {
     OutputTail printed = new OutputTail(MAX_PRINTED_BYTES);
     PrintStream stream = new PrintStream(printed, true, StandardCharsets.UTF_8);
     System.setOut(stream);

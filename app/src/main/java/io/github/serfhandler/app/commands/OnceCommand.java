@@ -125,13 +125,13 @@ final class OnceCommand {
                 .formatted(job, fleet.self(), job.product()));
       }
       if (fleet.alive().size() == 1 && !invocation.value(ALONE)) {
-        checkAlone(invocation, job, fleet.self(), client.members());
+        requireNotPartitioned(invocation, job, fleet.self(), client.members());
       }
       String chosen = Collections.max(nodes, Comparator.comparing(node -> rank(job, node)));
       if (isDry) {
         invocation.print(
             "%s would run on %s, of %s".formatted(job, chosen, NodeReasons.names(nodes)));
-        warnOfOthers(invocation, fleet.ask(job, nodes, Duration.ZERO));
+        warnOfUnavailableNodes(invocation, fleet.ask(job, nodes, Duration.ZERO));
       } else if (!chosen.equals(fleet.self()) && StandardStreams.errIsTerminal()) {
         // Only on a terminal, because cron would mail the note.
         invocation.note(job + " runs on " + chosen);
@@ -157,7 +157,7 @@ final class OnceCommand {
   /**
    * Fails if this node has lost contact with all others, since a network partition is more likely than the failure of all of them.
    */
-  private static void checkAlone(
+  private static void requireNotPartitioned(
       Invocation invocation, Key job, String self, List<Member> members) {
     SortedSet<String> lost = new TreeSet<>(NaturalOrder.INSTANCE);
     KnownNodes known = ClusterReport.knownNodes(invocation.settings());
@@ -188,7 +188,7 @@ final class OnceCommand {
             .formatted(job));
   }
 
-  private static void warnOfOthers(Invocation invocation, ProductNodes.Answers answers) {
+  private static void warnOfUnavailableNodes(Invocation invocation, ProductNodes.Answers answers) {
     SortedSet<String> nodes = answers.earlier();
     nodes.addAll(answers.silent());
     if (!nodes.isEmpty()) {

@@ -71,7 +71,7 @@ final class RenderCommand {
         Factories.discovery(settings, files, store, invocation.configStore(), invocation::warn);
     Snapshot snapshot;
     try (SerfClient client = Factories.client(settings)) {
-      discovery.measure(NodeDistances.once(client::coordinate));
+      discovery.enableDistances(NodeDistances.once(client::coordinate));
       snapshot = discovery.preview(client.stats().agentName(), client.members());
     }
     int changed = 0;

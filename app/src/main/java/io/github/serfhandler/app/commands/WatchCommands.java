@@ -55,7 +55,7 @@ final class WatchCommands {
 
   private static ConfigSource directory(Settings settings, String argument) {
     Path root = ValueTypes.path("DIR").parse(argument);
-    SettingsReview.requireHarmless(settings, List.of(), Optional.of(root));
+    SettingsReview.requireNoFileLoss(settings, List.of(), Optional.of(root));
     return new DirectorySource(root);
   }
 
@@ -63,7 +63,7 @@ final class WatchCommands {
     return command(
             "watch store",
             "follows a store of your own and publishes what changes",
-            Stores::own,
+            Stores::custom,
             "handlers.jars watch.options watch.keys watch.values watch.deletes watch.rolling")
         .arguments("NAME");
   }

@@ -36,7 +36,7 @@ import java.util.function.Supplier;
 
 /**
  * The client through which a command reads the state of the local daemon. Each command creates one. Confined to one thread.
- * <p>The daemon keeps its state in status files, and {@link #status} returns the current content of one of them. It first sends a request to {@code api.socket}, see {@link CommandRoutes}. It falls back to reading the file if no daemon is running, if the daemon has no socket, hangs or is an older release, or if this user is not authorized. Only a hanging daemon is reported to the caller, through {@link #silence}.
+ * <p>The daemon keeps its state in status files, and {@link #status} returns the current content of one of them. It first sends a request to {@code api.socket}, see {@link CommandRoutes}. It falls back to reading the file if no daemon is running, if the daemon has no socket, hangs or is an older release, or if this user is not authorized. Only a hanging daemon is reported to the caller, through {@link #timeoutWarning}.
  */
 public final class AgentClient {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -50,7 +50,7 @@ public final class AgentClient {
   /**
    * Whether a request has timed out. If so, no further requests are sent.
    */
-  private boolean hangs;
+  private boolean timedOut;
 
   public AgentClient(Settings settings) {
     this(settings, TIMEOUT);
@@ -120,7 +120,7 @@ public final class AgentClient {
   /**
    * Returns the warning that a command prints if no daemon is running.
    */
-  public String absence() {
+  public String notRunningWarning() {
     return "no serf-handler agent runs with the directory %s; start one, or use the --conf-dir (or SERF_HANDLER_CONFIG) of the one that runs"
         .formatted(confDir.toAbsolutePath());
   }
@@ -128,8 +128,8 @@ public final class AgentClient {
   /**
    * Returns a warning if a request to the daemon has timed out; otherwise empty.
    */
-  public Optional<String> silence() {
-    return hangs
+  public Optional<String> timeoutWarning() {
+    return timedOut
         ? Optional.of(
             "the serf-handler agent with the directory %s does not answer; what it has saved may be old, and changes wait for it; see: systemctl status serf-handler"
                 .formatted(confDir.toAbsolutePath()))
@@ -200,7 +200,7 @@ public final class AgentClient {
   private Optional<JsonValue> ask(String path, JsonObject question) {
     Path socket = settings.get(SettingsTable.API_SOCKET).orElse(null);
     try {
-      if (socket == null || hangs || !hasLock() || !isOfAgent(socket)) {
+      if (socket == null || timedOut || !hasLock() || !isOwnedByDaemon(socket)) {
         return Optional.empty();
       }
       String body =
@@ -216,7 +216,7 @@ public final class AgentClient {
       String response = SafeText.quote(String.valueOf(e.getMessage()));
       LOG.log(Level.DEBUG, "using the files; the agent answers: " + response);
     } catch (IOException | JsonException e) {
-      hangs = e instanceof SocketTimeoutException;
+      timedOut = e instanceof SocketTimeoutException;
       LOG.log(Level.DEBUG, "using the files; cannot ask at " + socket + ": " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -227,7 +227,7 @@ public final class AgentClient {
   /**
    * Returns whether a socket belongs to root or the daemon's user. In a world-writable directory, another user could impersonate the daemon.
    */
-  private boolean isOfAgent(Path socket) throws IOException {
+  private boolean isOwnedByDaemon(Path socket) throws IOException {
     Object owner = Files.getAttribute(socket, "unix:uid", LinkOption.NOFOLLOW_LINKS);
     return owner.equals(0)
         || owner.equals(Files.getAttribute(confDir.resolve(StateFile.FOLDER), "unix:uid"));

@@ -132,7 +132,7 @@ public final class AgentLock implements AutoCloseable {
   /**
    * Marks this process as shutting down, so that the next one waits for the lock instead of failing.
    */
-  public void noteStop() {
+  public void markStopping() {
     if (channel != null) {
       write(channel, STOPPING);
     }

@@ -122,7 +122,7 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
   /**
    * Waits for the Serf agent to exit; returns false on timeout.
    */
-  boolean awaitEnd(long millis) throws InterruptedException {
+  boolean awaitExit(long millis) throws InterruptedException {
     return process.waitFor(millis, TimeUnit.MILLISECONDS);
   }
 

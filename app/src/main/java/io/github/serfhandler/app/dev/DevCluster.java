@@ -166,7 +166,7 @@ public final class DevCluster implements AutoCloseable {
         throw new InterruptedException("stopped while starting the Serf agents");
       }
       boolean isLate = System.nanoTime() - deadline > 0;
-      boolean ended = agent.awaitEnd(POLL_MILLIS);
+      boolean ended = agent.awaitExit(POLL_MILLIS);
       if (ended
           && !isLate
           && agent.lastLogLine().contains("already in use")

@@ -73,22 +73,22 @@ public record ClusterReport(
   /**
    * Returns whether no problem is more severe than a note.
    */
-  public boolean isWell() {
+  public boolean isHealthy() {
     return problems.stream().allMatch(Problem::isNote);
   }
 
   /**
    * Builds a report by querying the daemon, the Serf agent and the other nodes, and requests reachability checks from consumers.
-   * @param isResident whether the local daemon is running
-   * @param proof the maximum age of the reachability checks; empty for any age
+   * @param isDaemonRunning whether the local daemon is running
+   * @param maxCheckAge the maximum age of the reachability checks; empty for any age
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static ClusterReport read(
-      Settings settings, AgentClient agent, boolean isResident, Optional<Duration> proof) {
+      Settings settings, AgentClient agent, boolean isDaemonRunning, Optional<Duration> maxCheckAge) {
     Clock clock = Clock.systemUTC();
     ProblemList list = new ProblemList(clock);
     List<Problem> saved =
-        !isResident
+        !isDaemonRunning
             ? List.of()
             : agent.status(
                 ProblemList.STATUS_FILE,
@@ -104,14 +104,14 @@ public record ClusterReport(
       Snapshot snapshot = new Snapshot(self, members, View.EMPTY, Map.of());
       long now = clock.millis();
       KnownNodes known =
-          isResident
+          isDaemonRunning
               ? before.next(self, snapshot.catalog(), /* isOtherAgent= */ false, now)
               : before.afterAbsence(self, snapshot.catalog(), now);
       Set<String> serfOnly = SerfOnlyNodes.find(client, self, members, before);
       CompletableFuture<DownReasons> reasons = reasons(client, snapshot, serfOnly);
       StatusQuery query = new StatusQuery(client, snapshot, known, serfOnly);
-      ClusterStatus status = query.ask(isResident, now);
-      ConsumerReports uses = query.uses(QueryEnd.ANSWERS, proof);
+      ClusterStatus status = query.ask(isDaemonRunning, now);
+      ConsumerReports uses = query.consumerReports(QueryEnd.ANSWERS, maxCheckAge);
       KnownNodes latest = status.update(known);
       Evidence evidence = new Evidence(reasons.join(), latest, status.isFailedForOthers(self));
       List<Problem> found = new ArrayList<>(ClusterProblems.of(snapshot, evidence, now));
@@ -120,8 +120,8 @@ public record ClusterReport(
       own.removeIf(one -> one.kind() == Kind.REACH);
       List<Problem> told = new ArrayList<>(status.problems(snapshot));
       told.addAll(unreached(status.answers().get(self), self));
-      found.addAll(uses.judge(told));
-      if (!isResident && before.self().equals(self)) {
+      found.addAll(uses.mergeProblems(told));
+      if (!isDaemonRunning && before.self().equals(self)) {
         found.add(ClusterStatus.silent(List.of(self)));
       }
       list.foundElsewhere(status::found);
@@ -130,7 +130,7 @@ public record ClusterReport(
       List<Node> alive =
           snapshot.catalog().nodes().stream().filter(ClusterReport::isAlive).toList();
       return new ClusterReport(
-          list.look(self),
+          list.evaluate(self),
           alive.size(),
           snapshot.catalog().products().stream()
               .mapToInt(product -> snapshot.catalog().services(product).size())
@@ -233,7 +233,7 @@ public record ClusterReport(
     own.removeIf(one -> before.contains(one.text()));
     for (Problem problem : saved) {
       // The response may be truncated, and omits problems that the daemon derives from the member list.
-      if (now.contains(problem.text()) || answer.others() > 0 || problem.kind() == Kind.GUARD) {
+      if (now.contains(problem.text()) || answer.omittedProblems() > 0 || problem.kind() == Kind.GUARD) {
         own.add(problem);
       }
     }

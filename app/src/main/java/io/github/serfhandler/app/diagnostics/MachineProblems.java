@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * Detects problems in the environment of a long-running process: a nearly full disk, a changed settings file, or configured programs that do not exist. One thread updates it, and any thread may read the results.
  */
 public final class MachineProblems {
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
    * Interval between checks for missing programs, which rarely disappear. While some are missing, the check runs more often.
@@ -88,7 +88,7 @@ public final class MachineProblems {
     if (now - next < 0) {
       return;
     }
-    next = now + PAUSE_NANOS;
+    next = now + INTERVAL_NANOS;
     disk = disk(confDir);
     settings = changedSettings();
     if (!programs.isEmpty() || now - nextPrograms >= 0) {

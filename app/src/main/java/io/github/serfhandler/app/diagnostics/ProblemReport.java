@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * Evaluates the daemon's problems every second and writes them to a status file for {@code status} and {@code doctor}. Confined to the thread that polls the Serf agent.
  */
 public final class ProblemReport implements SnapshotListener {
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ProblemList problems;
   private final StateFile file;
@@ -41,8 +41,8 @@ public final class ProblemReport implements SnapshotListener {
   public void update() {
     long now = System.nanoTime();
     if (now - next >= 0) {
-      next = now + PAUSE_NANOS;
-      file.writeStatus(ProblemList.json(problems.look(self)));
+      next = now + INTERVAL_NANOS;
+      file.writeStatus(ProblemList.json(problems.evaluate(self)));
     }
   }
 }

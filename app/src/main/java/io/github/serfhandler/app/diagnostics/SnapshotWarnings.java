@@ -151,7 +151,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
                         settings.origin(SettingsTable.SERVICES),
                         service,
                         product,
-                        Nearest.ask(near)));
+                        Nearest.suggestion(near)));
       }
     }
   }
@@ -194,7 +194,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
           if (other.equalsIgnoreCase(product) && !other.equals(product)) {
             warn(
                 "the tag products of this node: no other node belongs to the product %s%s",
-                product, Nearest.ask(other));
+                product, Nearest.suggestion(other));
           }
         }
       }
@@ -215,7 +215,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   private void warnOfTag(String tag, String meant) {
-    warn("the tag %s of this node has no effect%s", SafeText.escape(tag), Nearest.ask(meant));
+    warn("the tag %s of this node has no effect%s", SafeText.escape(tag), Nearest.suggestion(meant));
   }
 
   /**
@@ -381,7 +381,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     if (!keys.contains(name)) {
       Nearest.to(name, keys)
           .ifPresent(
-              near -> warn("%s: there is no configuration %s%s", place, name, Nearest.ask(near)));
+              near -> warn("%s: there is no configuration %s%s", place, name, Nearest.suggestion(near)));
     }
   }
 

@@ -24,26 +24,26 @@ public final class Doctor {
   private final ConfigStore configuration;
   private final Map<String, String> environment;
   private final Clock clock;
-  private final LongPredicate isAgent;
-  private final AgentClient resident;
+  private final LongPredicate isDaemonAlive;
+  private final AgentClient daemon;
   private final Findings found = new Findings();
 
   /**
    * Creates a doctor.
-   * @param isAgent returns whether the daemon with the given process ID is still running
+   * @param isDaemonAlive returns whether the daemon with the given process ID is still running
    */
   public Doctor(
       Settings settings,
       ConfigStore configuration,
       Map<String, String> environment,
       Clock clock,
-      LongPredicate isAgent) {
+      LongPredicate isDaemonAlive) {
     this.settings = settings;
     this.configuration = configuration;
     this.environment = environment;
     this.clock = clock;
-    this.isAgent = isAgent;
-    this.resident = new AgentClient(settings);
+    this.isDaemonAlive = isDaemonAlive;
+    this.daemon = new AgentClient(settings);
   }
 
   /**
@@ -55,7 +55,7 @@ public final class Doctor {
     run("serf program", () -> MachineChecks.serf(environment, found));
     run("settings", () -> SettingsChecks.run(settings, environment, found));
     Optional<Path> config = settings.get(SettingsTable.CONFIG);
-    if (FileRights.isRoot() && config.flatMap(FileRights::whoElseWrites).isPresent()) {
+    if (FileRights.isRoot() && config.flatMap(FileRights::otherWriter).isPresent()) {
       found.fail(
           "settings",
           "the other checks are left out: they would run as root what these settings name",
@@ -67,9 +67,9 @@ public final class Doctor {
         () ->
             MissingPrograms.of(settings, environment)
                 .forEach(problem -> found.warn("programs", problem, "")));
-    StatusChecks status = new StatusChecks(resident, isAgent, found);
+    StatusChecks status = new StatusChecks(daemon, isDaemonAlive, found);
     awaitStart();
-    run("resident agent", status::resident);
+    run("resident agent", status::daemon);
     run("permissions", () -> ForeignCode.run(settings, environment, found));
     Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
     Catalog catalog =
@@ -109,7 +109,7 @@ public final class Doctor {
         "resident agent",
         () ->
             StartingAgent.await(
-                settings, resident, isAgent, () -> MachineChecks.hasPorts(settings)));
+                settings, daemon, isDaemonAlive, () -> MachineChecks.hasPorts(settings)));
   }
 
   /**

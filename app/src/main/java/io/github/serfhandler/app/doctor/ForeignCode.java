@@ -50,7 +50,7 @@ final class ForeignCode {
   static void run(Settings settings, Map<String, String> environment, Findings found) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     int own = FileRights.owner(Path.of("/proc/self")).orElse(0);
-    int user = PortOwner.userOfAgent(confDir).orElse(FileRights.owner(confDir).orElse(own));
+    int user = PortOwner.daemonUser(confDir).orElse(FileRights.owner(confDir).orElse(own));
     new ForeignCode(environment, user, found).check(settings);
   }
 
@@ -111,7 +111,7 @@ final class ForeignCode {
   }
 
   private void file(String setting, Path file) {
-    FileRights.whoElseWrites(file, user)
+    FileRights.otherWriter(file, user)
         .ifPresent(
             writer ->
                 found.warn(

@@ -103,7 +103,7 @@ final class MachineChecks {
       return;
     }
     String place = settings.text(SettingsTable.API_LISTEN);
-    OptionalInt stranger = PortOwner.stranger(listen, settings.value(SettingsTable.CONF_DIR));
+    OptionalInt stranger = PortOwner.foreignUser(listen, settings.value(SettingsTable.CONF_DIR));
     if (stranger.isPresent()) {
       found.fail(
           "api",
@@ -227,7 +227,7 @@ final class MachineChecks {
     }
     // This name always resolves to the local node.
     String name = "ns." + settings.value(SettingsTable.DNS_DOMAIN);
-    if (isFound(name)) {
+    if (resolves(name)) {
       found.ok("dns", "answers at " + place + ", also through the resolver of this machine");
     } else {
       found.ok(
@@ -237,7 +237,7 @@ final class MachineChecks {
     }
   }
 
-  private static boolean isFound(String name) {
+  private static boolean resolves(String name) {
     return CompletableFuture.supplyAsync(
             () -> {
               try {

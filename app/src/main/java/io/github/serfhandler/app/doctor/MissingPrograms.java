@@ -48,14 +48,14 @@ public final class MissingPrograms {
         }
       }
     }
-    missing.problems.addAll(besideChecks(settings, environment));
+    missing.problems.addAll(excludingServiceChecks(settings, environment));
     return missing.problems;
   }
 
   /**
    * Returns the problems like {@link #of}, except those of service checks, which report their own errors when they run.
    */
-  public static List<String> besideChecks(Settings settings, Map<String, String> environment) {
+  public static List<String> excludingServiceChecks(Settings settings, Map<String, String> environment) {
     MissingPrograms missing = new MissingPrograms(environment);
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
       missing.check("handlers.scripts: ", script.argv(), script.dir());
@@ -77,30 +77,30 @@ public final class MissingPrograms {
     return missing.problems;
   }
 
-  private void check(String place, Optional<Program> program) {
-    program.ifPresent(command -> check(place + ": ", command.argv(), command.directory()));
+  private void check(String prefix, Optional<Program> program) {
+    program.ifPresent(command -> check(prefix + ": ", command.argv(), command.directory()));
   }
 
-  private void check(String place, List<String> argv, Optional<Path> directory) {
+  private void check(String prefix, List<String> argv, Optional<Path> directory) {
     Path folder = directory.orElse(Path.of(""));
     if (Files.notExists(folder)) {
-      problems.add(place + "the directory " + folder + " does not exist" + near(folder));
+      problems.add(prefix + "the directory " + folder + " does not exist" + fileHint(folder));
     } else if (Program.isShell(argv)) {
       String name = ScriptFile.firstWord(argv.get(2));
       if (name.matches("(user|query):.*|member-.*")) {
-        problems.add(place + "write = between " + name + " and the script");
+        problems.add(prefix + "write = between " + name + " and the script");
       } else if (name.indexOf('/') >= 0) {
-        checkProgram(place, name, folder);
+        checkProgram(prefix, name, folder);
       }
     } else {
-      checkProgram(place, argv.get(0), folder);
+      checkProgram(prefix, argv.get(0), folder);
       for (String argument : argv) {
         Matcher variable = VARIABLE.matcher(argument);
         // Print only the variable, because the rest of the argument may be a secret.
         if (variable.matches()) {
           problems.add(
               "%s%s in an argument is passed unchanged; to use a variable, write [/bin/sh, -c, \"...\"]"
-                  .formatted(place, variable.group(1)));
+                  .formatted(prefix, variable.group(1)));
         }
       }
     }
@@ -109,34 +109,34 @@ public final class MissingPrograms {
   /**
    * Finds placeholder arguments that nothing will replace. Commands with {@code find}'s {@code -exec} are exempt.
    */
-  private void checkPlaceholders(String place, Optional<Program> program, String known) {
+  private void checkPlaceholders(String prefix, Optional<Program> program, String known) {
     List<String> argv = program.map(Program::argv).orElse(List.of());
     for (String argument : argv) {
       if (argument.matches("\\{\\w*}") && !argument.equals(known) && !argv.contains("-exec")) {
         problems.add(
-            place + ": " + argument + " is passed unchanged; write the path of the file instead");
+            prefix + ": " + argument + " is passed unchanged; write the path of the file instead");
       }
     }
   }
 
-  private void checkProgram(String place, String name, Path folder) {
+  private void checkProgram(String prefix, String name, Path folder) {
     Path file = folder.resolve(name);
     if (name.indexOf('/') < 0) {
       if (Executables.find(name, environment).isEmpty()) {
         problems.add(
-            place + "there is no program " + name + " in PATH; install it, or write its path");
+            prefix + "there is no program " + name + " in PATH; install it, or write its path");
       }
     } else if (Files.notExists(file)) {
-      problems.add(place + name + " does not exist" + near(file));
+      problems.add(prefix + name + " does not exist" + fileHint(file));
     } else if (Files.exists(file) && !Files.isExecutable(file)) {
-      problems.add(place + name + " is not executable; run: chmod +x " + name);
+      problems.add(prefix + name + " is not executable; run: chmod +x " + name);
     } else {
       ScriptFile.problem(file, environment.getOrDefault("PATH", ""))
-          .ifPresent(problem -> problems.add(place + name + " " + problem));
+          .ifPresent(problem -> problems.add(prefix + name + " " + problem));
     }
   }
 
-  private static String near(Path file) {
+  private static String fileHint(Path file) {
     Path folder = file.toAbsolutePath().getParent();
     String[] names = folder == null ? null : new File(folder.toString()).list();
     String name = String.valueOf(file.getFileName());

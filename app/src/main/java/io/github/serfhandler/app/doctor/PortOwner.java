@@ -33,26 +33,26 @@ public final class PortOwner {
    * @param address a port of this machine
    * @return the user ID
    */
-  public static OptionalInt stranger(InetSocketAddress address, Path confDir) {
+  public static OptionalInt foreignUser(InetSocketAddress address, Path confDir) {
     OptionalInt owner = of(address, TABLES);
-    return isStranger(owner, confDir) ? owner : OptionalInt.empty();
+    return isForeignUser(owner, confDir) ? owner : OptionalInt.empty();
   }
 
   /**
-   * Returns whether a user cannot be serf-handler's user, see {@link #stranger}.
+   * Returns whether a user cannot be serf-handler's user, see {@link #foreignUser}.
    */
-  static boolean isStranger(OptionalInt user, Path confDir) {
+  static boolean isForeignUser(OptionalInt user, Path confDir) {
     return user.isPresent()
         && user.getAsInt() != 0
         && !FileRights.owner(Path.of("/proc/self")).equals(user)
         && !FileRights.owner(confDir).equals(user)
-        && !userOfAgent(confDir).equals(user);
+        && !daemonUser(confDir).equals(user);
   }
 
   /**
    * Returns the user of the daemon that uses a directory, even if the directory has the wrong owner.
    */
-  static OptionalInt userOfAgent(Path confDir) {
+  static OptionalInt daemonUser(Path confDir) {
     try {
       Path lock = AgentClient.lockFile(confDir);
       String pid = Files.readString(lock).strip().replaceFirst(" .*", "");

@@ -46,7 +46,7 @@ final class RestartChecks {
         found.fail(
             "gossip",
             "the cluster has another key than encrypt_key in %s: when Serf restarts, this node is alone"
-                .formatted(key.place()),
+                .formatted(key.origin()),
             "write the key there that serf keys -list shows");
       }
     } catch (SerfException e) {
@@ -67,7 +67,7 @@ final class RestartChecks {
                 found.warn(
                     "join",
                     "%s in %s names this machine (%s): if it boots before its network, Serf joins only itself, and stays alone"
-                        .formatted(entry.name(), entry.place(), entry.text()),
+                        .formatted(entry.name(), entry.origin(), entry.text()),
                     "remove this address there; Serf need not restart"));
   }
 

@@ -34,9 +34,9 @@ record SerfSettings(List<Entry> entries) {
 
   /**
    * A string value, or one element of a list. Immutable.
-   * @param place the file's path as the Serf agent sees it, or its command line
+   * @param origin the file's path as the Serf agent sees it, or its command line
    */
-  record Entry(String name, String text, String place) {}
+  record Entry(String name, String text, String origin) {}
 
   /**
    * Returns the settings of the Serf agent with this node name and RPC port; empty if this user cannot read them.
@@ -124,7 +124,7 @@ record SerfSettings(List<Entry> entries) {
     }
   }
 
-  private static void addFile(Path file, String place, List<Entry> found) throws IOException {
+  private static void addFile(Path file, String origin, List<Entry> found) throws IOException {
     Map<String, JsonValue> members = JsonValue.parse(Files.readAllBytes(file)).asObject().members();
     members.forEach(
         (name, value) -> {
@@ -136,7 +136,7 @@ record SerfSettings(List<Entry> entries) {
           }
           for (JsonValue text : texts) {
             if (text instanceof JsonText) {
-              found.add(new Entry(name, text.asText(), place));
+              found.add(new Entry(name, text.asText(), origin));
             }
           }
         });

@@ -102,7 +102,7 @@ public final class SettingsCheck {
     for (Setting<Path> setting :
         List.of(SettingsTable.API_CERT_FILE, SettingsTable.ETCD_CERT_FILE)) {
       Optional<Path> file = settings.get(setting);
-      file.flatMap(TlsFiles::end)
+      file.flatMap(TlsFiles::expiry)
           .filter(now::isAfter)
           .ifPresent(
               end ->

@@ -78,7 +78,7 @@ final class SettingsChecks {
   private static void secrets(Settings settings, Findings found) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     if (settings.get(SettingsTable.RPC_AUTH).isPresent()
-        && settings.origin(SettingsTable.RPC_AUTH).place().equals(SettingsTable.RPC_AUTH.flag())) {
+        && settings.origin(SettingsTable.RPC_AUTH).location().equals(SettingsTable.RPC_AUTH.flag())) {
       found.warn(
           "rpc key",
           "it is on the command line, where every user of this machine can read it",
@@ -87,10 +87,10 @@ final class SettingsChecks {
     Set<String> secretFiles = new HashSet<>();
     for (Setting<?> setting : SettingsTable.ALL) {
       if (SECRET_FILE.matcher(setting.key()).matches() && settings.get(setting).isPresent()) {
-        secretFiles.add(settings.origin(setting).place());
+        secretFiles.add(settings.origin(setting).location());
         Path file = Path.of(settings.text(setting));
         if (FileRights.isReadableByOthers(file)) {
-          found.warn("secrets", file + " is readable for other users", hide(file, confDir));
+          found.warn("secrets", file + " is readable for other users", restrictRemedy(file, confDir));
         }
       }
     }
@@ -98,7 +98,7 @@ final class SettingsChecks {
     if (config == null) {
       return;
     }
-    Optional<String> writer = FileRights.whoElseWrites(config);
+    Optional<String> writer = FileRights.otherWriter(config);
     if (writer.isPresent()) {
       found.fail(
           "settings",
@@ -108,7 +108,7 @@ final class SettingsChecks {
               .orElse("run: chmod go-w " + config + "; chown root " + config));
     }
     for (Setting<?> secret : SettingsTable.ALL) {
-      String place = settings.origin(secret).place();
+      String place = settings.origin(secret).location();
       if (settings.text(secret).equals("(hidden)")
           && place.startsWith(config + ":")
           && !secretFiles.contains(place)
@@ -116,7 +116,7 @@ final class SettingsChecks {
         found.warn(
             "secrets",
             config + " contains " + secret.key() + " and is readable for other users",
-            hide(config, confDir));
+            restrictRemedy(config, confDir));
       }
     }
   }
@@ -124,7 +124,7 @@ final class SettingsChecks {
   /**
    * Returns the command that makes a file readable only by root and the service's user.
    */
-  private static String hide(Path file, Path confDir) {
+  private static String restrictRemedy(Path file, Path confDir) {
     return serviceGroup(file, confDir)
         .map(group -> "run: chgrp %s %s; chmod 640 %2$s".formatted(group, file))
         .orElse("run: chmod 600 " + file);

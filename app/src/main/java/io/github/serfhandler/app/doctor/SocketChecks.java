@@ -48,7 +48,7 @@ final class SocketChecks {
   private static void connect(Path socket, Path confDir, Findings found) {
     try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
       OptionalInt owner = FileRights.owner(socket);
-      if (channel.isConnected() && PortOwner.isStranger(owner, confDir)) {
+      if (channel.isConnected() && PortOwner.isForeignUser(owner, confDir)) {
         found.fail(
             SUBJECT,
             "a program of user %d listens at %s, and not serf-handler; it gets the registrations that are sent there"

@@ -16,8 +16,8 @@ import java.util.function.LongPredicate;
  * Waits for a daemon that started less than 10 s ago, so that its startup is not reported as a problem. Stateless.
  */
 public final class StartingAgent {
-  private static final Duration START = Duration.ofSeconds(10);
-  private static final long LOOK_MILLIS = 100;
+  private static final Duration STARTUP_GRACE = Duration.ofSeconds(10);
+  private static final long POLL_MILLIS = 100;
 
   private StartingAgent() {}
 
@@ -30,30 +30,30 @@ public final class StartingAgent {
 
   /**
    * Waits until a recently started daemon has written its first problem report and meets an additional condition.
-   * @param isAgent returns whether the daemon with the given process ID is still running
+   * @param isDaemonAlive returns whether the daemon with the given process ID is still running
    * @param isReady the additional condition
    */
   static void await(
-      Settings settings, AgentClient agent, LongPredicate isAgent, BooleanSupplier isReady) {
-    Instant end = Instant.now().plus(START);
+      Settings settings, AgentClient agent, LongPredicate isDaemonAlive, BooleanSupplier isReady) {
+    Instant end = Instant.now().plus(STARTUP_GRACE);
     try {
       while (Instant.now().isBefore(end)) {
         long pid = pid(agent, ChangeLogger.STATUS_FILE);
-        if (isAgent.test(pid)) {
+        if (isDaemonAlive.test(pid)) {
           end =
               ProcessHandle.of(pid)
                   .flatMap(process -> process.info().startInstant())
                   .orElse(Instant.EPOCH)
-                  .plus(START);
+                  .plus(STARTUP_GRACE);
           if (pid(agent, ProblemList.STATUS_FILE) == pid && isReady.getAsBoolean()) {
             return;
           }
         } else if (!isStarting(settings)
-            && (pid < 0 || !isAgent.test(ProcessHandle.current().pid()))) {
+            && (pid < 0 || !isDaemonAlive.test(ProcessHandle.current().pid()))) {
           // No daemon uses the directory. If one does, the status is a previous daemon's, so keep waiting.
           return;
         }
-        Thread.sleep(LOOK_MILLIS);
+        Thread.sleep(POLL_MILLIS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -67,7 +67,7 @@ public final class StartingAgent {
     List<String> places = new ArrayList<>();
     places.add("=" + settings.value(SettingsTable.CONF_DIR));
     settings.get(SettingsTable.CONFIG).ifPresent(file -> places.add("=" + file));
-    Instant begin = Instant.now().minus(START);
+    Instant begin = Instant.now().minus(STARTUP_GRACE);
     return ProcessHandle.allProcesses()
         .map(ProcessHandle::info)
         .filter(process -> process.startInstant().filter(begin::isBefore).isPresent())

@@ -26,15 +26,15 @@ import java.util.function.LongPredicate;
 final class StatusChecks {
   private static final String SUBJECT = "resident agent";
 
-  private final AgentClient resident;
+  private final AgentClient daemon;
   private final LongPredicate isAlive;
   private final Findings found;
 
   /**
    * Creates the checks. {@code isAlive} returns whether the given process exists and a daemon uses the directory.
    */
-  StatusChecks(AgentClient resident, LongPredicate isAlive, Findings found) {
-    this.resident = resident;
+  StatusChecks(AgentClient daemon, LongPredicate isAlive, Findings found) {
+    this.daemon = daemon;
     this.isAlive = isAlive;
     this.found = found;
   }
@@ -42,11 +42,11 @@ final class StatusChecks {
   /** Returns a status; empty if it is missing or cannot be read. */
   private Optional<JsonValue> read(String name) {
     try {
-      return resident.status(name);
+      return daemon.status(name);
     } catch (StoreException e) {
       found.warn(SUBJECT, String.valueOf(e.getMessage()), "");
     } catch (JsonException e) {
-      found.warn(SUBJECT, resident.file(name) + " cannot be read: " + e.getMessage(), "delete it");
+      found.warn(SUBJECT, daemon.file(name) + " cannot be read: " + e.getMessage(), "delete it");
     }
     return Optional.empty();
   }
@@ -54,16 +54,16 @@ final class StatusChecks {
   /**
    * Reports the daemon's state.
    */
-  void resident() {
+  void daemon() {
     Optional<JsonValue> status = read(ChangeLogger.STATUS_FILE);
     if (status.isPresent()) {
-      resident(status.get());
+      daemon(status.get());
     } else if (!found.hasSubject(SUBJECT)) {
       found.ok(SUBJECT, "none has run with this directory");
     }
   }
 
-  private void resident(JsonValue status) {
+  private void daemon(JsonValue status) {
     String state = status.required("state").asText();
     String since = status.required("since").asText();
     long pid = status.required("pid").asLong();
@@ -104,8 +104,8 @@ final class StatusChecks {
    * Warns if events are handled both by the daemon and by a process that the Serf agent starts.
    */
   void handlers(Settings settings, AgentStats agent) {
-    if (isAlive.test(StartingAgent.pid(resident, ChangeLogger.STATUS_FILE))) {
-      Handlers.twice(settings, agent)
+    if (isAlive.test(StartingAgent.pid(daemon, ChangeLogger.STATUS_FILE))) {
+      Handlers.duplicateHandlingWarning(settings, agent)
           .ifPresentOrElse(
               text -> found.warn("handlers", text, ""),
               () -> SerfScriptChecks.run(settings, agent, found));
@@ -117,12 +117,12 @@ final class StatusChecks {
    * @param self the name of this node; empty if its Serf agent does not respond
    */
   void problems(Settings settings, Optional<String> self) {
-    long pid = StartingAgent.pid(resident, ChangeLogger.STATUS_FILE);
+    long pid = StartingAgent.pid(daemon, ChangeLogger.STATUS_FILE);
     boolean isResident = isAlive.test(pid);
     List<Problem> problems = List.of();
     if (self.isPresent()) {
-      problems = ClusterReport.read(settings, resident, isResident, Optional.empty()).problems();
-    } else if (isResident && StartingAgent.pid(resident, ProblemList.STATUS_FILE) == pid) {
+      problems = ClusterReport.read(settings, daemon, isResident, Optional.empty()).problems();
+    } else if (isResident && StartingAgent.pid(daemon, ProblemList.STATUS_FILE) == pid) {
       problems = read(ProblemList.STATUS_FILE).map(ProblemList::parse).orElse(List.of());
     }
     problems.forEach(problem -> add(problem, self.orElse("")));

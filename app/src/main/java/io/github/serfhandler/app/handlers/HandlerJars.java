@@ -37,17 +37,17 @@ final class HandlerJars {
 
   /**
    * Returns the providers of one kind, in the order of the jars and of their service files.
-   * @param places jars, and directories whose jars are all loaded in name order
+   * @param paths jars, and directories whose jars are all loaded in name order
    * @param isResident whether the process is long-running, so that the jars may be overwritten while in use
    * @throws SettingsException if a jar or a provider cannot be used
    */
   static <T> List<Loaded<T>> providers(
       Class<T> kind,
-      List<Path> places,
+      List<Path> paths,
       boolean isResident,
       BiConsumer<System.Logger.Level, String> log) {
     Set<File> jars = new LinkedHashSet<>();
-    for (Path place : places) {
+    for (Path place : paths) {
       File[] files = place.toFile().listFiles((folder, name) -> name.endsWith(".jar"));
       if (files == null) {
         files = new File[] {place.toFile()};
@@ -75,7 +75,7 @@ final class HandlerJars {
     List<Loaded<T>> loaded = new ArrayList<>();
     Iterator<ServiceLoader.Provider<T>> found =
         ServiceLoader.load(kind, loader).stream().iterator();
-    while (call(kind, "a provider of " + places, "load", found::hasNext)) {
+    while (call(kind, "a provider of " + paths, "load", found::hasNext)) {
       ServiceLoader.Provider<T> provider = found.next();
       String jar = provider.type().getProtectionDomain().getCodeSource().getLocation().getPath();
       String name = "the provider " + provider.type().getName() + " of " + jar;

@@ -25,7 +25,7 @@ public final class Handlers {
   /**
    * Returns a warning if events are handled twice, by the daemon and by an {@code event} process that the Serf agent starts; otherwise empty.
    */
-  public static Optional<String> twice(Settings settings, AgentStats agent) {
+  public static Optional<String> duplicateHandlingWarning(Settings settings, AgentStats agent) {
     // Do not quote the handler's command line, which may contain a key.
     return settings.value(SettingsTable.EVENTS)
             && agent.section("event_handlers").values().stream()

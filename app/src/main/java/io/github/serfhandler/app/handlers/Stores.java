@@ -24,7 +24,7 @@ import java.util.TreeMap;
  * Creates the configuration sources that the cluster syncs from, without connecting to them. Stateless.
  */
 public final class Stores {
-  private static final List<String> THIS_MACHINE = List.of("http://127.0.0.1:2379");
+  private static final List<String> DEFAULT_ENDPOINTS = List.of("http://127.0.0.1:2379");
 
   private Stores() {}
 
@@ -41,7 +41,7 @@ public final class Stores {
         .ifPresent(root -> stores.put("dir", new DirectorySource(root)));
     settings
         .get(SettingsTable.WATCH_STORE)
-        .ifPresent(name -> stores.put("store", own(settings, name)));
+        .ifPresent(name -> stores.put("store", custom(settings, name)));
     return stores;
   }
 
@@ -54,7 +54,7 @@ public final class Stores {
     // As with etcdctl, an endpoint without a scheme uses TLS if certificate files are configured.
     String scheme = caFile.isPresent() || certFile.isPresent() ? "https://" : "http://";
     List<URI> endpoints =
-        settings.get(SettingsTable.ETCD_ENDPOINTS).orElse(THIS_MACHINE).stream()
+        settings.get(SettingsTable.ETCD_ENDPOINTS).orElse(DEFAULT_ENDPOINTS).stream()
             .map(text -> URI.create(text.contains("://") ? text : scheme + text))
             .toList();
     Optional<EtcdSettings.User> user =
@@ -77,7 +77,7 @@ public final class Stores {
    * @param name the name that its provider returns
    * @throws SettingsException if no jar provides it or it cannot be opened
    */
-  public static ConfigSource own(Settings settings, String name) {
+  public static ConfigSource custom(Settings settings, String name) {
     System.Logger log = System.getLogger(ConfigSource.class.getPackageName());
     Map<String, HandlerJars.Loaded<ConfigSourceProvider>> stores = new TreeMap<>();
     for (HandlerJars.Loaded<ConfigSourceProvider> loaded :

@@ -26,7 +26,7 @@ public final class StderrLogger implements System.Logger {
    */
   static final AtomicLong WARNINGS = new AtomicLong();
 
-  private static final String OURS = "io.github.serfhandler.";
+  private static final String PACKAGE_PREFIX = "io.github.serfhandler.";
 
   private final String name;
   private final String topic;
@@ -40,10 +40,10 @@ public final class StderrLogger implements System.Logger {
    * Returns the topic shown in log lines: the package relative to this project's root package, or the full name of a third-party logger.
    */
   private static String topic(String name) {
-    if (!name.startsWith(OURS)) {
+    if (!name.startsWith(PACKAGE_PREFIX)) {
       return name;
     }
-    String rest = name.substring(OURS.length());
+    String rest = name.substring(PACKAGE_PREFIX.length());
     int dot = rest.lastIndexOf('.');
     return dot < 0 ? rest : rest.substring(0, dot);
   }
@@ -57,14 +57,14 @@ public final class StderrLogger implements System.Logger {
   public boolean isLoggable(Level level) {
     Level min = StderrLoggerFinder.minLevel;
     // Java's own loggers write too much at DEBUG.
-    boolean isForeign = !name.startsWith(OURS) && min.compareTo(Level.INFO) < 0;
+    boolean isForeign = !name.startsWith(PACKAGE_PREFIX) && min.compareTo(Level.INFO) < 0;
     return level != Level.OFF && level.compareTo(isForeign ? Level.INFO : min) >= 0;
   }
 
   @Override
   public void log(
       Level level, @Nullable ResourceBundle bundle, @Nullable String text, @Nullable Throwable e) {
-    if (level == Level.ERROR && e != null && name.startsWith(OURS)) {
+    if (level == Level.ERROR && e != null && name.startsWith(PACKAGE_PREFIX)) {
       StderrLoggerFinder.incidents.accept(
           Incident.loss(ProblemCode.INTERNAL_ERROR, "internal error in " + topic, ""));
     }

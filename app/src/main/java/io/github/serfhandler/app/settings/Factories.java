@@ -40,7 +40,7 @@ import javax.net.ssl.SSLContext;
  * Factory methods that create the components of commands from the settings. Stateless.
  */
 public final class Factories {
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(3);
+  private static final Duration MAX_CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   private static final int MAX_KEY_BYTES = 4096;
 
@@ -57,7 +57,7 @@ public final class Factories {
     return options
         .address(settings.value(SettingsTable.RPC_ADDR))
         .authKey(key.isPresent() ? key.get().reveal() : "")
-        .connectTimeout(timeout.compareTo(CONNECT_LIMIT) < 0 ? timeout : CONNECT_LIMIT)
+        .connectTimeout(timeout.compareTo(MAX_CONNECT_TIMEOUT) < 0 ? timeout : MAX_CONNECT_TIMEOUT)
         .commandTimeout(timeout)
         .build();
   }
@@ -272,7 +272,7 @@ public final class Factories {
             Clock.systemUTC(),
             System::nanoTime,
             warnings);
-    discovery.complete(members -> metadata.apply(records.apply(members)), metadata::apply);
+    discovery.setRegistrationOverlay(members -> metadata.apply(records.apply(members)), metadata::apply);
     return discovery;
   }
 

@@ -80,28 +80,28 @@ public final class FileRights {
    * Describes how another user can modify or replace a file; empty if none can. All directories and links in its path are checked.
    * @return a text such as {@code /etc/a.yml is writable for other users}
    */
-  public static Optional<String> whoElseWrites(Path file) {
-    return whoElseWrites(file, owner(Path.of("/proc/self")).orElse(0));
+  public static Optional<String> otherWriter(Path file) {
+    return otherWriter(file, owner(Path.of("/proc/self")).orElse(0));
   }
 
   /**
    * Describes how a user other than root and the given user ID can modify or replace a file; empty if none can.
    */
-  public static Optional<String> whoElseWrites(Path file, int user) {
+  public static Optional<String> otherWriter(Path file, int user) {
     try {
-      return whoElseWrites(file.toAbsolutePath(), user, MAX_LINKS);
+      return otherWriter(file.toAbsolutePath(), user, MAX_LINKS);
     } catch (IOException | UnsupportedOperationException e) {
       return Optional.empty();
     }
   }
 
-  private static Optional<String> whoElseWrites(Path path, int user, int maxLinks)
+  private static Optional<String> otherWriter(Path path, int user, int maxLinks)
       throws IOException {
     Path parent = path.getParent();
     if (parent == null || maxLinks == 0) {
       return writer(path, user);
     }
-    Optional<String> writer = whoElseWrites(parent, user, maxLinks);
+    Optional<String> writer = otherWriter(parent, user, maxLinks);
     if (writer.isPresent()) {
       return writer;
     }
@@ -117,7 +117,7 @@ public final class FileRights {
     // For an open file or pipe, such as /dev/stdin, the target's path is irrelevant.
     return path.startsWith("/proc")
         ? writer(path, user)
-        : whoElseWrites(
+        : otherWriter(
             parent.toRealPath().resolve(Files.readSymbolicLink(path)), user, maxLinks - 1);
   }
 
@@ -141,7 +141,7 @@ public final class FileRights {
     // On Debian, each user has a private group with the same ID.
     boolean isOwnGroup = number(path, "gid", options) == owner;
     int others =
-        isOwnGroup && ((mode & GROUP_WRITE) == 0 || !hasAccessList(path))
+        isOwnGroup && ((mode & GROUP_WRITE) == 0 || !hasAcl(path))
             ? WRITE & ~GROUP_WRITE
             : WRITE;
     return (mode & others) != 0 && !Files.getFileStore(path).isReadOnly()
@@ -152,7 +152,7 @@ public final class FileRights {
   /**
    * Returns whether a file has an access control list (acl(5)). If so, its group permission bits are the upper limit for every user and group in the list. Java cannot read the list, but {@code ls} marks it with a plus sign.
    */
-  private static boolean hasAccessList(Path path) {
+  private static boolean hasAcl(Path path) {
     try {
       Process ls =
           new ProcessBuilder("/bin/ls", "-ld", "--", path.toString())

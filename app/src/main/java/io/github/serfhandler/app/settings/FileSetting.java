@@ -86,7 +86,7 @@ public final class FileSetting {
     PROPERTIES;
 
     /** The formats of published configuration. */
-    static final List<Format> OF_CONFIGURATION = List.of(JSON, YAML, PROPERTIES, ENV);
+    static final List<Format> CONFIG_FORMATS = List.of(JSON, YAML, PROPERTIES, ENV);
 
     @SuppressWarnings("ImmutableEnumChecker") // Created by List.of, so it is immutable.
     private final List<String> fields;
@@ -211,7 +211,7 @@ public final class FileSetting {
     }
     check().ifPresent(spec::check);
     program(FileFields.RELOAD)
-        .map(reload -> isForOthers(reload) ? reload : reload.withFile(path.toAbsolutePath()))
+        .map(reload -> usesOwnPlaceholder(reload) ? reload : reload.withFile(path.toAbsolutePath()))
         .ifPresent(spec::reload);
     fields.get(FileFields.WAIT).ifPresent(spec::waits);
     fields.get(FileFields.LOG_OUTPUT).ifPresent(spec::logsOutput);
@@ -223,7 +223,7 @@ public final class FileSetting {
   }
 
   /** Returns whether {@code {}} belongs to {@code find} or {@code xargs}. */
-  private static boolean isForOthers(Program program) {
+  private static boolean usesOwnPlaceholder(Program program) {
     return program.argv().contains("-exec") || program.argv().contains("-I");
   }
 

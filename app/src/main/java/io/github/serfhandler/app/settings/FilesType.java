@@ -64,7 +64,7 @@ final class FilesType extends MappingType<FileSetting> {
     /**
      * The fields that can also be set for an individual service.
      */
-    static final List<Field<?>> OF_A_SERVICE = List.of(PROTOCOL, BALANCE, HOST, BIND);
+    static final List<Field<?>> PER_SERVICE = List.of(PROTOCOL, BALANCE, HOST, BIND);
 
     private static <T> Field<T> field(String name, ValueType<T> type) {
       return Field.in(ALL, name, type);
@@ -143,7 +143,7 @@ final class FilesType extends MappingType<FileSetting> {
     String path = fields.get(FileFields.PATH).map(Path::toString).orElse("");
     String ending = path.substring(path.lastIndexOf('.') + 1).replace("yml", "yaml");
     String word = fields.get(FileFields.FORMAT).map(Format::word).orElse(ending);
-    for (Format format : Format.OF_CONFIGURATION) {
+    for (Format format : Format.CONFIG_FORMATS) {
       if (format.word().equals(word)) {
         return format;
       }
@@ -302,7 +302,7 @@ final class FilesType extends MappingType<FileSetting> {
               service.getValue().line(),
               "each name needs a mapping; write for example web: {balance: first}");
         }
-        services.put(service.getKey(), new Fields(service.getValue(), FileFields.OF_A_SERVICE));
+        services.put(service.getKey(), new Fields(service.getValue(), FileFields.PER_SERVICE));
       }
       return services;
     }

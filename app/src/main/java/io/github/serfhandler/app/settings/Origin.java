@@ -3,9 +3,9 @@ package io.github.serfhandler.app.settings;
 /**
  * Where the value of a setting came from. Immutable.
  * @param source the kind of origin
- * @param place the origin as shown in messages: {@code default}, {@code conf.yml:7}, {@code SERF_RPC_ADDR}, {@code --rpc-addr}
+ * @param location the origin as shown in messages: {@code default}, {@code conf.yml:7}, {@code SERF_RPC_ADDR}, {@code --rpc-addr}
  */
-public record Origin(Source source, String place) {
+public record Origin(Source source, String location) {
   /**
    * The kinds of origin, in increasing order of precedence.
    */
@@ -20,6 +20,6 @@ public record Origin(Source source, String place) {
 
   @Override
   public String toString() {
-    return place;
+    return location;
   }
 }

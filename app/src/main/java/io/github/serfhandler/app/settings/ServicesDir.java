@@ -44,7 +44,7 @@ record ServicesDir(Map<String, String> texts, List<LocalService> services, List<
           continue;
         }
         Optional<String> writer =
-            isTrusted || isHcl ? Optional.empty() : FileRights.whoElseWrites(file);
+            isTrusted || isHcl ? Optional.empty() : FileRights.otherWriter(file);
         if (writer.isPresent()) {
           problems.add(
               "refusing to use these services as root: %s; copy the files to a directory that only root can write"

@@ -29,7 +29,7 @@ public record Setting<T>(
    * Creates a boolean option that takes no value and is true when given.
    */
   public static Setting<Boolean> ofSwitch(String flag, String summary) {
-    return option(flag, ValueTypes.given(), "off", summary);
+    return option(flag, ValueTypes.flagSwitch(), "off", summary);
   }
 
   /** Whether a value follows the flag. */

@@ -30,7 +30,7 @@ public final class Settings {
   /**
    * Returns a copy that points to the Serf agent at another address and has no RPC key.
    */
-  public Settings withAgent(InetSocketAddress rpcAddr, String origin) {
+  public Settings withRpcAddr(InetSocketAddress rpcAddr, String origin) {
     Settings changed = with(SettingsTable.RPC_ADDR, rpcAddr, origin);
     changed.values.remove(SettingsTable.RPC_AUTH);
     return changed;
@@ -68,7 +68,7 @@ public final class Settings {
   }
 
   /**
-   * Returns the errors, one line each, if these settings are the valid remainder from {@link SettingsException#rest}.
+   * Returns the errors, one line each, if these settings are the valid remainder from {@link SettingsException#validSettings}.
    */
   public List<String> problems() {
     return List.copyOf(loader.problems);
@@ -163,7 +163,7 @@ public final class Settings {
    * Returns the directories that may hold this node's published configuration: the effective configuration directory and, if a flag or variable overrides it, the one from the settings file.
    */
   public List<Path> configDirs() {
-    Path usual = loader.usualConfDir;
+    Path usual = loader.fileConfDir;
     Path confDir = value(SettingsTable.CONF_DIR);
     return usual == null || usual.equals(confDir) ? List.of(confDir) : List.of(confDir, usual);
   }

@@ -15,23 +15,23 @@ public final class SettingsException extends RuntimeException {
   /**
    * The valid remainder of the settings; not serialized.
    */
-  private final transient @Nullable Settings rest;
+  private final transient @Nullable Settings validSettings;
 
   /** Creates an exception for one or more problems. */
   public SettingsException(List<String> problems) {
     this(problems, null);
   }
 
-  SettingsException(List<String> problems, @Nullable Settings rest) {
+  SettingsException(List<String> problems, @Nullable Settings validSettings) {
     super(String.join("\n", problems));
     this.problems = List.copyOf(problems);
-    this.rest = rest;
+    this.validSettings = validSettings;
   }
 
   public SettingsException(String problem, Throwable cause) {
     super(problem, cause);
     this.problems = List.of(problem);
-    this.rest = null;
+    this.validSettings = null;
   }
 
   /**
@@ -44,7 +44,7 @@ public final class SettingsException extends RuntimeException {
   /**
    * Returns the settings without the invalid parts, for read-only commands. Empty if a flag is invalid or an explicitly named settings file cannot be read.
    */
-  public Optional<Settings> rest() {
-    return Optional.ofNullable(rest);
+  public Optional<Settings> validSettings() {
+    return Optional.ofNullable(validSettings);
   }
 }

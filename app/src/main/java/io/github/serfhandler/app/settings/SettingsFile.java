@@ -66,7 +66,7 @@ final class SettingsFile {
       if (settings.fields() != null) {
         return settings.fields();
       }
-      if (!settings.isNothing()) {
+      if (!settings.isNull()) {
         problems.add(
             new LineError(
                 line(root),
@@ -90,7 +90,7 @@ final class SettingsFile {
   /**
    * Parses each top-level key separately, to salvage the settings of a text that is not valid YAML as a whole.
    */
-  static Map<String, YamlNode> parts(String text) {
+  static Map<String, YamlNode> parseSeparately(String text) {
     Map<String, YamlNode> settings = new LinkedHashMap<>();
     int line = 0;
     // Each part begins with a top-level key.

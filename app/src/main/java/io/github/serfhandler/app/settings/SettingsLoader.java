@@ -37,7 +37,7 @@ public final class SettingsLoader {
   private final Map<String, String> flags;
   private final @Nullable Path defaultFile;
   private final List<Setting<?>> used;
-  private final boolean acceptsOpenFile;
+  private final boolean acceptsInsecureFile;
 
   private final Map<Setting<?>, Value> values = new HashMap<>();
   private final Settings settings = new Settings(values, this);
@@ -53,7 +53,7 @@ public final class SettingsLoader {
   /**
    * Whether a flag is invalid or an explicitly named settings file is unusable.
    */
-  private boolean isMistyped;
+  private boolean hasInvalidFlag;
 
   /**
    * The deprecated setting names that are in use.
@@ -69,7 +69,7 @@ public final class SettingsLoader {
   /**
    * The configuration directory before flags and environment variables are applied; null if it is invalid.
    */
-  @Nullable Path usualConfDir;
+  @Nullable Path fileConfDir;
 
   /**
    * The value of a setting. Immutable.
@@ -83,12 +83,12 @@ public final class SettingsLoader {
       Map<String, String> flags,
       @Nullable Path defaultFile,
       List<Setting<?>> used,
-      boolean acceptsOpenFile) {
+      boolean acceptsInsecureFile) {
     this.environment = environment;
     this.flags = flags;
     this.defaultFile = defaultFile;
     this.used = used;
-    this.acceptsOpenFile = acceptsOpenFile;
+    this.acceptsInsecureFile = acceptsInsecureFile;
   }
 
   /**
@@ -104,7 +104,7 @@ public final class SettingsLoader {
    * @param flags the flag values by name ({@code --rpc-addr})
    * @param defaultFile the file to read, if it exists, when no other is specified; null for none
    * @param used the settings that the command uses; the files of other secrets are not read
-   * @param acceptsOpenFile whether root may use a settings file that other users can modify, which lets them run programs as root
+   * @param acceptsInsecureFile whether root may use a settings file that other users can modify, which lets them run programs as root
    * @throws SettingsException if a value is invalid or a file cannot be read
    */
   public static Settings load(
@@ -112,14 +112,14 @@ public final class SettingsLoader {
       Map<String, String> flags,
       @Nullable Path defaultFile,
       List<Setting<?>> used,
-      boolean acceptsOpenFile) {
-    return new SettingsLoader(environment, flags, defaultFile, used, acceptsOpenFile).load();
+      boolean acceptsInsecureFile) {
+    return new SettingsLoader(environment, flags, defaultFile, used, acceptsInsecureFile).load();
   }
 
   /** Reads everything again; see {@link Settings#reload}. */
   Settings reload() {
     SettingsLoader next =
-        new SettingsLoader(environment, flags, defaultFile, used, acceptsOpenFile);
+        new SettingsLoader(environment, flags, defaultFile, used, acceptsInsecureFile);
     Settings settings = next.load();
     if (hasFile && !next.hasFile) {
       throw new SettingsException(
@@ -139,7 +139,7 @@ public final class SettingsLoader {
     readText(SettingsTable.CONFIG);
     if (value(SettingsTable.CONFIG) instanceof Path file) {
       readFile(file, "");
-      isMistyped |= !hasFile && !problems.isEmpty();
+      hasInvalidFlag |= !hasFile && !problems.isEmpty();
     } else if (defaultFile != null
         && problems.isEmpty()
         // A broken link is an error, not a missing file.
@@ -147,7 +147,7 @@ public final class SettingsLoader {
       values.put(SettingsTable.CONFIG, new Value(defaultFile, Origin.DEFAULT, ""));
       readFile(defaultFile, "; --config=/dev/null ignores this file");
     }
-    usualConfDir = value(SettingsTable.CONF_DIR) instanceof Path path ? path : null;
+    fileConfDir = value(SettingsTable.CONF_DIR) instanceof Path path ? path : null;
     for (Setting<?> setting : SettingsTable.ALL) {
       if (!setting.equals(SettingsTable.CONFIG)) {
         readText(setting);
@@ -155,9 +155,9 @@ public final class SettingsLoader {
     }
     FormerNames.SETTINGS.forEach(this::readText);
     FormerNames.replace(settings, values, formerNames);
-    checkTogether();
+    checkCombinations();
     if (!problems.isEmpty()) {
-      throw new SettingsException(problems, isMistyped ? null : settings);
+      throw new SettingsException(problems, hasInvalidFlag ? null : settings);
     }
     return settings;
   }
@@ -190,7 +190,7 @@ public final class SettingsLoader {
       values.put(setting, new Value(setting.type().parse(text), origin, text));
     } catch (IllegalArgumentException e) {
       problems.add(origin + ": " + e.getMessage());
-      isMistyped |= origin.source() == Origin.Source.FLAG;
+      hasInvalidFlag |= origin.source() == Origin.Source.FLAG;
     }
   }
 
@@ -230,13 +230,13 @@ public final class SettingsLoader {
     return setting.key().startsWith("etcd.")
         && value(setting) == null
         && used.contains(SettingsTable.ETCD_ENDPOINTS)
-        && (!used.contains(SettingsTable.WATCH_DIR) || acceptsOpenFile);
+        && (!used.contains(SettingsTable.WATCH_DIR) || acceptsInsecureFile);
   }
 
   private void readFile(Path file, String hintIfUnreadable) {
     // Check before reading, because afterwards another user could have replaced the file.
     Optional<String> writer =
-        acceptsOpenFile || !FileRights.isRoot() ? Optional.empty() : FileRights.whoElseWrites(file);
+        acceptsInsecureFile || !FileRights.isRoot() ? Optional.empty() : FileRights.otherWriter(file);
     if (writer.isPresent()) {
       problems.add(
           "refusing to run as root with these settings: %s; make root its owner, and writable for nobody else"
@@ -263,7 +263,7 @@ public final class SettingsLoader {
     readFields("", fields, name, found);
     if (!found.isEmpty()) {
       if (fields.isEmpty()) {
-        readFields("", SettingsFile.parts(text), name, new ArrayList<>());
+        readFields("", SettingsFile.parseSeparately(text), name, new ArrayList<>());
       }
       ForeignFile.rejectedData(text).ifPresent(advice -> problems.add(name + ": " + advice));
       found.sort(Comparator.comparingInt(LineError::line));
@@ -304,7 +304,7 @@ public final class SettingsLoader {
             new LineError(node.line(), SafeText.escape(key) + ": unknown key" + hint(key, above)));
       } else if (node.fields() != null) {
         readFields(key + ".", node.fields(), file, found);
-      } else if (!node.isNothing()) {
+      } else if (!node.isNull()) {
         found.add(new LineError(node.line(), key + ": " + groupProblem(key, node)));
       } else {
         above = key;
@@ -315,7 +315,7 @@ public final class SettingsLoader {
   private Object value(Setting<?> setting, YamlNode node, String file) {
     Origin earlier = origin(setting);
     if (earlier.source() == Origin.Source.FILE) {
-      int line = Integer.parseInt(earlier.place().substring(file.length() + 1));
+      int line = Integer.parseInt(earlier.location().substring(file.length() + 1));
       throw new IllegalArgumentException(SettingsFile.duplicate(line));
     }
     return setting.type().read(node.requireValue());
@@ -352,7 +352,7 @@ public final class SettingsLoader {
         return "; to be " + setting + ", it must be indented below " + above + ":";
       }
       if (setting.flag().equals(key) || setting.variable().equals(key)) {
-        return Nearest.ask(setting.toString());
+        return Nearest.suggestion(setting.toString());
       }
       keys.add(setting.key());
       keys.add(setting.key().split("\\.", 2)[0]);
@@ -361,7 +361,7 @@ public final class SettingsLoader {
     return meant.isEmpty() ? "; remove it, or install the version that has it" : meant;
   }
 
-  private void checkTogether() {
+  private void checkCombinations() {
     readSecretFile(SettingsTable.RPC_AUTH, SettingsTable.RPC_AUTH_FILE);
     readSecretFile(SettingsTable.PEER_SECRET, SettingsTable.PEER_SECRET_FILE);
     readSecretFile(SettingsTable.API_TOKEN, SettingsTable.API_TOKEN_FILE);
@@ -435,7 +435,7 @@ public final class SettingsLoader {
           ServicesDir.read(
               settings.value(SettingsTable.SERVICES),
               directory,
-              acceptsOpenFile || !FileRights.isRoot());
+              acceptsInsecureFile || !FileRights.isRoot());
       String text = settings.text(SettingsTable.SERVICES) + files.texts();
       Origin origin = origin(SettingsTable.SERVICES_DIR);
       values.put(SettingsTable.SERVICES, new Value(files.services(), origin, text));

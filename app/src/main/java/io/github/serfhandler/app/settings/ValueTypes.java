@@ -42,7 +42,7 @@ public final class ValueTypes {
   }
 
   /** Returns the type of an option without a value. */
-  static ValueType<Boolean> given() {
+  static ValueType<Boolean> flagSwitch() {
     return choice("", List.of("on", "off"), List.of(true, false));
   }
 

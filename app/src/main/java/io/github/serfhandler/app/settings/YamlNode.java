@@ -25,7 +25,7 @@ record YamlNode(
     return new YamlNode(otherLine, text, items, fields);
   }
 
-  boolean isNothing() {
+  boolean isNull() {
     return text == null && items == null && fields == null;
   }
 
@@ -33,7 +33,7 @@ record YamlNode(
    * Returns this node, or fails if it has no value.
    */
   YamlNode requireValue() {
-    if (isNothing()) {
+    if (isNull()) {
       throw new IllegalArgumentException("has no value; write one or remove the line");
     }
     return this;

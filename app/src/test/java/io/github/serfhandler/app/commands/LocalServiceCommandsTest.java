@@ -420,7 +420,7 @@ class LocalServiceCommandsTest {
         int port = server.getLocalPort();
         Instance instance =
             new Instance("web1", node, port, new ServiceRegistration("shop", "web", port));
-        assertThat(DrainWait.listensOnLoopbackAlone(instance))
+        assertThat(DrainWait.listensOnLoopbackOnly(instance))
             .as(bound)
             .isEqualTo(bound.equals("127.0.0.1"));
       }

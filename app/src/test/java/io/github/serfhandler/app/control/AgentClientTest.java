@@ -42,14 +42,14 @@ class AgentClientTest {
       frozen.bind(UnixDomainSocketAddress.of(conf.resolve("api.sock"))).configureBlocking(false);
       writeStatus("following", 7);
       AgentClient agent = agent();
-      assertThat(agent.silence()).isEmpty();
+      assertThat(agent.timeoutWarning()).isEmpty();
       for (int i = 0; i < 3; i++) {
         assertThat(agent.status("status.json").orElseThrow().required("pid").asLong()).isEqualTo(7);
       }
       assertThat(
               agent.order(new DrainRequest(null, /* inUse= */ false, "", /* mustExist= */ false)))
           .isEmpty();
-      assertThat(agent.silence().orElseThrow()).contains(conf + " does not answer");
+      assertThat(agent.timeoutWarning().orElseThrow()).contains(conf + " does not answer");
       int questions = 0;
       for (SocketChannel one = frozen.accept(); one != null; one = frozen.accept()) {
         one.close();

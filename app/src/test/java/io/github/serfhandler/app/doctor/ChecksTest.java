@@ -351,16 +351,16 @@ class ChecksTest {
     Path own = Files.createSymbolicLink(directory.resolve("own"), Path.of("shared/../a.yml"));
     Path theirs = Files.createSymbolicLink(shared.resolve("theirs"), config);
     Path further = Files.createSymbolicLink(directory.resolve("further"), theirs);
-    assertThat(FileRights.whoElseWrites(own)).isEmpty();
-    assertThat(FileRights.whoElseWrites(further)).isEmpty();
+    assertThat(FileRights.otherWriter(own)).isEmpty();
+    assertThat(FileRights.otherWriter(further)).isEmpty();
     Files.setAttribute(theirs, "unix:uid", 54_321, LinkOption.NOFOLLOW_LINKS);
-    assertThat(FileRights.whoElseWrites(further))
+    assertThat(FileRights.otherWriter(further))
         .contains(theirs + " belongs to 54321, who can change it");
     Files.delete(theirs);
-    assertThat(FileRights.whoElseWrites(further))
+    assertThat(FileRights.otherWriter(further))
         .contains(theirs + " does not exist, and other users can create it");
-    assertThat(FileRights.whoElseWrites(Path.of("/dev/null"))).isEmpty();
-    assertThat(FileRights.whoElseWrites(Path.of("/dev/fd/0"))).isEmpty();
+    assertThat(FileRights.otherWriter(Path.of("/dev/null"))).isEmpty();
+    assertThat(FileRights.otherWriter(Path.of("/dev/fd/0"))).isEmpty();
   }
 
   @Test
@@ -473,26 +473,26 @@ class ChecksTest {
 
   @Test
   void checksTheStatusOfTheResidentAgent() throws IOException {
-    assertThat(texts(status(pid -> true, StatusChecks::resident)))
+    assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .containsExactly("ok resident agent: none has run with this directory");
     Path file = Files.createDirectory(directory.resolve(".serf-handler")).resolve("status.json");
     Files.writeString(file, status("following", "[]"));
-    assertThat(texts(status(pid -> pid == 77, StatusChecks::resident)))
+    assertThat(texts(status(pid -> pid == 77, StatusChecks::daemon)))
         .containsExactly(
             "ok resident agent: process 77 follows a:1 since 2026, 6 instances in its files");
-    assertThat(texts(status(pid -> false, StatusChecks::resident)))
+    assertThat(texts(status(pid -> false, StatusChecks::daemon)))
         .containsExactly(
             "warn resident agent: process 77 ended unexpectedly; its state was following - start it"
                 + " again");
     Files.writeString(file, status("agent-away", "[]"));
-    assertThat(texts(status(pid -> true, StatusChecks::resident)))
+    assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .containsExactly(
             "warn resident agent: process 77 is without Serf since 2026: cannot reach x");
     Files.writeString(file, status("stopped", "[]"));
-    assertThat(texts(status(pid -> true, StatusChecks::resident)))
+    assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .containsExactly("ok resident agent: stopped at 2026");
     Files.writeString(file, "broken");
-    assertThat(texts(status(pid -> true, StatusChecks::resident)))
+    assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .singleElement()
         .asString()
         .startsWith("warn resident agent: " + file + " cannot be read: ")
@@ -555,16 +555,16 @@ class ChecksTest {
     Path file = Files.createDirectory(directory.resolve(".serf-handler")).resolve("status.json");
     Files.writeString(
         file, status("following", "[]").replace("{\n", "{\n\"settings\": \"" + read + "\",\n"));
-    assertThat(texts(status(pid -> true, StatusChecks::resident)).get(0)).startsWith("ok ");
+    assertThat(texts(status(pid -> true, StatusChecks::daemon)).get(0)).startsWith("ok ");
     Files.setLastModifiedTime(settings, FileTime.from(NOW));
-    assertThat(texts(status(pid -> true, StatusChecks::resident)))
+    assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .containsExactly(
             "warn resident agent: "
                 + settings
                 + " was changed after process 77 read it - run: systemctl reload serf-handler (or:"
                 + " kill -HUP 77); if that fails, its log says why");
     Files.delete(settings);
-    assertThat(texts(status(pid -> true, StatusChecks::resident)).get(0)).startsWith("ok ");
+    assertThat(texts(status(pid -> true, StatusChecks::daemon)).get(0)).startsWith("ok ");
   }
 
   private static String status(String state, String failures) {

@@ -71,19 +71,19 @@ class PortOwnerTest {
       Files.writeString(lock, agent.pid() + " stopping\n");
       Waiting.until(
           "the user",
-          () -> assertThat(PortOwner.isStranger(OptionalInt.of(user), folder)).isFalse());
-      assertThat(PortOwner.isStranger(OptionalInt.of(user - 1), folder)).isTrue();
+          () -> assertThat(PortOwner.isForeignUser(OptionalInt.of(user), folder)).isFalse());
+      assertThat(PortOwner.isForeignUser(OptionalInt.of(user - 1), folder)).isTrue();
     } finally {
       agent.destroy();
     }
-    assertThat(PortOwner.isStranger(OptionalInt.of(user), Path.of("/none"))).isTrue();
+    assertThat(PortOwner.isForeignUser(OptionalInt.of(user), Path.of("/none"))).isTrue();
   }
 
   @Test
   void knowsTheOwnUser() throws IOException {
     try (ServerSocket own = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       InetSocketAddress address = (InetSocketAddress) own.getLocalSocketAddress();
-      assertThat(PortOwner.stranger(address, folder)).isEmpty();
+      assertThat(PortOwner.foreignUser(address, folder)).isEmpty();
     }
   }
 }

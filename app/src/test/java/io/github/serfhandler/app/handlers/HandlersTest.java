@@ -46,11 +46,11 @@ class HandlersTest {
     Settings on = SettingsLoader.load(Map.of(), Map.of());
     Settings off = SettingsLoader.load(Map.of(), Map.of("--events", "off"));
     AgentStats both = forks("/usr/bin/serf-handler event --rpc-auth=hunter2");
-    assertThat(Handlers.twice(on, both))
+    assertThat(Handlers.duplicateHandlingWarning(on, both))
         .hasValueSatisfying(text -> assertThat(text).contains("twice").doesNotContain("hunter2"));
-    assertThat(Handlers.twice(off, both)).isEmpty();
-    assertThat(Handlers.twice(on, forks("/etc/serf/deploy.sh event"))).isEmpty();
-    assertThat(Handlers.twice(on, forks("serf-handler members"))).isEmpty();
+    assertThat(Handlers.duplicateHandlingWarning(off, both)).isEmpty();
+    assertThat(Handlers.duplicateHandlingWarning(on, forks("/etc/serf/deploy.sh event"))).isEmpty();
+    assertThat(Handlers.duplicateHandlingWarning(on, forks("serf-handler members"))).isEmpty();
   }
 
   private static AgentStats forks(String script) {

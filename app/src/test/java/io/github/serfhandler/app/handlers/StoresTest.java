@@ -34,7 +34,7 @@ class StoresTest {
   }
 
   private ConfigSource open(String name, String options, Object... jars) {
-    return Stores.own(settings(options, jars), name);
+    return Stores.custom(settings(options, jars), name);
   }
 
   private void assertRejected(String name, String options, List<Path> jars, String... texts) {

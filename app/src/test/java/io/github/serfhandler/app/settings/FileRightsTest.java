@@ -41,19 +41,19 @@ class FileRightsTest {
 
   @Test
   void trustsTheOwnGroup() {
-    assertThat(FileRights.whoElseWrites(file)).isEmpty();
+    assertThat(FileRights.otherWriter(file)).isEmpty();
   }
 
   @Test
   void noticesAnotherUserInAnAccessList() throws Exception {
     setAccessList(6);
-    assertThat(FileRights.whoElseWrites(file))
+    assertThat(FileRights.otherWriter(file))
         .contains(file + " is writable for other users, who can change it");
   }
 
   @Test
   void acceptsAnAccessListForReading() throws Exception {
     setAccessList(4);
-    assertThat(FileRights.whoElseWrites(file)).isEmpty();
+    assertThat(FileRights.otherWriter(file)).isEmpty();
   }
 }

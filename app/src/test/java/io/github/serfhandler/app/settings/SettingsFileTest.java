@@ -70,7 +70,7 @@ class SettingsFileTest {
         .filteredOn(setting -> settings.origin(setting).source() == Origin.Source.FILE)
         .extracting(
             setting ->
-                settings.origin(setting).place().replaceAll(".*:", "")
+                settings.origin(setting).location().replaceAll(".*:", "")
                     + " "
                     + setting
                     + "="

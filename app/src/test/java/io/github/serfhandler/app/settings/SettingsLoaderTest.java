@@ -90,7 +90,7 @@ class SettingsLoaderTest {
         catchThrowableOfType(
             SettingsException.class,
             () -> SettingsLoader.load(Map.of(), Map.of("--config", file.toString())));
-    Settings rest = e.rest().orElseThrow();
+    Settings rest = e.validSettings().orElseThrow();
     assertThat(rest.problems()).isEqualTo(e.problems()).isNotEmpty();
     assertThat(rest.text(SettingsTable.RPC_ADDR)).isEqualTo("file:1");
     assertThat(rest.text(SettingsTable.CONF_DIR)).isEqualTo("here");
@@ -102,7 +102,7 @@ class SettingsLoaderTest {
         List.of(Map.of("--config", "/none.yml"), Map.of("--rpc-addr", "x"))) {
       SettingsException e =
           catchThrowableOfType(SettingsException.class, () -> SettingsLoader.load(Map.of(), flags));
-      assertThat(e.rest()).isEmpty();
+      assertThat(e.validSettings()).isEmpty();
     }
   }
 

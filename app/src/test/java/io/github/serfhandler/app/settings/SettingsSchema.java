@@ -67,7 +67,7 @@ public final class SettingsSchema {
       return Map.of("type", "object", "additionalProperties", text);
     } else if (type instanceof FilesType.Services) {
       Map<String, Object> names = schema(ValueTypes.texts("SERVICE", ","));
-      Map<String, Object> settings = fields(FilesType.FileFields.OF_A_SERVICE);
+      Map<String, Object> settings = fields(FilesType.FileFields.PER_SERVICE);
       return Map.of(
           "anyOf", List.of(names, Map.of("type", "object", "additionalProperties", settings)));
     } else if (type instanceof FilesType.WaitType) {

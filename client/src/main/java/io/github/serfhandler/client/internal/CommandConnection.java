@@ -51,7 +51,7 @@ public final class CommandConnection implements AutoCloseable {
   public <T> T execute(
       RpcCommand command, Deadline deadline, Consumer<MsgpackWriter> body, Decoder<T> decoder) {
     lock.lock(command, deadline);
-    boolean inStep = false;
+    boolean isReusable = false;
     try {
       Wire on = open(deadline);
       long unused = on.send(command, body);
@@ -62,11 +62,11 @@ public final class CommandConnection implements AutoCloseable {
           throw e; // Drop the connection, because the Serf agent has not read the command's body.
         }
         Object answer = command.errorHasBody() ? decoder.read(on.reader()) : "";
-        inStep = true;
+        isReusable = true;
         throw answer instanceof KeyResponse keys ? AgentErrors.ofKeys(e, keys) : e;
       }
       T result = decoder.read(on.reader());
-      inStep = true;
+      isReusable = true;
       return result;
     } catch (IOException e) {
       throw closed
@@ -74,7 +74,7 @@ public final class CommandConnection implements AutoCloseable {
           : ClientErrors.during(command, target, deadline.timeout(), command.repeatable(), e);
     } finally {
       lastUse = System.nanoTime();
-      if (!inStep) {
+      if (!isReusable) {
         drop();
       }
       lock.unlock();

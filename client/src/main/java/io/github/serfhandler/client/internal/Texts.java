@@ -8,7 +8,7 @@ import java.time.Duration;
  * Formats values for one-line messages.
  */
 public final class Texts {
-  private static final int LONGEST = 2000;
+  private static final int MAX_LENGTH = 2000;
 
   private Texts() {}
 
@@ -32,14 +32,14 @@ public final class Texts {
       out.append(escaped(part));
       head = part.endsWith(":");
     }
-    return clipped(out);
+    return truncated(out);
   }
 
   /**
    * Escapes a text with {@link SafeText#escape} and truncates it to 2000 characters.
    */
   public static String escaped(String text) {
-    return clipped(new StringBuilder(SafeText.escape(text)));
+    return truncated(new StringBuilder(SafeText.escape(text)));
   }
 
   /** Returns bytes as quoted ASCII with {@code .} for other bytes. */
@@ -67,9 +67,9 @@ public final class Texts {
     return millis % 1000 == 0 ? millis / 1000 + " s" : millis + " ms";
   }
 
-  private static String clipped(StringBuilder out) {
-    if (out.length() > LONGEST) {
-      out.setLength(LONGEST);
+  private static String truncated(StringBuilder out) {
+    if (out.length() > MAX_LENGTH) {
+      out.setLength(MAX_LENGTH);
       out.append("...");
     }
     return out.toString();

@@ -53,7 +53,7 @@ public final class Wire implements AutoCloseable {
     boolean opened = false;
     try {
       connect(deadline);
-      greet(deadline);
+      handshake(deadline);
       opened = true;
     } catch (SerfException e) {
       throw closed ? ClientErrors.closed("the connection to the Serf agent at " + target) : e;
@@ -107,7 +107,7 @@ public final class Wire implements AutoCloseable {
     }
   }
 
-  private void greet(Deadline deadline) {
+  private void handshake(Deadline deadline) {
     RpcCommand step = RpcCommand.HANDSHAKE;
     try {
       long unused = send(step, w -> w.map(1).string("Version").unsigned(1));

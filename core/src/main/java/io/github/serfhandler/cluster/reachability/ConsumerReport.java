@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * @param instances the number of instances that their own nodes report as healthy
  * @param reached how many of those the consumer reaches, as far as it knows
  * @param unreached the reason for each unreachable instance, by node name; may be incomplete if there are many
- * @param isGuess whether the dependency is only inferred: a program has looked up the service, and no instance was ever reached
+ * @param isInferred whether the dependency is only inferred: a program has looked up the service, and no instance was ever reached
  * @param isInDoubt whether a connection has just failed, which may be transient
  */
 public record ConsumerReport(
@@ -35,7 +35,7 @@ public record ConsumerReport(
     int instances,
     int reached,
     SortedMap<String, Reason> unreached,
-    boolean isGuess,
+    boolean isInferred,
     boolean isInDoubt) {
 
   public ConsumerReport {
@@ -52,7 +52,7 @@ public record ConsumerReport(
   /**
    * Returns whether the consumer reaches all instances.
    */
-  public boolean isWell() {
+  public boolean reachesAll() {
     return reached >= instances;
   }
 
@@ -65,32 +65,32 @@ public record ConsumerReport(
   }
 
   /**
-   * Returns the problem to report if {@link #isWell} is false.
-   * @param users the reports of all known consumers of the service; may include this report
+   * Returns the problem to report if {@link #reachesAll} is false.
+   * @param consumers the reports of all known consumers of the service; may include this report
    */
-  public Problem problem(Collection<ConsumerReport> users) {
+  public Problem problem(Collection<ConsumerReport> consumers) {
     String text =
         (isBalancer() ? program + " " : "")
             + "reaches %d of %d instance%s of %s"
                 .formatted(reached, instances, instances == 1 ? "" : "s", service);
-    return Problem.of(severity(users), ProblemCode.INSTANCE_UNREACHABLE, text)
+    return Problem.of(severity(consumers), ProblemCode.INSTANCE_UNREACHABLE, text)
         .because(reason())
         .fix(remedy())
         .naming(service)
         .on(List.of(node));
   }
 
-  private Severity severity(Collection<ConsumerReport> users) {
-    if (isGuess) {
+  private Severity severity(Collection<ConsumerReport> consumers) {
+    if (isInferred) {
       return Severity.NOTE;
     } else if (reached == 0) {
-      boolean isServed = !isBalancer() && users.stream().anyMatch(user -> user.reached > 0);
+      boolean isServed = !isBalancer() && consumers.stream().anyMatch(user -> user.reached > 0);
       return isServed ? Severity.WARNING : Severity.CRITICAL;
     }
     boolean othersReach =
         !unreached.isEmpty()
             && unreached.keySet().stream()
-                .allMatch(name -> users.stream().anyMatch(user -> user.reaches(name)));
+                .allMatch(name -> consumers.stream().anyMatch(user -> user.reaches(name)));
     return othersReach ? Severity.NOTE : Severity.WARNING;
   }
 
@@ -111,7 +111,7 @@ public record ConsumerReport(
   }
 
   private String remedy() {
-    if (isGuess) {
+    if (isInferred) {
       return "open its port for this node, or say in the setting uses which services it needs";
     }
     return remedy(service, unreached.values());

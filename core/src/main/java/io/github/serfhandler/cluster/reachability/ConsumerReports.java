@@ -37,11 +37,11 @@ import java.util.stream.Collectors;
  * {"uses": [["shop/web", "HAProxy", 3, 2, "", {"no answer": ["web2"]}], …], "more": true}
  * }</pre>
  * @param uses the reports by name of the responding node
- * @param cut the nodes whose response was truncated because they consume too many services
+ * @param truncated the nodes whose response was truncated because they consume too many services
  * @param pending the nodes that have not responded or are still running the requested reachability checks
  */
 public record ConsumerReports(
-    Map<String, List<ConsumerReport>> uses, Set<String> cut, Set<String> pending) {
+    Map<String, List<ConsumerReport>> uses, Set<String> truncated, Set<String> pending) {
   /** The name of the query. */
   public static final String QUERY = "service_uses";
 
@@ -73,7 +73,7 @@ public record ConsumerReports(
 
   public ConsumerReports {
     uses = Map.copyOf(uses);
-    cut = Set.copyOf(cut);
+    truncated = Set.copyOf(truncated);
     pending = Set.copyOf(pending);
   }
 
@@ -90,7 +90,7 @@ public record ConsumerReports(
     Set<String> open = new HashSet<>(asked);
     open.removeAll(answers.keySet());
     open.addAll(found.pending);
-    return new ConsumerReports(found.uses, found.cut, open);
+    return new ConsumerReports(found.uses, found.truncated, open);
   }
 
   static List<String> fitting(Collection<String> names, int bytes) {
@@ -112,9 +112,9 @@ public record ConsumerReports(
   public static byte[] answer(List<ConsumerReport> own, Set<String> first, boolean isConnecting) {
     List<ConsumerReport> ordered = new ArrayList<>(own);
     ordered.sort(
-        Comparator.comparing((ConsumerReport use) -> use.isWell() || use.isGuess())
+        Comparator.comparing((ConsumerReport use) -> use.reachesAll() || use.isInferred())
             .thenComparing(use -> !first.contains(use.service()))
-            .thenComparing(use -> use.isWell() && !use.isInDoubt()));
+            .thenComparing(use -> use.reachesAll() && !use.isInDoubt()));
     List<JsonValue> entries = new ArrayList<>();
     int room = MAX_BYTES;
     for (ConsumerReport use : ordered) {
@@ -137,9 +137,9 @@ public record ConsumerReports(
     values.add(JsonValue.of(use.service()));
     values.add(JsonValue.of(use.program()));
     values.add(JsonValue.of((long) use.instances()));
-    if (!use.isWell() || use.isInDoubt()) {
+    if (!use.reachesAll() || use.isInDoubt()) {
       values.add(JsonValue.of((long) use.reached()));
-      values.add(JsonValue.of((use.isGuess() ? GUESS : "") + (use.isInDoubt() ? DOUBT : "")));
+      values.add(JsonValue.of((use.isInferred() ? GUESS : "") + (use.isInDoubt() ? DOUBT : "")));
       JsonObject.Builder reasons = JsonObject.builder();
       List<Map.Entry<Reason, List<String>>> first =
           use.byReason().entrySet().stream().limit(3).toList();
@@ -158,7 +158,7 @@ public record ConsumerReports(
    */
   public static ConsumerReports parse(Map<String, Payload> answers) {
     Map<String, List<ConsumerReport>> uses = new HashMap<>();
-    Set<String> cut = new HashSet<>();
+    Set<String> truncated = new HashSet<>();
     Set<String> pending = new HashSet<>();
     answers.forEach(
         (node, answer) -> {
@@ -168,7 +168,7 @@ public record ConsumerReports(
             json.required(USES).asArray().forEach(one -> found.add(use(node, one)));
             uses.put(node, List.copyOf(found));
             if (json.member("more").isPresent()) {
-              cut.add(node);
+              truncated.add(node);
             }
             if (json.member(CONNECTING).isPresent()) {
               pending.add(node);
@@ -177,7 +177,7 @@ public record ConsumerReports(
             return; // The response came from another program.
           }
         });
-    return new ConsumerReports(uses, cut, pending);
+    return new ConsumerReports(uses, truncated, pending);
   }
 
   private static ConsumerReport use(String node, JsonValue json) {
@@ -236,7 +236,7 @@ public record ConsumerReports(
         .removeIf(
             name -> members.node(name).filter(one -> one.status() == MemberStatus.ALIVE).isEmpty());
     all.put(self, own);
-    Set<String> others = new HashSet<>(cut);
+    Set<String> others = new HashSet<>(truncated);
     others.remove(self);
     return new ConsumerReports(all, others, pending);
   }
@@ -262,7 +262,7 @@ public record ConsumerReports(
    * Returns whether it is known for every queried node whether it consumes the service.
    */
   public boolean isComplete(String service) {
-    return pending.isEmpty() && cut.stream().allMatch(node -> tellsOf(node, service));
+    return pending.isEmpty() && truncated.stream().allMatch(node -> covers(node, service));
   }
 
   /**
@@ -272,7 +272,7 @@ public record ConsumerReports(
     Map<String, Long> seconds = new HashMap<>();
     for (List<ConsumerReport> users : byService().values()) {
       for (ConsumerReport use : users) {
-        if (!use.isWell() && !use.isGuess() && use.problem(users).isNote()) {
+        if (!use.reachesAll() && !use.isInferred() && use.problem(users).isNote()) {
           use.unreached().keySet().forEach(node -> seconds.put(node, DISPUTED_SECONDS));
         }
       }
@@ -291,7 +291,7 @@ public record ConsumerReports(
   public List<Problem> doubts() {
     Map<String, List<String>> users = new TreeMap<>();
     for (ConsumerReport use : all()) {
-      if (use.isInDoubt() && !use.isGuess()) {
+      if (use.isInDoubt() && !use.isInferred()) {
         users.computeIfAbsent(use.service(), service -> new ArrayList<>()).add(use.node());
       }
     }
@@ -312,7 +312,7 @@ public record ConsumerReports(
   /**
    * Merges the reachability problems from these reports into the problems that nodes reported themselves. A node does not know what other consumers see, so its own reachability problems are rated again. A problem is kept unchanged if the node's response does not cover the service.
    */
-  public List<Problem> judge(List<Problem> told) {
+  public List<Problem> mergeProblems(List<Problem> told) {
     Map<String, List<ConsumerReport>> users = byService();
     List<Problem> problems = new ArrayList<>();
     Map<List<String>, Long> since = new HashMap<>();
@@ -320,7 +320,7 @@ public record ConsumerReports(
       List<String> others = new ArrayList<>(problem.nodes());
       if (problem.kind() == Kind.REACH) {
         others.forEach(node -> since.put(List.of(node, problem.about()), problem.since()));
-        others.removeIf(node -> tellsOf(node, problem.about()));
+        others.removeIf(node -> covers(node, problem.about()));
       }
       if (problem.kind() != Kind.REACH || !others.isEmpty()) {
         problems.add(problem.on(others));
@@ -329,7 +329,7 @@ public record ConsumerReports(
     users.forEach(
         (service, all) -> {
           for (ConsumerReport use : all) {
-            if (!use.isWell()) {
+            if (!use.reachesAll()) {
               long time = since.getOrDefault(List.of(use.node(), service), 0L);
               problems.add(use.problem(all).found(time));
             }
@@ -338,9 +338,9 @@ public record ConsumerReports(
     return problems;
   }
 
-  private boolean tellsOf(String node, String service) {
+  private boolean covers(String node, String service) {
     List<ConsumerReport> own = uses.get(node);
     return own != null
-        && (!cut.contains(node) || own.stream().anyMatch(use -> use.service().equals(service)));
+        && (!truncated.contains(node) || own.stream().anyMatch(use -> use.service().equals(service)));
   }
 }

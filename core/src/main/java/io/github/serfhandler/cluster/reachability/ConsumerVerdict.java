@@ -39,7 +39,7 @@ public final class ConsumerVerdict {
       // The check of a load balancer names no address.
       if (isAboutService && (reason.address().isEmpty() || reason.address().equals(address))) {
         failures.put(use.node(), reason.cause());
-      } else if (!use.isGuess()) {
+      } else if (!use.isInferred()) {
         Reason known = use.unreached().get(instance.node());
         if (known == null || !isUnreached(reason) || isAboutService) {
           return "";

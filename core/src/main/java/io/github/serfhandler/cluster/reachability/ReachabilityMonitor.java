@@ -4,9 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.reachability.ReachabilityTracker.Target;
-import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
+import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Problem;
@@ -43,12 +43,12 @@ public final class ReachabilityMonitor implements AutoCloseable {
   /**
    * The interval for polling templates and load balancers, which do not signal changes in what they use or reach.
    */
-  private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long POLL_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
    * Maximum age of a successful connection that is accepted as evidence that an instance is reachable.
    */
-  private static final long PROOF_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long MAX_RESULT_AGE_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final ServiceDependencies services = new ServiceDependencies();
   private final LongSupplier nanoTime;
@@ -68,7 +68,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   private Snapshot snapshot = latest;
 
   @GuardedBy("this")
-  private Map<String, Use> used = Map.of();
+  private Map<String, Dependency> used = Map.of();
 
   // Confined to the worker thread.
   private long nextConnection;
@@ -97,8 +97,8 @@ public final class ReachabilityMonitor implements AutoCloseable {
   /**
    * Records that a program has looked up an existing service, such as {@code shop/web}. Fast.
    */
-  public void asked(String service) {
-    if (services.asked(service) && uses.stream().noneMatch(use -> use.service().equals(service))) {
+  public void recordLookup(String service) {
+    if (services.recordLookup(service) && uses.stream().noneMatch(use -> use.service().equals(service))) {
       wake();
     }
   }
@@ -116,7 +116,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   private void wake() {
-    if (!worker.isStarted() && services.isPossible()) {
+    if (!worker.isStarted() && services.mayHaveDependencies()) {
       worker.start("reach", this::step, log);
     }
     worker.signal();
@@ -124,15 +124,15 @@ public final class ReachabilityMonitor implements AutoCloseable {
 
   @GuardedBy("this")
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
-  private void follow(long now) {
+  private void updateTracker(long now) {
     Snapshot next = latest;
-    Map<String, Use> present = services.in(next.view(), now);
+    Map<String, Dependency> present = services.dependenciesIn(next.view(), now);
     if (next != snapshot || !present.equals(used)) {
       snapshot = next;
       used = present;
-      reach.follow(next, present, now);
+      reach.updateTargets(next, present, now);
     }
-    reach.told(balancers.get(), now);
+    reach.balancerFailures(balancers.get(), now);
   }
 
   /** Makes the connections that are due, and returns the nanoseconds until the next call. */
@@ -140,7 +140,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     long begin = nanoTime.getAsLong();
     Map<Target, InetSocketAddress> due = new HashMap<>();
     synchronized (this) {
-      follow(begin);
+      updateTracker(begin);
       for (Target one : reach.due(begin - nextConnection < 0 ? 0 : AT_ONCE, begin)) {
         due.put(one, new InetSocketAddress(one.instance().addr(), one.instance().port()));
       }
@@ -154,13 +154,13 @@ public final class ReachabilityMonitor implements AutoCloseable {
     long wait;
     synchronized (this) {
       for (Target one : due.keySet()) {
-        reach.tried(one, failures.getOrDefault(one, ""), begin);
+        reach.recordResult(one, failures.getOrDefault(one, ""), begin);
       }
       uses = List.copyOf(reach.uses(now));
       wait = Math.max(reach.remaining(now), nextConnection - now);
     }
     logChanges();
-    return Math.max(0, Math.min(wait, LOOK_NANOS));
+    return Math.max(0, Math.min(wait, POLL_NANOS));
   }
 
   private void logChanges() {
@@ -172,7 +172,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       }
     }
     for (ConsumerReport use : uses) {
-      if (use.isWell() && logged.containsKey(use.service())) {
+      if (use.reachesAll() && logged.containsKey(use.service())) {
         log.log(Level.INFO, "this node reaches all instances of " + use.service() + " again");
       }
     }
@@ -191,7 +191,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
    */
   public List<Problem> problems() {
     return uses.stream()
-        .filter(use -> !use.isWell() && !use.isGuess())
+        .filter(use -> !use.reachesAll() && !use.isInferred())
         .map(use -> use.problem(List.of()))
         .toList();
   }
@@ -200,10 +200,10 @@ public final class ReachabilityMonitor implements AutoCloseable {
    * Returns the response to a query. Does not wait for the connections that the query triggers; the sender repeats the query.
    */
   public byte[] answer(ReachabilityQuery query) {
-    List<Doubt> doubts = new ArrayList<>();
+    List<UnconfirmedTarget> doubts = new ArrayList<>();
     synchronized (this) {
       long now = nanoTime.getAsLong();
-      follow(now);
+      updateTracker(now);
       query
           .seconds()
           .forEach(
@@ -225,8 +225,8 @@ public final class ReachabilityMonitor implements AutoCloseable {
     boolean isConnecting = false;
     if (query.proof().isPresent()) {
       long now = nanoTime.getAsLong();
-      follow(now);
-      isConnecting = reach.prove(query.asker(), query.proof().get().toNanos(), now);
+      updateTracker(now);
+      isConnecting = reach.scheduleRechecks(query.asker(), query.proof().get().toNanos(), now);
       worker.signal();
     }
     return ConsumerReports.answer(uses, query.first(), isConnecting);
@@ -236,11 +236,11 @@ public final class ReachabilityMonitor implements AutoCloseable {
    * Returns why this node cannot reach the instances that a query expects to be in rotation; empty if it reaches them.
    */
   public String unreached(DrainAckQuery query) {
-    List<Doubt> doubts;
+    List<UnconfirmedTarget> doubts;
     synchronized (this) {
       long now = nanoTime.getAsLong();
-      follow(now);
-      doubts = reach.doubts(instance -> isAbout(query, instance), PROOF_NANOS, now);
+      updateTracker(now);
+      doubts = reach.doubts(instance -> isAbout(query, instance), MAX_RESULT_AGE_NANOS, now);
     }
     worker.signal();
     if (!doubts.isEmpty()) {
@@ -248,7 +248,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     }
     // Failures that only a load balancer detects, from the responses to its health checks.
     return uses.stream()
-        .filter(use -> !use.isGuess() && use.unreached().containsKey(query.node()))
+        .filter(use -> !use.isInferred() && use.unreached().containsKey(query.node()))
         .filter(use -> query.isAbout(use.service()))
         .map(
             use ->

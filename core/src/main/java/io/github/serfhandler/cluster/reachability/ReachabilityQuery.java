@@ -44,7 +44,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
    * @param seconds how long connections have been failing; 0 if none has failed
    * @param isFailure whether the failures have lasted too long to be explained by a restart
    */
-  public record Doubt(String node, String reason, long seconds, boolean isFailure) {}
+  public record UnconfirmedTarget(String node, String reason, long seconds, boolean isFailure) {}
 
   public ReachabilityQuery {
     seconds = Map.copyOf(seconds);
@@ -92,13 +92,13 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
   /**
    * Encodes a response with as many doubts as fit, most recent first.
    */
-  public static byte[] answer(List<Doubt> doubts) {
-    List<Doubt> ordered = new ArrayList<>(doubts);
+  public static byte[] answer(List<UnconfirmedTarget> doubts) {
+    List<UnconfirmedTarget> ordered = new ArrayList<>(doubts);
     ordered.sort(
-        Comparator.comparing((Doubt doubt) -> doubt.seconds == 0).thenComparing(Doubt::seconds));
+        Comparator.comparing((UnconfirmedTarget doubt) -> doubt.seconds == 0).thenComparing(UnconfirmedTarget::seconds));
     List<JsonValue> entries = new ArrayList<>();
     int room = MAX_BYTES;
-    for (Doubt doubt : ordered) {
+    for (UnconfirmedTarget doubt : ordered) {
       JsonValue entry =
           JsonArray.of(
               JsonValue.of(doubt.node),
@@ -117,13 +117,13 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
    * Parses a response, which any member may have sent.
    * @throws JsonException if the response is invalid
    */
-  public static List<Doubt> doubts(byte[] answer) {
-    List<Doubt> doubts = new ArrayList<>();
+  public static List<UnconfirmedTarget> doubts(byte[] answer) {
+    List<UnconfirmedTarget> doubts = new ArrayList<>();
     for (JsonValue entry : JsonValue.parseMessage(answer).asArray().elements()) {
       List<JsonValue> values = entry.asArray().elements();
       if (values.size() >= 4) {
         doubts.add(
-            new Doubt(
+            new UnconfirmedTarget(
                 values.get(0).asText(),
                 ConsumerReports.text(values.get(1).asText()),
                 values.get(2).asLong(),

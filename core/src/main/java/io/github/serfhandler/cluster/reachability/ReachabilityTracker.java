@@ -5,8 +5,8 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
-import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
+import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
@@ -29,19 +29,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks whether this node can reach the instances of the services that it consumes. The tracker uses neither clock nor network: the caller passes the time in nanoseconds and makes the connections that are {@link #due}. Not thread-safe.
- * <p>An instance is probed with one connection when it is new, has moved or has returned, and when a caller needs a {@link #doubts fresh result}. A failed connection is retried after 1, 2, 4 and 8 seconds and then every 10 seconds. The instance counts as unreachable once connections have failed for {@link #PATIENCE}. A stable, healthy cluster therefore makes no connections.
+ * <p>An instance is probed with one connection when it is new, has moved or has returned, and when a caller needs a {@link #doubts fresh result}. A failed connection is retried after 1, 2, 4 and 8 seconds and then every 10 seconds. The instance counts as unreachable once connections have failed for {@link #FAILURE_THRESHOLD}. A stable, healthy cluster therefore makes no connections.
  * <p>If a load balancer reports the results of its own health checks, those take precedence. The load balancer needs a few seconds, and until then a failed connection counts as an unconfirmed failure.
  */
 final class ReachabilityTracker {
   /**
    * How long connections must fail before an instance counts as unreachable. This gives an application time to start listening, and its node time to notice that it has exited.
    */
-  static final Duration PATIENCE = Duration.ofSeconds(10);
+  static final Duration FAILURE_THRESHOLD = Duration.ofSeconds(10);
 
   /**
    * The time within which a load balancer is expected to report an instance that it cannot reach.
    */
-  static final Duration BALANCER = Duration.ofSeconds(25);
+  static final Duration BALANCER_DELAY = Duration.ofSeconds(25);
 
   private static final long SECOND = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 10 * SECOND;
@@ -57,9 +57,9 @@ final class ReachabilityTracker {
   private static final long ABSENT_NANOS = Duration.ofMinutes(10).toNanos();
 
   /**
-   * Maximum number of instances that {@link #prove} checks for one querying node. This many take five seconds.
+   * Maximum number of instances that {@link #scheduleRechecks} checks for one querying node. This many take five seconds.
    */
-  static final int MAX_PROVED = 50;
+  static final int MAX_RECHECKS = 50;
 
   /**
    * An instance to probe, with the name of its service, such as {@code shop/web}. Immutable.
@@ -69,7 +69,7 @@ final class ReachabilityTracker {
   /**
    * The probe state of a target.
    */
-  private static final class Sight {
+  private static final class ProbeState {
     /**
      * When the last connection attempt started; null if there has been none since the target appeared.
      */
@@ -109,7 +109,7 @@ final class ReachabilityTracker {
   }
 
   private final RandomGenerator random;
-  private final Map<Target, Sight> sights = new HashMap<>();
+  private final Map<Target, ProbeState> probeStates = new HashMap<>();
 
   /**
    * The services of which an instance has been reached, which confirms an inferred dependency.
@@ -117,9 +117,9 @@ final class ReachabilityTracker {
   private final Set<String> confirmed = new HashSet<>();
 
   private String self = "";
-  private Map<String, Use> used = Map.of();
+  private Map<String, Dependency> used = Map.of();
   private SortedMap<String, List<Target>> targets = new TreeMap<>();
-  private Map<String, Unreached> told = Map.of();
+  private Map<String, Unreached> balancerFailures = Map.of();
 
   ReachabilityTracker(RandomGenerator random) {
     this.random = random;
@@ -128,7 +128,7 @@ final class ReachabilityTracker {
   /**
    * Updates the targets from the current instances and the services that this node consumes.
    */
-  void follow(Snapshot snapshot, Map<String, Use> services, long now) {
+  void updateTargets(Snapshot snapshot, Map<String, Dependency> services, long now) {
     self = snapshot.self();
     used = services;
     confirmed.retainAll(services.keySet());
@@ -148,27 +148,27 @@ final class ReachabilityTracker {
     }
     long spread = SPREAD_NANOS * snapshot.catalog().nodes().size();
     for (Target target : present) {
-      Sight sight = sights.get(target);
-      if (sight == null || sight.absentSince != null) {
-        sight = sights.computeIfAbsent(target, first -> new Sight());
-        sight.absentSince = null;
-        sight.triedAt = null;
-        sight.due = now + random.nextLong(spread + 1);
+      ProbeState probeState = probeStates.get(target);
+      if (probeState == null || probeState.absentSince != null) {
+        probeState = probeStates.computeIfAbsent(target, first -> new ProbeState());
+        probeState.absentSince = null;
+        probeState.triedAt = null;
+        probeState.due = now + random.nextLong(spread + 1);
       }
     }
-    sights.forEach(
-        (target, sight) -> {
-          if (sight.absentSince == null && !present.contains(target)) {
-            sight.absentSince = now;
-            sight.due = null;
+    probeStates.forEach(
+        (target, probeState) -> {
+          if (probeState.absentSince == null && !present.contains(target)) {
+            probeState.absentSince = now;
+            probeState.due = null;
           }
         });
-    sights
+    probeStates
         .values()
         .removeIf(
-            sight ->
-                sight.absentSince != null
-                    && (sight.failure.isEmpty() || now - sight.absentSince > ABSENT_NANOS));
+            probeState ->
+                probeState.absentSince != null
+                    && (probeState.failure.isEmpty() || now - probeState.absentSince > ABSENT_NANOS));
   }
 
   /**
@@ -186,28 +186,28 @@ final class ReachabilityTracker {
   /**
    * Records the instances that load balancers cannot reach. For each new failure, a connection is scheduled to track how long the failure lasts.
    */
-  void told(List<Unreached> unreached, long now) {
-    Map<String, Unreached> before = told;
-    told = new HashMap<>();
-    unreached.forEach(one -> told.put(one.service(), one));
-    for (Unreached one : told.values()) {
+  void balancerFailures(List<Unreached> unreached, long now) {
+    Map<String, Unreached> before = balancerFailures;
+    balancerFailures = new HashMap<>();
+    unreached.forEach(one -> balancerFailures.put(one.service(), one));
+    for (Unreached one : balancerFailures.values()) {
       for (Target target : targets.getOrDefault(one.service(), List.of())) {
-        Sight sight = sight(target);
-        if (sight.due == null
-            && !reason(target, told).isEmpty()
+        ProbeState probeState = probeState(target);
+        if (probeState.due == null
+            && !reason(target, balancerFailures).isEmpty()
             && reason(target, before).isEmpty()) {
-          sight.due = now;
+          probeState.due = now;
         }
       }
     }
   }
 
-  private Sight sight(Target present) {
-    return sights.computeIfAbsent(present, target -> new Sight());
+  private ProbeState probeState(Target present) {
+    return probeStates.computeIfAbsent(present, target -> new ProbeState());
   }
 
-  private static String reason(Target target, Map<String, Unreached> told) {
-    Unreached one = told.get(target.service());
+  private static String reason(Target target, Map<String, Unreached> balancerFailures) {
+    Unreached one = balancerFailures.get(target.service());
     return one == null ? "" : one.reasons().getOrDefault(target.instance().node(), "");
   }
 
@@ -215,51 +215,51 @@ final class ReachabilityTracker {
    * Returns up to {@code max} targets for which a connection is due.
    */
   List<Target> due(int max, long now) {
-    return sights.entrySet().stream()
+    return probeStates.entrySet().stream()
         .filter(one -> waitOf(one.getValue(), now) <= 0)
         .sorted(
             Map.Entry.comparingByValue(
-                Comparator.comparing((Sight sight) -> !sight.isUrgent)
-                    .thenComparing(sight -> waitOf(sight, now))))
+                Comparator.comparing((ProbeState probeState) -> !probeState.isUrgent)
+                    .thenComparing(probeState -> waitOf(probeState, now))))
         .limit(max)
         .map(Map.Entry::getKey)
         .toList();
   }
 
-  private static long waitOf(Sight sight, long now) {
-    return sight.due == null ? Long.MAX_VALUE : sight.due - now;
+  private static long waitOf(ProbeState probeState, long now) {
+    return probeState.due == null ? Long.MAX_VALUE : probeState.due - now;
   }
 
   /** Returns the nanoseconds until a connection is due; {@link Long#MAX_VALUE} if none will be. */
   long remaining(long now) {
-    return sights.values().stream().mapToLong(one -> waitOf(one, now)).min().orElse(Long.MAX_VALUE);
+    return probeStates.values().stream().mapToLong(one -> waitOf(one, now)).min().orElse(Long.MAX_VALUE);
   }
 
   /**
    * Records the result of a connection attempt.
    * @param failure the error; empty if the connection succeeded
    */
-  void tried(Target target, String failure, long begin) {
-    Sight sight = sights.get(target);
-    if (sight == null || sight.absentSince != null) {
+  void recordResult(Target target, String failure, long begin) {
+    ProbeState probeState = probeStates.get(target);
+    if (probeState == null || probeState.absentSince != null) {
       return;
     }
-    sight.failingSince = sight.failure.isEmpty() ? begin : sight.failingSince;
-    sight.failure = failure;
-    sight.triedAt = begin;
-    sight.isUrgent = false;
+    probeState.failingSince = probeState.failure.isEmpty() ? begin : probeState.failingSince;
+    probeState.failure = failure;
+    probeState.triedAt = begin;
+    probeState.isUrgent = false;
     if (failure.isEmpty()) {
       confirmed.add(target.service());
-      sight.due = null;
+      probeState.due = null;
     } else {
-      long pause = Math.min(MAX_PAUSE_NANOS, sight.failing() + SECOND);
-      long untilItCounts = PATIENCE.toNanos() - sight.failing();
-      sight.due = begin + (untilItCounts > 0 ? Math.min(pause, untilItCounts) : pause);
+      long pause = Math.min(MAX_PAUSE_NANOS, probeState.failing() + SECOND);
+      long untilItCounts = FAILURE_THRESHOLD.toNanos() - probeState.failing();
+      probeState.due = begin + (untilItCounts > 0 ? Math.min(pause, untilItCounts) : pause);
     }
   }
 
-  private Use use(Target target) {
-    return used.getOrDefault(target.service(), new Use("", false, false));
+  private Dependency use(Target target) {
+    return used.getOrDefault(target.service(), new Dependency("", false, false));
   }
 
   private boolean isGuess(Target target) {
@@ -271,20 +271,20 @@ final class ReachabilityTracker {
    */
   private String failure(Target target) {
     if (use(target).isChecked()) {
-      return reason(target, told);
+      return reason(target, balancerFailures);
     }
-    Sight sight = sight(target);
-    return sight.failing() >= PATIENCE.toNanos() ? sight.failure : "";
+    ProbeState probeState = probeState(target);
+    return probeState.failing() >= FAILURE_THRESHOLD.toNanos() ? probeState.failure : "";
   }
 
   /**
    * Returns whether a connection has failed but the failure is not yet confirmed.
    */
   private boolean isInDoubt(Target target, long now) {
-    Sight sight = sight(target);
-    return sight.failing() >= 0
+    ProbeState probeState = probeState(target);
+    return probeState.failing() >= 0
         && failure(target).isEmpty()
-        && (!use(target).isChecked() || now - sight.failingSince < BALANCER.toNanos());
+        && (!use(target).isChecked() || now - probeState.failingSince < BALANCER_DELAY.toNanos());
   }
 
   /**
@@ -325,20 +325,20 @@ final class ReachabilityTracker {
    * Schedules connections to the instances whose last result is too old, and returns whether there are any. If there are many instances, it checks those of {@code asker} and a sample of the others. The sample is stable for one querying node and differs between querying nodes.
    * @param maxAge the maximum age of a result, in nanoseconds
    */
-  boolean prove(String asker, long maxAge, long now) {
+  boolean scheduleRechecks(String asker, long maxAge, long now) {
     int salt = asker.hashCode() * 2 + 1;
-    List<Sight> old =
+    List<ProbeState> old =
         targets.values().stream()
             .flatMap(List::stream)
             .filter(target -> !isGuess(target))
             .sorted(
                 Comparator.comparing((Target target) -> !target.instance().node().equals(asker))
                     .thenComparingInt(target -> target.instance().node().hashCode() * salt))
-            .limit(MAX_PROVED)
-            .map(this::sight)
-            .filter(sight -> sight.triedAt == null || now - sight.triedAt > maxAge)
+            .limit(MAX_RECHECKS)
+            .map(this::probeState)
+            .filter(probeState -> probeState.triedAt == null || now - probeState.triedAt > maxAge)
             .toList();
-    old.forEach(sight -> sight.due = waitOf(sight, now) > 0 ? Long.valueOf(now) : sight.due);
+    old.forEach(probeState -> probeState.due = waitOf(probeState, now) > 0 ? Long.valueOf(now) : probeState.due);
     return !old.isEmpty();
   }
 
@@ -346,24 +346,24 @@ final class ReachabilityTracker {
    * Returns the reasons why this node cannot confirm that it reaches the given instances, and schedules connections for those without a recent result.
    * @param maxAge the maximum age of a result, in nanoseconds
    */
-  List<Doubt> doubts(Predicate<Instance> instances, long maxAge, long now) {
-    List<Doubt> doubts = new ArrayList<>();
+  List<UnconfirmedTarget> doubts(Predicate<Instance> instances, long maxAge, long now) {
+    List<UnconfirmedTarget> doubts = new ArrayList<>();
     for (List<Target> all : targets.values()) {
       for (Target target : all) {
         if (!instances.test(target.instance()) || isGuess(target)) {
           continue;
         }
-        Sight sight = sight(target);
-        boolean isOld = sight.triedAt == null || now - sight.triedAt > maxAge;
+        ProbeState probeState = probeState(target);
+        boolean isOld = probeState.triedAt == null || now - probeState.triedAt > maxAge;
         if (isOld) {
-          sight.due = now;
-          sight.isUrgent = true;
+          probeState.due = now;
+          probeState.isUrgent = true;
         }
         boolean isFailure = !failure(target).isEmpty();
-        if (sight.failing() >= 0 && (isFailure || isInDoubt(target, now))) {
-          long seconds = (now - sight.failingSince) / SECOND;
-          doubts.add(doubt(target, Reason.other(sight.failure), seconds, isFailure));
-        } else if (isOld && sight.failing() < 0) {
+        if (probeState.failing() >= 0 && (isFailure || isInDoubt(target, now))) {
+          long seconds = (now - probeState.failingSince) / SECOND;
+          doubts.add(doubt(target, Reason.other(probeState.failure), seconds, isFailure));
+        } else if (isOld && probeState.failing() < 0) {
           doubts.add(doubt(target, Reason.of(Code.CONNECTING), 0, false));
         }
       }
@@ -371,10 +371,10 @@ final class ReachabilityTracker {
     return doubts;
   }
 
-  private static Doubt doubt(Target target, Reason cause, long seconds, boolean isFailure) {
+  private static UnconfirmedTarget doubt(Target target, Reason cause, long seconds, boolean isFailure) {
     Instance instance = target.instance();
     String address = Addresses.text(instance.addr()) + ":" + instance.port();
     Reason reason = Reason.unreachable(target.service(), address, cause);
-    return new Doubt(instance.node(), LegacyReasons.writeDoubt(reason), seconds, isFailure);
+    return new UnconfirmedTarget(instance.node(), LegacyReasons.writeDoubt(reason), seconds, isFailure);
   }
 }

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Determines which services this node is expected to reach. Thread-safe, but only one thread may call {@link #in}.
+ * Determines which services this node is expected to reach. Thread-safe, but only one thread may call {@link #dependenciesIn}.
  * <p>If the settings list the services, that list applies. Otherwise the dependencies are the services that the node's load balancers and templates use and, as an inference, those that programs have looked up through DNS or the API in the last hour. Files that list all services, such as {@code services.json}, imply no dependency.
  */
 final class ServiceDependencies {
@@ -29,14 +29,14 @@ final class ServiceDependencies {
    * @param isChecked whether the load balancer reports the results of its own health checks
    * @param isGuess whether the dependency is only inferred from lookups
    */
-  record Use(String program, boolean isChecked, boolean isGuess) {}
+  record Dependency(String program, boolean isChecked, boolean isGuess) {}
 
   private record Settings(Optional<List<ServiceName>> named, List<FileSpec> files) {}
 
   private volatile Settings settings = new Settings(Optional.empty(), List.of());
 
   /**
-   * The services that were looked up since the last call of {@link #in}.
+   * The services that were looked up since the last call of {@link #dependenciesIn}.
    */
   private final Set<String> recent = ConcurrentHashMap.newKeySet();
 
@@ -47,32 +47,32 @@ final class ServiceDependencies {
   }
 
   /**
-   * Returns whether the node may have any dependency, that is, whether {@link #in} can return a non-empty result.
+   * Returns whether the node may have any dependency, that is, whether {@link #dependenciesIn} can return a non-empty result.
    */
-  boolean isPossible() {
+  boolean mayHaveDependencies() {
     Settings now = settings;
     return now.named.map(list -> !list.isEmpty()).orElse(!now.files.isEmpty() || !recent.isEmpty());
   }
 
   /**
    * Records that a program has looked up a service of the view.
-   * @return whether this is the first lookup of the service since the last call of {@link #in}
+   * @return whether this is the first lookup of the service since the last call of {@link #dependenciesIn}
    */
-  boolean asked(String service) {
+  boolean recordLookup(String service) {
     return recent.add(service);
   }
 
   /**
    * Returns the services of a view that this node depends on, by names such as {@code shop/web}.
    */
-  SortedMap<String, Use> in(View view, long now) {
+  SortedMap<String, Dependency> dependenciesIn(View view, long now) {
     for (String service : List.copyOf(recent)) {
       recent.remove(service);
       askedAt.put(service, now);
     }
     askedAt.values().removeIf(time -> now - time > ASKED_NANOS);
     Settings present = settings;
-    SortedMap<String, Use> used = new TreeMap<>();
+    SortedMap<String, Dependency> used = new TreeMap<>();
     view.products()
         .forEach(
             (product, services) -> {
@@ -84,19 +84,19 @@ final class ServiceDependencies {
     return used;
   }
 
-  private Optional<Use> use(ServiceName service, Settings present) {
-    Optional<Use> ofFile =
+  private Optional<Dependency> use(ServiceName service, Settings present) {
+    Optional<Dependency> ofFile =
         present.files.stream()
             .filter(file -> file.renderer().uses(service))
-            .map(file -> new Use(file.renderer().balancer(), file.live().isPresent(), false))
+            .map(file -> new Dependency(file.renderer().balancer(), file.live().isPresent(), false))
             .reduce((one, other) -> one.program.isEmpty() ? other : one);
     if (present.named.isPresent()) {
       return present.named.get().contains(service)
-          ? ofFile.or(() -> Optional.of(new Use("", false, false)))
+          ? ofFile.or(() -> Optional.of(new Dependency("", false, false)))
           : Optional.empty();
     }
     return ofFile.isEmpty() && askedAt.containsKey(service.toString())
-        ? Optional.of(new Use("", false, /* isGuess= */ true))
+        ? Optional.of(new Dependency("", false, /* isGuess= */ true))
         : ofFile;
   }
 }

@@ -12,13 +12,13 @@ import java.util.stream.Stream;
 /**
  * Chooses the nodes for the next batch of a rolling update. Immutable.
  * <p>Nodes are updated in the order of their {@link Window#position positions}. A batch has at most one node more than all previous batches together: 1, 2, 4, 8 and so on. It never contains more than a quarter of the instances of any service, except that one node is always allowed. A service with three instances therefore needs three batches, and a service with a hundred never loses more than 25 at a time.
- * <p>Only instances in rotation are counted, because restarting an instance that is down removes no capacity. If a service has one instance in rotation and others that are down, the update {@link #isLast waits} for one of those to recover. If all instances are down, all are counted.
+ * <p>Only instances in rotation are counted, because restarting an instance that is down removes no capacity. If a service has one instance in rotation and others that are down, the update {@link #isLastInRotation waits} for one of those to recover. If all instances are down, all are counted.
  */
 final class BatchPlanner {
   /**
    * One in this many instances may be out of rotation, either in a batch or because its node is missing.
    */
-  static final int SHARE = 4;
+  static final int UNAVAILABLE_DIVISOR = 4;
 
   private final Map<String, Integer> inUse;
   private final Map<String, Integer> down;
@@ -28,8 +28,8 @@ final class BatchPlanner {
    * @param services the services of the node's instances that are in rotation, one entry per instance
    * @param down the services of the node's other instances
    */
-  record Place(String node, String position, List<String> services, List<String> down) {
-    Place {
+  record NodePosition(String node, String position, List<String> services, List<String> down) {
+    NodePosition {
       services = List.copyOf(services);
       down = List.copyOf(down);
     }
@@ -37,16 +37,16 @@ final class BatchPlanner {
     /**
      * Returns a copy in which all instances are in rotation.
      */
-    Place inUse() {
+    NodePosition inUse() {
       List<String> all = Stream.concat(services.stream(), down.stream()).toList();
-      return new Place(node, position, all, List.of());
+      return new NodePosition(node, position, all, List.of());
     }
   }
 
   /**
    * Creates a planner for the given participating nodes.
    */
-  BatchPlanner(Collection<Place> all) {
+  BatchPlanner(Collection<NodePosition> all) {
     inUse = count(all.stream().flatMap(place -> place.services().stream()));
     down = count(all.stream().flatMap(place -> place.down().stream()));
   }
@@ -60,7 +60,7 @@ final class BatchPlanner {
   /**
    * Returns how many instances of each service are unavailable while the node restarts.
    */
-  private Map<String, Integer> loss(Place place) {
+  private Map<String, Integer> loss(NodePosition place) {
     return count(
         Stream.concat(
             place.services().stream(),
@@ -70,7 +70,7 @@ final class BatchPlanner {
   /**
    * Returns whether a node has the only instances of a service that are in rotation, while instances on other nodes are down.
    */
-  boolean isLast(Place place, String service) {
+  boolean isLastInRotation(NodePosition place, String service) {
     int own = Collections.frequency(place.services(), service);
     return own > 0
         && own == inUse.getOrDefault(service, 0)
@@ -80,40 +80,40 @@ final class BatchPlanner {
   /**
    * Returns whether a node has the last instances in rotation of any of its services, while others are down.
    */
-  boolean isLast(Place place) {
-    return place.services().stream().anyMatch(service -> isLast(place, service));
+  boolean isLastInRotation(NodePosition place) {
+    return place.services().stream().anyMatch(service -> isLastInRotation(place, service));
   }
 
   /**
    * Returns the nodes of the next batch.
    * @param waiting the nodes that do not have the new version, in update order
-   * @param having the number of nodes that have the new version
+   * @param updated the number of nodes that have the new version
    */
-  List<Place> next(List<Place> waiting, int having) {
-    return first(waiting, having + 1);
+  List<NodePosition> next(List<NodePosition> waiting, int updated) {
+    return first(waiting, updated + 1);
   }
 
   /**
    * Returns the longest prefix of {@code places}, up to {@code most} nodes, that may restart together.
    */
-  List<Place> first(List<Place> places, int most) {
-    List<Place> turn = new ArrayList<>();
+  List<NodePosition> first(List<NodePosition> places, int most) {
+    List<NodePosition> batch = new ArrayList<>();
     Map<String, Integer> taken = new HashMap<>();
-    for (Place place : places) {
-      if (turn.size() >= most || !hasRoom(place, taken)) {
+    for (NodePosition place : places) {
+      if (batch.size() >= most || !hasRoom(place, taken)) {
         break;
       }
       loss(place).forEach((service, count) -> taken.merge(service, count, Integer::sum));
-      turn.add(place);
+      batch.add(place);
     }
-    return turn;
+    return batch;
   }
 
-  private boolean hasRoom(Place place, Map<String, Integer> taken) {
+  private boolean hasRoom(NodePosition place, Map<String, Integer> taken) {
     for (Map.Entry<String, Integer> service : loss(place).entrySet()) {
       int others = taken.getOrDefault(service.getKey(), 0);
       int all = inUse.getOrDefault(service.getKey(), down.getOrDefault(service.getKey(), 0));
-      if (others > 0 && others + service.getValue() > all / SHARE) {
+      if (others > 0 && others + service.getValue() > all / UNAVAILABLE_DIVISOR) {
         return false;
       }
     }
@@ -124,18 +124,18 @@ final class BatchPlanner {
    * Returns how many batches the waiting nodes need if nothing fails.
    * @param takesPart selects the participating nodes; other nodes never start a batch, but take up room in one that has started
    */
-  int count(List<Place> waiting, Predicate<Place> takesPart, int having) {
-    int turns = 0;
+  int count(List<NodePosition> waiting, Predicate<NodePosition> takesPart, int updated) {
+    int batches = 0;
     for (int done = 0; done < waiting.size(); ) {
       if (takesPart.test(waiting.get(done))) {
-        List<Place> turn = next(waiting.subList(done, waiting.size()), having);
-        having += (int) turn.stream().filter(takesPart).count();
-        done += turn.size();
-        turns++;
+        List<NodePosition> batch = next(waiting.subList(done, waiting.size()), updated);
+        updated += (int) batch.stream().filter(takesPart).count();
+        done += batch.size();
+        batches++;
       } else {
         done++;
       }
     }
-    return turns;
+    return batches;
   }
 }

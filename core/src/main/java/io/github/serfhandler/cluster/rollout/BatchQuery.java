@@ -20,11 +20,11 @@ import java.util.Optional;
  * @param version the version; a deletion matches any content with this number and is used to abort its rolling update
  * @param content the content of the version; empty if the message stages it on no node or nodes must fetch it
  * @param window which nodes may stage the version, and which keep it
- * @param turn the batch number, starting at 1; 0 for a status request
+ * @param batch the batch number, starting at 1; 0 for a status request
  * @param from the publishing node, for display and for fetching the content
  * @param publisher an ID that distinguishes two publishers of the same version
  * @param timeout how long a node may take to become healthy
- * @param having the number of nodes that have the version, for display
+ * @param updatedNodes the number of nodes that have the version, for display
  * @param nodes the number of participating nodes; 0 if unknown
  */
 public record BatchQuery(
@@ -32,17 +32,17 @@ public record BatchQuery(
     Version version,
     Optional<JsonObject> content,
     Window window,
-    int turn,
+    int batch,
     String from,
     String publisher,
     Duration timeout,
-    long having,
+    long updatedNodes,
     long nodes) {
   /** The name of the query in Serf. */
   public static final String NAME = ConfigEvent.TURN.wireName();
 
   private static final int MAX_NAME = 128;
-  private static final int MAX_TURN = 10_000;
+  private static final int MAX_BATCH = 10_000;
   private static final long MAX_TIMEOUT_SECONDS = 24 * 3600;
 
   /**
@@ -50,8 +50,8 @@ public record BatchQuery(
    */
   public BatchQuery {
     boolean isValid =
-        turn >= 0
-            && turn <= MAX_TURN
+        batch >= 0
+            && batch <= MAX_BATCH
             && from.length() <= MAX_NAME
             && publisher.length() <= MAX_NAME
             && timeout.toSeconds() <= MAX_TIMEOUT_SECONDS;
@@ -64,7 +64,7 @@ public record BatchQuery(
    * Returns the progress of the rolling update.
    */
   RolloutProgress progress() {
-    return new RolloutProgress(key, version.number(), having, nodes, from, window.isReturn());
+    return new RolloutProgress(key, version.number(), updatedNodes, nodes, from, window.isRollback());
   }
 
   /**
@@ -77,7 +77,7 @@ public record BatchQuery(
   /**
    * Returns whether a node that needs the content must fetch it from the publisher.
    */
-  boolean isOffered() {
+  boolean mustFetchContent() {
     return content.isEmpty() && !version.deleted() && window.needsContent();
   }
 
@@ -86,7 +86,7 @@ public record BatchQuery(
    */
   BatchQuery withContent(JsonObject fetched) {
     return new BatchQuery(
-        key, version, Optional.of(fetched), window, turn, from, publisher, timeout, having, nodes);
+        key, version, Optional.of(fetched), window, batch, from, publisher, timeout, updatedNodes, nodes);
   }
 
   /**
@@ -94,12 +94,12 @@ public record BatchQuery(
    * @throws RejectedException if the change set is invalid
    */
   List<BatchQuery> parts() {
-    if (!ChangeSet.isSeveral(key)) {
+    if (!ChangeSet.isMultiKey(key)) {
       return List.of(this);
     }
     return content.isEmpty()
         ? List.of()
-        : ChangeSet.ofSeveral(update()).updates().stream().map(this::about).toList();
+        : ChangeSet.ofMultiKey(update()).updates().stream().map(this::about).toList();
   }
 
   private BatchQuery about(Update part) {
@@ -108,11 +108,11 @@ public record BatchQuery(
         part.version(),
         part.content(),
         window,
-        turn,
+        batch,
         from,
         publisher,
         timeout,
-        having,
+        updatedNodes,
         nodes);
   }
 
@@ -127,7 +127,7 @@ public record BatchQuery(
    * Returns the text that the publisher signs together with the version, so that no other member can widen a batch.
    */
   public String signedText() {
-    return window + ", " + turn;
+    return window + ", " + batch;
   }
 
   /** Returns the payload of the query. */
@@ -144,11 +144,11 @@ public record BatchQuery(
     }
     message
         .put("t", window.toString())
-        .put("n", turn)
+        .put("n", batch)
         .put("f", from)
         .put("i", publisher)
         .put("w", timeout.toSeconds())
-        .put("d", having)
+        .put("d", updatedNodes)
         .put("m", nodes);
     signature.ifPresent(text -> message.put("s", text));
     return message.build().compact().getBytes(StandardCharsets.UTF_8);
@@ -191,7 +191,7 @@ public record BatchQuery(
               Duration.ofSeconds(message.required("w").asLong()),
               message.member("d").map(JsonValue::asLong).orElse(0L),
               message.member("m").map(JsonValue::asLong).orElse(0L));
-      if (version.deleted() && query.window().lends()) {
+      if (version.deleted() && query.window().stages()) {
         throw new RejectedException("not a turn: c is missing");
       }
       return new Signed(query, message.member("s").map(JsonValue::asText));

@@ -15,7 +15,7 @@ import java.util.Map;
 /**
  * A node's response to a {@link BatchQuery}: the state of the staged version on that node. Immutable.
  * @param usesKey whether a file or a rule on the node uses the key and the node's services are healthy
- * @param turn the batch in which the node staged the version; 0 if it has not staged it, or only for some keys of a change set
+ * @param batch the batch in which the node staged the version; 0 if it has not staged it, or only for some keys of a change set
  * @param seconds how long the node has been healthy with the staged version or, after a rollback, with the old version; -1 if it is not healthy yet
  * @param reason what is unhealthy (even if it was unhealthy before), why the node rejected or rolled back the version, or, if the node is ready, which service is drained; may be empty
  * @param isFaulty whether this content has previously failed on the node or was rolled back manually
@@ -24,7 +24,7 @@ import java.util.Map;
 public record BatchResponse(
     State state,
     boolean usesKey,
-    int turn,
+    int batch,
     long seconds,
     String reason,
     boolean isFaulty,
@@ -93,8 +93,8 @@ public record BatchResponse(
   /**
    * Creates a response for a content with no known fault and a key that already has a value.
    */
-  public BatchResponse(State state, boolean usesKey, int turn, long seconds, String reason) {
-    this(state, usesKey, turn, seconds, reason, false, false);
+  public BatchResponse(State state, boolean usesKey, int batch, long seconds, String reason) {
+    this(state, usesKey, batch, seconds, reason, false, false);
   }
 
   /**
@@ -115,7 +115,7 @@ public record BatchResponse(
     return new BatchResponse(
         one.state,
         one.usesKey,
-        isPart ? 0 : one.turn,
+        isPart ? 0 : one.batch,
         one.seconds,
         one.reason.isEmpty() || worst.getKey().isEmpty()
             ? one.reason
@@ -127,8 +127,8 @@ public record BatchResponse(
   /**
    * Returns whether the node has staged the version for only some keys of a change set.
    */
-  boolean hasPart() {
-    return state == State.LENT && turn == 0;
+  boolean isPartlyStaged() {
+    return state == State.LENT && batch == 0;
   }
 
   /**
@@ -136,7 +136,7 @@ public record BatchResponse(
    */
   BatchResponse withDrained(String service) {
     return state == State.READY && reason.isEmpty()
-        ? new BatchResponse(state, usesKey, turn, seconds, service, isFaulty, isNew)
+        ? new BatchResponse(state, usesKey, batch, seconds, service, isFaulty, isNew)
         : this;
   }
 
@@ -144,7 +144,7 @@ public record BatchResponse(
    * Returns a copy that is marked as not healthy yet, for a reason that the node itself does not know.
    */
   BatchResponse pending(String why) {
-    return new BatchResponse(state, usesKey, turn, -1, why, isFaulty, isNew);
+    return new BatchResponse(state, usesKey, batch, -1, why, isFaulty, isNew);
   }
 
   /**
@@ -153,13 +153,13 @@ public record BatchResponse(
   BatchResponse adding(String more) {
     return reason.isEmpty()
         ? this
-        : new BatchResponse(state, usesKey, turn, seconds, reason + "; " + more, isFaulty, isNew);
+        : new BatchResponse(state, usesKey, batch, seconds, reason + "; " + more, isFaulty, isNew);
   }
 
   /**
    * Returns whether the node has been healthy for at least the given number of seconds.
    */
-  boolean worksFor(long atLeast) {
+  boolean isHealthyFor(long atLeast) {
     return seconds >= atLeast;
   }
 
@@ -170,7 +170,7 @@ public record BatchResponse(
     return JsonObject.builder()
         .put("turn", state.name().toLowerCase(Locale.ROOT))
         .put("uses", usesKey)
-        .put("n", turn)
+        .put("n", batch)
         .put("works", seconds)
         .put("why", reason)
         .put("bad", isFaulty)

@@ -37,13 +37,13 @@ record ChangeSet(List<Update> updates) {
   /**
    * Returns whether a key is the synthetic key of a multi-key set.
    */
-  static boolean isSeveral(Key key) {
+  static boolean isMultiKey(Key key) {
     return key.name().equals(NAME);
   }
 
   /** Returns the name of a key in a message. */
   static String wireName(Key key) {
-    return isSeveral(key) ? WIRE_NAME : key.name();
+    return isMultiKey(key) ? WIRE_NAME : key.name();
   }
 
   /** Returns the key that a message names. */
@@ -68,7 +68,7 @@ record ChangeSet(List<Update> updates) {
    * Returns the set that an update of the synthetic key represents.
    * @throws RejectedException if the update is invalid
    */
-  static ChangeSet ofSeveral(Update update) {
+  static ChangeSet ofMultiKey(Update update) {
     JsonObject content = update.content().orElseThrow();
     if (content.size() > MAX_KEYS) {
       throw new RejectedException("more than " + MAX_KEYS + " keys together");

@@ -33,8 +33,8 @@ public final class NodeEffects {
   /**
    * Returns whether this node can verify a change of the key: a file or a rule uses the key, and all local services are healthy and in rotation.
    */
-  boolean proves(Key key) {
-    return (hasRule.test(key) || files.shows(key.toString())) && doubt().isEmpty();
+  boolean canVerify(Key key) {
+    return (hasRule.test(key) || files.dependsOn(key.toString())) && unverifiableService().isEmpty();
   }
 
   /**
@@ -51,7 +51,7 @@ public final class NodeEffects {
   /**
    * Returns a message that names an unhealthy or drained service, which cannot verify a change; empty if there is none.
    */
-  private String doubt() {
+  private String unverifiableService() {
     for (ServiceState service : services.services()) {
       if (service.drained()) {
         return service.service() + " is drained";
@@ -66,22 +66,22 @@ public final class NodeEffects {
    * Starts observing a change that is about to be applied.
    */
   Change before(Key key) {
-    HealthGate proof = services.proof();
-    Set<String> broken = new HashSet<>(proof.brokenBefore());
+    HealthGate gate = services.newHealthGate();
+    Set<String> broken = new HashSet<>(gate.brokenBefore());
     Progress progress = files.progress(key.toString());
     if (progress.hasFailed()) {
       broken.add(progress.reason());
     }
     broken.remove("");
-    return new Change(key.toString(), broken, proof);
+    return new Change(key.toString(), broken, gate);
   }
 
   /**
    * Resumes observing a change that an earlier process applied.
    * @param brokenBefore see {@link Change#brokenBefore}
    */
-  Change earlier(Key key, Set<String> brokenBefore) {
-    return new Change(key.toString(), brokenBefore, services.proof(brokenBefore));
+  Change resume(Key key, Set<String> brokenBefore) {
+    return new Change(key.toString(), brokenBefore, services.newHealthGate(brokenBefore));
   }
 
   /**
@@ -96,13 +96,13 @@ public final class NodeEffects {
   final class Change {
     private final String key;
     private final Set<String> brokenBefore;
-    private final HealthGate proof;
+    private final HealthGate gate;
     private boolean isDone;
 
-    private Change(String key, Set<String> brokenBefore, HealthGate proof) {
+    private Change(String key, Set<String> brokenBefore, HealthGate gate) {
       this.key = key;
       this.brokenBefore = brokenBefore;
-      this.proof = proof;
+      this.gate = gate;
       files.takesTurns(key, true);
     }
 
@@ -132,7 +132,7 @@ public final class NodeEffects {
      */
     private String brokenSince() {
       return services.checks().stream()
-          .filter(check -> proof.brokenBefore().isEmpty())
+          .filter(check -> gate.brokenBefore().isEmpty())
           .filter(check -> check.status() == HealthStatus.CRITICAL)
           .map(check -> "; a check fails: " + check.output())
           .findFirst()
@@ -150,11 +150,11 @@ public final class NodeEffects {
       }
       if (!isDone) {
         isDone = true;
-        proof.begin();
+        gate.begin();
       }
-      HealthGate.Result result = proof.result();
+      HealthGate.Result result = gate.result();
       if (result.reason().isEmpty()) {
-        return new Observation(Effects.WORK, doubt());
+        return new Observation(Effects.WORK, unverifiableService());
       }
       return new Observation(
           result.isFailure() ? Effects.FAILED : Effects.PENDING, result.reason());

@@ -51,12 +51,12 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
    */
   private static final long FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
 
-  private static final long SILENCE_NANOS = RolloutParticipant.SUCCESSION.toNanos();
+  private static final long SILENCE_NANOS = RolloutParticipant.TAKEOVER_DELAY.toNanos();
 
   /**
    * How long a rollback is shown as in progress after the last query. The publisher does not announce the end of a rollback; it just stops querying.
    */
-  private static final long RETURN_NANOS = Rollout.ROUND.multipliedBy(2).toNanos();
+  private static final long ROLLBACK_NANOS = Rollout.ROUND.multipliedBy(2).toNanos();
 
   /**
    * A publisher that repeats its initial query within this time has not yet been accepted by all nodes.
@@ -67,7 +67,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   /**
    * The time within which a version that all nodes accept reaches its first batch.
    */
-  private static final long FIRST_TURN_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
+  private static final long FIRST_BATCH_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
 
   /**
    * How long after startup a node stages no version, because it may not yet know which versions were rolled back; see {@link RolloutEnd}.
@@ -77,7 +77,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   /**
    * How long fetched content is kept after the last message about it.
    */
-  private static final long KEEP_NANOS = RolloutParticipant.SILENCE.toNanos();
+  private static final long KEEP_NANOS = RolloutParticipant.PUBLISHER_TIMEOUT.toNanos();
 
   private final Replica replica;
   private final NodeEffects effects;
@@ -100,7 +100,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
    * The state of one key's rolling update on this node.
    */
   private static final class KeyRollout {
-    final RolloutParticipant turn;
+    final RolloutParticipant participant;
 
     /**
      * The last change of the key; null before the first change, and once the node is healthy again after a rollback.
@@ -162,12 +162,12 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
      */
     volatile String fetchProblem = "";
 
-    KeyRollout(RolloutParticipant turn) {
-      this.turn = turn;
+    KeyRollout(RolloutParticipant participant) {
+      this.participant = participant;
     }
 
     void accept(RolloutProgress next, long now) {
-      if (accepted == null || now - acceptedAt >= FIRST_TURN_NANOS) {
+      if (accepted == null || now - acceptedAt >= FIRST_BATCH_NANOS) {
         accepted = next;
         acceptedAt = now;
       }
@@ -177,14 +177,14 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
      * Returns the rolling update of this key for which another key must wait; null if there is none. If two rolling updates start at the same time, nodes hear of them in different orders. Both publishers then retry, and the key whose name sorts first proceeds.
      */
     @Nullable RolloutProgress waitsFor(Key key, Key other, long now) {
-      LentVersion lent = turn.lent();
-      if (lent != null && turn.isLent()) { // The rolling update may have lost its coordinator.
-        return new RolloutProgress(key, lent.version().number(), 1, 0, lent.from(), false);
+      LentVersion staged = participant.stagedVersion();
+      if (staged != null && participant.isStaged()) { // The rolling update may have lost its coordinator.
+        return new RolloutProgress(key, staged.version().number(), 1, 0, staged.from(), false);
       } else if (progress != null || accepted == null) {
         return progress == null || progress.isReturn() ? null : progress;
       }
       boolean goesFirst = accepted.key().name().compareTo(other.name()) < 0;
-      return now - acceptedAt < (goesFirst ? FIRST_TURN_NANOS : ASKED_AGAIN_NANOS)
+      return now - acceptedAt < (goesFirst ? FIRST_BATCH_NANOS : ASKED_AGAIN_NANOS)
           ? accepted
           : null;
     }
@@ -193,16 +193,16 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
      * Discards state that has become obsolete.
      */
     void forget(@Nullable Version published, long now) {
-      turn.published(published);
+      participant.published(published);
       boolean isOver =
           progress != null && published != null && published.number() >= progress.version();
       boolean isReturn = progress != null && progress.isReturn();
-      if (isOver || now - heardAt >= (isReturn ? RETURN_NANOS : SILENCE_NANOS)) {
+      if (isOver || now - heardAt >= (isReturn ? ROLLBACK_NANOS : SILENCE_NANOS)) {
         progress = null;
       }
       // A version published without a rolling update can have a lower number than the rolled-back one.
       boolean isReplaced = isKnown && !Objects.equals(published, lastPublished);
-      if (turn.lent() == null || turn.isLent() || isReplaced || now - failedAt >= FAILURE_NANOS) {
+      if (participant.stagedVersion() == null || participant.isStaged() || isReplaced || now - failedAt >= FAILURE_NANOS) {
         failure = "";
       }
       isKnown = true;
@@ -213,27 +213,27 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       return change == null && progress == null && failure.isEmpty();
     }
 
-    void tell(Key key, long now, List<Problem> problems) {
-      LentVersion lent = turn.lent();
-      if (lent == null) {
+    void addProblems(Key key, long now, List<Problem> problems) {
+      LentVersion staged = participant.stagedVersion();
+      if (staged == null) {
         return;
       }
-      String name = "%s version %d ".formatted(key, lent.version().number());
-      if (turn.isLent() && now - heardAt >= SILENCE_NANOS) {
+      String name = "%s version %d ".formatted(key, staged.version().number());
+      if (participant.isStaged() && now - heardAt >= SILENCE_NANOS) {
         problems.add(
             Problem.warning(
                     ProblemCode.ROLLOUT_ORPHANED,
                     name + "is on its way, but nobody leads it any more")
                 .because(
                     "its publisher on %s has ended, or cannot reach all nodes; without it they go back to the published version by themselves"
-                        .formatted(lent.from()))
+                        .formatted(staged.from()))
                 .fix(
                     "publish it again to continue, or end it: serf-handler config rollback %s %s"
                         .formatted(key.product(), key.name()))
                 .naming(key.toString()));
       } else if (!failure.isEmpty()) {
         // A completed rollback is only a note. Anything that is still unhealthy is reported separately.
-        Severity severity = turn.isGoingBack(now) ? Severity.WARNING : Severity.NOTE;
+        Severity severity = participant.isRollingBack(now) ? Severity.WARNING : Severity.NOTE;
         problems.add(
             Problem.of(severity, ProblemCode.ROLLOUT_ROLLED_BACK, name + "was taken back")
                 .because(failure)
@@ -270,8 +270,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     this.startedAt = nanoTime.getAsLong();
     this.log = log;
     synchronized (this) {
-      for (Map.Entry<Key, LentVersion> lent : replica.store().lent().entrySet()) {
-        restore(lent.getKey(), lent.getValue());
+      for (Map.Entry<Key, LentVersion> staged : replica.store().lent().entrySet()) {
+        restore(staged.getKey(), staged.getValue());
       }
       // Content left behind by an earlier process or by a command.
       for (Key key : replica.store().offered()) {
@@ -285,19 +285,19 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   @GuardedBy("this")
-  private void restore(Key key, LentVersion lent) throws InterruptedException {
+  private void restore(Key key, LentVersion staged) throws InterruptedException {
     KeyRollout known = new KeyRollout(new RolloutParticipant());
     long now = nanoTime.getAsLong();
     long silent = Math.max(0, clock.millis() - replica.store().lentHeardMillis(key));
     known.heardAt = now - Duration.ofMillis(silent).toNanos();
-    known.turn.restore(lent, known.heardAt, now);
-    if (known.turn.isLent() || known.turn.isGoingBack(now)) {
-      known.change = effects.earlier(key, lent.brokenBefore());
+    known.participant.restore(staged, known.heardAt, now);
+    if (known.participant.isStaged() || known.participant.isRollingBack(now)) {
+      known.change = effects.resume(key, staged.brokenBefore());
     }
     keys.put(key, known);
-    if (known.turn.due(now) == Action.GIVE_BACK) {
+    if (known.participant.due(now) == Action.GIVE_BACK) {
       // Roll back before files are rendered from the version and programs are started with them.
-      giveBack(key, known);
+      rollBack(key, known);
     }
   }
 
@@ -309,7 +309,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     BatchResponse answer;
     synchronized (this) {
       boolean isFull = keys.size() >= MAX_KEYS;
-      keys.values().removeIf(one -> isFull && one.turn.lent() == null);
+      keys.values().removeIf(one -> isFull && one.participant.stagedVersion() == null);
       answer = answer(withKeptContent(query), self);
     }
     worker.signal();
@@ -326,7 +326,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
    */
   @GuardedBy("this")
   private BatchQuery withKeptContent(BatchQuery query) throws InterruptedException {
-    if (!ChangeSet.isSeveral(query.key())) {
+    if (!ChangeSet.isMultiKey(query.key())) {
       return query;
     }
     KeyRollout set = rollout(query.key());
@@ -350,9 +350,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     List<BatchQuery> parts = query.parts();
     Set<Key> together = parts.stream().map(BatchQuery::key).collect(Collectors.toSet());
     // The node comes earlier in the update order if it can verify a change of one of the keys.
-    String place = Window.position(self, query.key(), together.stream().anyMatch(effects::proves));
+    String place = Window.position(self, query.key(), together.stream().anyMatch(effects::canVerify));
     if (parts.isEmpty()) { // This node has none of the versions.
-      return query.isOffered()
+      return query.mustFetchContent()
           ? fetch(rollout(query.key()), query, place)
           : new BatchResponse(State.READY, place.startsWith(Window.FIRST), 0, -1, "");
     }
@@ -376,33 +376,33 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private @Nullable BatchResponse answer(
       BatchQuery query, String place, Set<Key> together, long ended) throws InterruptedException {
     KeyRollout known = rollout(query.key());
-    known.turn.ended(
+    known.participant.ended(
         Math.max(ended, RolloutEnd.last(replica.store(), query.key(), query.version())));
     Version published = published(query.key());
-    boolean isKnown = known.turn.isLent() || known.turn.hasFailed(query.version());
+    boolean isKnown = known.participant.isStaged() || known.participant.hasFailed(query.version());
     String other = isKnown ? "" : other(query, together);
     if (!other.isEmpty()) {
       return new BatchResponse(State.BUSY, place.startsWith(Window.FIRST), 0, -1, other);
     }
-    known.progress = query.having() > 0 ? query.progress() : null;
+    known.progress = query.updatedNodes() > 0 ? query.progress() : null;
     known.heardAt = nanoTime.getAsLong();
-    if (query.isOffered()) {
+    if (query.mustFetchContent()) {
       known.offeredAt = nanoTime.getAsLong();
     }
     BatchResponse answer;
-    if (query.isOffered() && known.turn.needsContent(query, published)) {
+    if (query.mustFetchContent() && known.participant.needsContent(query, published)) {
       Optional<JsonObject> content = replica.store().content(query.key(), query.version());
       if (content.isPresent()) {
         known.fetchProblem = "";
-        answer = hear(known, query.withContent(content.get()), published, place, together);
+        answer = handle(known, query.withContent(content.get()), published, place, together);
       } else {
         answer = fetch(known, query, place);
       }
     } else {
-      answer = hear(known, query, published, place, together);
+      answer = handle(known, query, published, place, together);
     }
     // New keys from a source may be published in quick succession, so they do not block other keys.
-    if (isFirst(query) && answer != null && answer.state() == State.READY && !answer.isNew()) {
+    if (isInitialQuery(query) && answer != null && answer.state() == State.READY && !answer.isNew()) {
       known.accept(query.progress(), nanoTime.getAsLong());
     }
     return answer == null ? null : answer.withDrained(effects.drained());
@@ -413,7 +413,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
    */
   @GuardedBy("this")
   private String other(BatchQuery query, Set<Key> together) throws InterruptedException {
-    if (!isFirst(query)) {
+    if (!isInitialQuery(query)) {
       return "";
     }
     long now = nanoTime.getAsLong();
@@ -422,7 +422,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       KeyRollout each = entry.getValue();
       if (!key.product().equals(query.key().product())) {
         continue;
-      } else if (each.turn.isGoingBack(now)) {
+      } else if (each.participant.isRollingBack(now)) {
         return key + " was taken back, and a node does not work again yet; try again soon";
       } else if (together.contains(key)) {
         continue;
@@ -440,11 +440,11 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   /**
    * Returns whether this is the initial query before the first batch, and not a request to abort.
    */
-  private static boolean isFirst(BatchQuery query) {
-    return query.having() == 0 && query.window().keep() == null && !query.version().deleted();
+  private static boolean isInitialQuery(BatchQuery query) {
+    return query.updatedNodes() == 0 && query.window().keep() == null && !query.version().deleted();
   }
 
-  private @Nullable BatchResponse hear(
+  private @Nullable BatchResponse handle(
       KeyRollout known,
       BatchQuery query,
       @Nullable Version published,
@@ -452,21 +452,21 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       Set<Key> together)
       throws InterruptedException {
     Action action =
-        known.turn.heard(query, published, place, rejection(known, query), nanoTime.getAsLong());
+        known.participant.onQuery(query, published, place, rejection(known, query), nanoTime.getAsLong());
     if (action == Action.TAKE
         && replica.requiresSignature()
         && nanoTime.getAsLong() - startedAt < START_NANOS) {
       String reason = "it has just started, and asks the other nodes what they have";
       return new BatchResponse(State.FETCHING, place.startsWith(Window.FIRST), 0, -1, reason);
     } else if (action == Action.TAKE) {
-      take(known, query, together);
+      stage(known, query, together);
     } else if (action == Action.GIVE_BACK) {
-      giveBack(query.key(), known);
+      rollBack(query.key(), known);
     }
-    if (known.turn.isLent()) {
+    if (known.participant.isStaged()) {
       replica.store().heardOfLent(query.key());
     }
-    return known.turn.answer(query, published, nanoTime.getAsLong());
+    return known.participant.answer(query, published, nanoTime.getAsLong());
   }
 
   /**
@@ -504,36 +504,36 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return query.version().equals(known.checked) ? known.rejection : "";
   }
 
-  private void take(KeyRollout known, BatchQuery query, Set<Key> together)
+  private void stage(KeyRollout known, BatchQuery query, Set<Key> together)
       throws InterruptedException {
     Key key = query.key();
     NodeEffects.Change change = effects.before(key);
     try {
-      replica.lend(query.update(), known.turn.next(query).after(change.brokenBefore()));
+      replica.lend(query.update(), known.participant.next(query).after(change.brokenBefore()));
       known.change = change;
-      known.turn.taken(query, together.size() > 1, nanoTime.getAsLong());
+      known.participant.onStaged(query, together.size() > 1, nanoTime.getAsLong());
       log.log(
           Level.INFO,
           "%s %s is in use here before it is published, in turn %d, from %s"
-              .formatted(key, query.version(), query.turn(), query.from()));
+              .formatted(key, query.version(), query.batch(), query.from()));
     } catch (RejectedException | StoreException e) {
       change.end();
-      known.turn.rejected(String.valueOf(e.getMessage()));
+      known.participant.rejected(String.valueOf(e.getMessage()));
       log.log(
           Level.WARNING, "cannot use %s %s: %s".formatted(key, query.version(), e.getMessage()));
     }
   }
 
-  private void giveBack(Key key, KeyRollout known) throws InterruptedException {
-    LentVersion lent = known.turn.lent();
+  private void rollBack(Key key, KeyRollout known) throws InterruptedException {
+    LentVersion staged = known.participant.stagedVersion();
     try {
-      replica.giveBack(key, known.turn.fault());
+      replica.giveBack(key, known.participant.fault());
       if (known.change != null) {
         known.change.undone();
       }
       known.storeProblem = "";
-      known.turn.gaveBack(nanoTime.getAsLong());
-      String reason = known.turn.reason();
+      known.participant.onRolledBack(nanoTime.getAsLong());
+      String reason = known.participant.reason();
       known.failure = reason;
       known.failedAt = nanoTime.getAsLong();
       failures.addAndGet(reason.isEmpty() ? 0 : 1);
@@ -542,7 +542,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
           "%s %s is not in use any more: %s"
               .formatted(
                   key,
-                  lent == null ? "" : lent.version(),
+                  staged == null ? "" : staged.version(),
                   reason.isEmpty() ? "its publisher has taken it back" : reason));
     } catch (RejectedException | StoreException e) { // The next step tries again.
       String problem = String.valueOf(e.getMessage());
@@ -576,9 +576,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
         observe(key, known, known.change);
       }
       if (known.progress != null) {
-        heard.add(known.progress.at(known.turn.place(known.progress.version())));
+        heard.add(known.progress.at(known.participant.place(known.progress.version())));
       }
-      known.tell(key, nanoTime.getAsLong(), found);
+      known.addProblems(key, nanoTime.getAsLong(), found);
       isBusy |= !known.isOver();
     }
     progress = List.copyOf(heard);
@@ -597,16 +597,16 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private void observe(Key key, KeyRollout known, NodeEffects.Change change)
       throws InterruptedException {
     Observation seen = change.observe();
-    Action action = known.turn.observe(seen.effects(), seen.reason(), nanoTime.getAsLong());
+    Action action = known.participant.observe(seen.effects(), seen.reason(), nanoTime.getAsLong());
     if (action == Action.NONE) {
-      action = known.turn.due(nanoTime.getAsLong());
+      action = known.participant.due(nanoTime.getAsLong());
     }
     if (action == Action.GIVE_BACK) {
-      giveBack(key, known);
+      rollBack(key, known);
     }
     boolean isOver =
-        seen.effects() == Effects.WORK || !known.turn.isGoingBack(nanoTime.getAsLong());
-    if (!known.turn.isLent() && isOver && action == Action.NONE) {
+        seen.effects() == Effects.WORK || !known.participant.isRollingBack(nanoTime.getAsLong());
+    if (!known.participant.isStaged() && isOver && action == Action.NONE) {
       known.change = null;
       change.end();
     }
@@ -641,15 +641,15 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   /**
    * Returns the versions that are currently staged on this node.
    */
-  public synchronized Map<Key, LentVersion> lent() {
-    Map<Key, LentVersion> lent = new HashMap<>();
+  public synchronized Map<Key, LentVersion> staged() {
+    Map<Key, LentVersion> staged = new HashMap<>();
     keys.forEach(
         (key, known) -> {
-          if (known.turn.isLent()) {
-            lent.put(key, Optional.ofNullable(known.turn.lent()).orElseThrow());
+          if (known.participant.isStaged()) {
+            staged.put(key, Optional.ofNullable(known.participant.stagedVersion()).orElseThrow());
           }
         });
-    return lent;
+    return staged;
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.github.serfhandler.cluster.rollout;
 
-import io.github.serfhandler.cluster.rollout.BatchPlanner.Place;
+import io.github.serfhandler.cluster.rollout.BatchPlanner.NodePosition;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.Rollout.Member;
 import io.github.serfhandler.config.Key;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The nodes of a product during a {@link Rollout}: their last responses, the candidates for the next batch, and anything that blocks it. Not thread-safe.
  */
 final class Peers {
-  static final Comparator<Place> ORDER = Comparator.comparing(Place::position);
+  static final Comparator<NodePosition> ORDER = Comparator.comparing(NodePosition::position);
 
   /** What is known about a node. */
   static final class Peer {
@@ -42,7 +42,7 @@ final class Peers {
     /**
      * The number of queries sent to the node since its last response.
      */
-    int questions;
+    int unansweredQueries;
 
     @Nullable BatchResponse answer;
     String position = Window.LAST;
@@ -75,7 +75,7 @@ final class Peers {
     /**
      * Returns whether another query may yield a better response.
      */
-    boolean isOpen() {
+    boolean needsQuery() {
       return answer == null
           ? isSilent()
           : isAlive && (answer.state() == State.BUSY || isFetching());
@@ -85,12 +85,12 @@ final class Peers {
       return answer != null && answer.state() == State.FETCHING;
     }
 
-    Place place() {
+    NodePosition place() {
       return place(position);
     }
 
-    Place place(String position) {
-      return new Place(name, position, services, down);
+    NodePosition place(String position) {
+      return new NodePosition(name, position, services, down);
     }
   }
 
@@ -145,7 +145,7 @@ final class Peers {
   /**
    * Returns the nodes for places that this object returned earlier.
    */
-  List<Peer> at(List<Place> places) {
+  List<Peer> at(List<NodePosition> places) {
     return places.stream().map(place -> Objects.requireNonNull(all.get(place.node()))).toList();
   }
 
@@ -153,18 +153,18 @@ final class Peers {
    * Returns the silent nodes that have been queried fewer than {@code most} times.
    */
   List<Peer> silent(int most) {
-    return all.values().stream().filter(peer -> peer.isSilent() && peer.questions < most).toList();
+    return all.values().stream().filter(peer -> peer.isSilent() && peer.unansweredQueries < most).toList();
   }
 
   List<Peer> participants() {
     return all.values().stream().filter(Peer::takesPart).toList();
   }
 
-  List<Place> places(Predicate<Peer> wanted) {
+  List<NodePosition> places(Predicate<Peer> wanted) {
     return participants().stream().filter(wanted).map(Peer::place).sorted(ORDER).toList();
   }
 
-  BatchPlanner order() {
+  BatchPlanner planner() {
     return new BatchPlanner(all.values().stream().map(Peer::place).toList());
   }
 
@@ -176,7 +176,7 @@ final class Peers {
   }
 
   private boolean isTooMany(List<Peer> missing) {
-    return missing.size() > 1 && missing.size() > all.size() / BatchPlanner.SHARE;
+    return missing.size() > 1 && missing.size() > all.size() / BatchPlanner.UNAVAILABLE_DIVISOR;
   }
 
   private String describe(List<Peer> missing) {
@@ -193,26 +193,26 @@ final class Peers {
     if (isTooMany(missing)) {
       return Optional.of(describe(missing));
     }
-    List<Place> waiting = places(peer -> peer.isAlive && !peer.isOffered);
-    BatchPlanner order = order();
-    if (!isFinal && !waiting.stream().allMatch(order::isLast)) {
+    List<NodePosition> waiting = places(peer -> peer.isAlive && !peer.isOffered);
+    BatchPlanner planner = planner();
+    if (!isFinal && !waiting.stream().allMatch(planner::isLastInRotation)) {
       return Optional.empty();
     }
     return waiting.stream()
-        .flatMap(place -> place.services().stream().flatMap(s -> last(order, place, s, isFinal)))
+        .flatMap(place -> place.services().stream().flatMap(s -> last(planner, place, s, isFinal)))
         .findFirst();
   }
 
   /**
    * Returns a message if a node has the last instance of a service in rotation; otherwise an empty stream.
    */
-  private Stream<String> last(BatchPlanner order, Place place, String service, boolean isFinal) {
+  private Stream<String> last(BatchPlanner planner, NodePosition place, String service, boolean isFinal) {
     List<Peer> others =
         all.values().stream()
             .filter(peer -> peer.down.contains(service) && !peer.name.equals(place.node()))
             .toList();
     // The new version may fix an instance that is merely unhealthy, so that node is updated first.
-    if (!order.isLast(place, service)
+    if (!planner.isLastInRotation(place, service)
         || (isFinal && others.stream().anyMatch(peer -> peer.isAlive && isRepairable(peer)))) {
       return Stream.empty();
     }
@@ -240,37 +240,37 @@ final class Peers {
   /**
    * Returns the nodes of the next batch. Silent nodes between them count toward the batch size, because they stage the version if they receive the query. A node with the last instance of a service in rotation waits for the others.
    */
-  List<Place> choose() {
-    List<Place> waiting = new ArrayList<>(places(peer -> peer.isAlive && !peer.isOffered));
-    Set<String> known = waiting.stream().map(Place::node).collect(Collectors.toSet());
+  List<NodePosition> choose() {
+    List<NodePosition> waiting = new ArrayList<>(places(peer -> peer.isAlive && !peer.isOffered));
+    Set<String> known = waiting.stream().map(NodePosition::node).collect(Collectors.toSet());
     waiting.addAll(silentPlaces());
-    BatchPlanner order = order();
-    List<Place> free =
+    BatchPlanner planner = planner();
+    List<NodePosition> free =
         waiting.stream()
             .sorted(ORDER)
-            .dropWhile(place -> !known.contains(place.node()) || order.isLast(place))
-            .takeWhile(place -> !order.isLast(place))
+            .dropWhile(place -> !known.contains(place.node()) || planner.isLastInRotation(place))
+            .takeWhile(place -> !planner.isLastInRotation(place))
             .toList();
     int having = places(peer -> peer.isOffered).size();
-    return order.next(free, having).stream().filter(place -> known.contains(place.node())).toList();
+    return planner.next(free, having).stream().filter(place -> known.contains(place.node())).toList();
   }
 
   /**
    * Returns the number of batches that {@link #choose} will still yield, assuming that nothing fails and silent nodes stay silent.
    */
-  int turnsLeft() {
-    List<Place> waiting = new ArrayList<>(places(peer -> !peer.isOffered));
-    Set<Place> known = Set.copyOf(waiting);
+  int batchesLeft() {
+    List<NodePosition> waiting = new ArrayList<>(places(peer -> !peer.isOffered));
+    Set<NodePosition> known = Set.copyOf(waiting);
     waiting.addAll(silentPlaces());
     waiting.sort(ORDER);
-    return order().count(waiting, known::contains, places(peer -> peer.isOffered).size());
+    return planner().count(waiting, known::contains, places(peer -> peer.isOffered).size());
   }
 
   /**
    * Returns the possible positions of the nodes that have not responded.
    */
-  List<Place> silentPlaces() {
-    List<Place> places = new ArrayList<>();
+  List<NodePosition> silentPlaces() {
+    List<NodePosition> places = new ArrayList<>();
     for (Peer peer : all.values()) {
       if (peer.isSilent()) {
         for (boolean usesKey : List.of(true, false)) {
@@ -284,11 +284,11 @@ final class Peers {
   /**
    * Returns the position of the node that precedes the given one.
    */
-  String before(Place place) {
-    List<Place> all = silentPlaces();
+  String before(NodePosition place) {
+    List<NodePosition> all = silentPlaces();
     all.addAll(places(peer -> true));
     return all.stream()
-        .map(Place::position)
+        .map(NodePosition::position)
         .filter(position -> position.compareTo(place.position()) < 0)
         .max(Comparator.naturalOrder())
         .orElse(Window.FIRST);

@@ -5,7 +5,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Host;
 import java.time.Duration;
@@ -43,13 +43,13 @@ final class ReachabilityGate {
   /**
    * A node that has reported that it staged the version.
    */
-  private static final class Trial {
+  private static final class StagedNode {
     final String node;
 
     /**
      * When the query was sent to which the node first reported the version as staged.
      */
-    final long lentAt;
+    final long stagedAt;
 
     /**
      * The node's healthy response from this round, held back until the consumers confirm it; otherwise null.
@@ -68,17 +68,17 @@ final class ReachabilityGate {
 
     @Nullable Hint hint;
 
-    Trial(String node, long lentAt) {
+    StagedNode(String node, long stagedAt) {
       this.node = node;
-      this.lentAt = lentAt;
+      this.stagedAt = stagedAt;
     }
 
     /**
      * Returns whether a doubt concerns this node and began after the node staged the version.
      */
-    boolean isAbout(Doubt doubt, long now) {
+    boolean isAbout(UnconfirmedTarget doubt, long now) {
       return doubt.node().equals(node)
-          && doubt.seconds() <= Duration.ofNanos(now - lentAt).toSeconds();
+          && doubt.seconds() <= Duration.ofNanos(now - stagedAt).toSeconds();
     }
 
     /**
@@ -99,7 +99,7 @@ final class ReachabilityGate {
     /**
      * The consumer's last response; null before the first, and after the consumer has failed or left.
      */
-    @Nullable List<Doubt> doubts;
+    @Nullable List<UnconfirmedTarget> doubts;
 
     /**
      * The number of queries sent to the consumer since its last response.
@@ -109,8 +109,8 @@ final class ReachabilityGate {
 
   private final Host host;
   private final long timeoutNanos;
-  private final Map<String, Trial> trials = new TreeMap<>();
-  private final Map<String, User> users = new TreeMap<>();
+  private final Map<String, StagedNode> trials = new TreeMap<>();
+  private final Map<String, User> consumers = new TreeMap<>();
 
   /**
    * Creates a gate for one rolling update.
@@ -122,22 +122,22 @@ final class ReachabilityGate {
   }
 
   /**
-   * Accepts a node's response and passes it to the rollout, either now or in {@link #prove}.
+   * Accepts a node's response and passes it to the rollout, either now or in {@link #verify}.
    * @param askedAt when the query was sent
    */
   void answered(String node, BatchResponse answer, long askedAt, Rollout rollout) {
     boolean isLent = answer.state() == State.LENT && rollout.failure().isEmpty();
-    Trial trial =
-        isLent ? trials.computeIfAbsent(node, name -> new Trial(name, askedAt)) : trials.get(node);
+    StagedNode trial =
+        isLent ? trials.computeIfAbsent(node, name -> new StagedNode(name, askedAt)) : trials.get(node);
     long now = host.nanoTime();
     if (trial == null) {
       rollout.answered(node, answer, now);
-    } else if (isLent && answer.worksFor(0)) {
+    } else if (isLent && answer.isHealthyFor(0)) {
       trial.held = answer;
     } else {
       trial.held = null;
       trial.doubtedAt = null;
-      trial.isSlow |= isLent && now - trial.lentAt >= SLOW_NANOS;
+      trial.isSlow |= isLent && now - trial.stagedAt >= SLOW_NANOS;
       rollout.answered(node, trial.explain(answer, now), now);
     }
   }
@@ -146,11 +146,11 @@ final class ReachabilityGate {
    * Queries the consumers about the nodes that reported themselves healthy, and passes those nodes' responses to the rollout.
    * @param serfOnly the members that run only Serf, which are not treated as consumers unless they have responded
    */
-  void prove(Catalog members, Set<String> serfOnly, Rollout rollout) {
-    Map<Trial, BatchResponse> held = new LinkedHashMap<>();
-    List<Trial> slow = new ArrayList<>();
+  void verify(Catalog members, Set<String> serfOnly, Rollout rollout) {
+    Map<StagedNode, BatchResponse> held = new LinkedHashMap<>();
+    List<StagedNode> slow = new ArrayList<>();
     Map<String, Long> seconds = new HashMap<>();
-    for (Trial trial : trials.values()) {
+    for (StagedNode trial : trials.values()) {
       boolean hasPort = members.node(trial.node).filter(ReachabilityGate::hasPort).isPresent();
       BatchResponse answer = trial.held;
       if (answer != null) {
@@ -189,11 +189,11 @@ final class ReachabilityGate {
   /**
    * Returns the consumers' doubts about a node since it staged the version, each with its message.
    */
-  private List<Map.Entry<Doubt, String>> doubts(Trial trial, long now) {
-    List<Map.Entry<Doubt, String>> found = new ArrayList<>();
-    users.forEach(
-        (name, user) -> {
-          for (Doubt doubt : user.doubts == null ? List.<Doubt>of() : user.doubts) {
+  private List<Map.Entry<UnconfirmedTarget, String>> doubts(StagedNode trial, long now) {
+    List<Map.Entry<UnconfirmedTarget, String>> found = new ArrayList<>();
+    consumers.forEach(
+        (name, consumer) -> {
+          for (UnconfirmedTarget doubt : consumer.doubts == null ? List.<UnconfirmedTarget>of() : consumer.doubts) {
             if (trial.isAbout(doubt, now)) {
               found.add(Map.entry(doubt, name + " does not reach " + doubt.reason()));
             }
@@ -202,7 +202,7 @@ final class ReachabilityGate {
     return found;
   }
 
-  private void remember(Trial trial, long now) {
+  private void remember(StagedNode trial, long now) {
     doubts(trial, now).stream()
         .filter(doubt -> doubt.getKey().seconds() > 0)
         .findFirst()
@@ -213,7 +213,7 @@ final class ReachabilityGate {
     return members.nodes().stream()
         .filter(node -> node.status() == MemberStatus.ALIVE)
         .map(Node::name)
-        .filter(name -> !serfOnly.contains(name) || user(name).doubts != null)
+        .filter(name -> !serfOnly.contains(name) || consumer(name).doubts != null)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -225,16 +225,16 @@ final class ReachabilityGate {
     return node.services().stream().anyMatch(service -> service.port() != 0);
   }
 
-  private User user(String name) {
-    return users.computeIfAbsent(name, first -> new User());
+  private User consumer(String name) {
+    return consumers.computeIfAbsent(name, first -> new User());
   }
 
   private void ask(ReachabilityQuery query, Set<String> alive, Catalog members) {
     Set<String> expected = new HashSet<>();
     for (String name : alive) {
-      User user = user(name);
-      user.silences++;
-      if (user.silences <= QUESTIONS || user.doubts != null) {
+      User consumer = consumer(name);
+      consumer.silences++;
+      if (consumer.silences <= QUESTIONS || consumer.doubts != null) {
         expected.add(name);
       }
     }
@@ -243,20 +243,20 @@ final class ReachabilityGate {
         members.nodes().stream().map(Node::name).collect(Collectors.toSet()),
         expected,
         (name, answer) -> {
-          User user = user(name);
-          List<Doubt> doubts = Queries.REACHABILITY.response(name, answer).orElse(null);
-          user.doubts = doubts == null ? user.doubts : doubts;
-          user.silences = doubts == null ? QUESTIONS : 0;
+          User consumer = consumer(name);
+          List<UnconfirmedTarget> doubts = Queries.REACHABILITY.response(name, answer).orElse(null);
+          consumer.doubts = doubts == null ? consumer.doubts : doubts;
+          consumer.silences = doubts == null ? QUESTIONS : 0;
         });
-    users.forEach((name, user) -> user.doubts = isAlive(members, name) ? user.doubts : null);
+    consumers.forEach((name, consumer) -> consumer.doubts = isAlive(members, name) ? consumer.doubts : null);
   }
 
   /**
    * Returns why the consumers do not confirm that a node is reachable; empty if they do.
    */
-  private String doubt(Trial trial, Set<String> alive, long now, Rollout rollout) {
-    List<Map.Entry<Doubt, String>> doubts = doubts(trial, now);
-    for (Map.Entry<Doubt, String> doubt : doubts) {
+  private String doubt(StagedNode trial, Set<String> alive, long now, Rollout rollout) {
+    List<Map.Entry<UnconfirmedTarget, String>> doubts = doubts(trial, now);
+    for (Map.Entry<UnconfirmedTarget, String> doubt : doubts) {
       if (doubt.getKey().isFailure()) {
         rollout.unreached(trial.node, doubt.getValue());
         return doubt.getValue();
@@ -266,7 +266,7 @@ final class ReachabilityGate {
       return doubts.get(0).getValue();
     }
     return alive.stream()
-        .filter(name -> user(name).silences > 0 && user(name).silences < QUESTIONS)
+        .filter(name -> consumer(name).silences > 0 && consumer(name).silences < QUESTIONS)
         .map(name -> name + " has not said yet whether it reaches its services")
         .findFirst()
         .orElse("");

@@ -1,6 +1,6 @@
 package io.github.serfhandler.cluster.rollout;
 
-import io.github.serfhandler.cluster.rollout.BatchPlanner.Place;
+import io.github.serfhandler.cluster.rollout.BatchPlanner.NodePosition;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.Peers.Peer;
 import io.github.serfhandler.config.Key;
@@ -48,8 +48,8 @@ public final class Rollout {
   /**
    * How often the initial query is sent if another publisher of this version may just have exited.
    */
-  private static final int QUESTIONS_TO_SUCCEED =
-      (int) (RolloutParticipant.SUCCESSION.toSeconds() / ROUND.toSeconds()) + 2;
+  private static final int TAKEOVER_QUERIES =
+      (int) (RolloutParticipant.TAKEOVER_DELAY.toSeconds() / ROUND.toSeconds()) + 2;
 
   /**
    * The states that a node reports if it has never staged the version.
@@ -92,19 +92,19 @@ public final class Rollout {
    * @param took the nanoseconds until all nodes had been healthy for the soak time
    * @param doubt what could not be verified on one of the nodes because it was already unhealthy; otherwise empty
    */
-  public record Turn(int number, List<String> nodes, long took, String doubt) {}
+  public record Batch(int number, List<String> nodes, long took, String doubt) {}
 
   /**
    * A node on which the version failed, for display. Immutable.
-   * @param turn the number of the node's batch
+   * @param batch the number of the node's batch
    * @param reason the reason that the node reported
    */
-  public record FailedTurn(int turn, String node, String reason) {}
+  public record FailedBatch(int batch, String node, String reason) {}
 
   /**
    * Why a version was not published. Callers use this to decide whether to retry.
    */
-  public enum End {
+  public enum FailureKind {
     /**
      * Another coordinator has taken over, or another version has been published or is being rolled out.
      */
@@ -141,9 +141,9 @@ public final class Rollout {
    * The next action for the caller. Immutable.
    * @param expected the nodes that must respond; a status request may omit all other nodes
    */
-  public record Step(Kind kind, Window window, int turn, Set<String> expected) {
+  public record Step(Kind kind, Window window, int batch, Set<String> expected) {
     private static Step of(Kind kind) {
-      return new Step(kind, Window.QUESTION, 0, Set.of());
+      return new Step(kind, Window.STATUS_REQUEST, 0, Set.of());
     }
   }
 
@@ -168,7 +168,7 @@ public final class Rollout {
   private enum Purpose {
     COMMAND,
     /**
-     * A change in a source; see {@link #ofStore}.
+     * A change in a source; see {@link #ofSource}.
      */
     STORE,
     /**
@@ -176,18 +176,18 @@ public final class Rollout {
      */
     NEW_STORE,
     /**
-     * A request to abort a rolling update; see {@link #ofReturn}.
+     * A request to abort a rolling update; see {@link #ofRollback}.
      */
     RETURN
   }
 
   /**
    * Why the version will not be published. Immutable.
-   * @param turn the node on which the version failed; null if it did not fail on a node
+   * @param batch the node on which the version failed; null if it did not fail on a node
    * @param isNumberUsed see {@link Rollout#isNumberUsed}
    */
-  private record Failure(End end, String reason, @Nullable FailedTurn turn, boolean isNumberUsed) {
-    Failure(End end, String reason) {
+  private record Failure(FailureKind end, String reason, @Nullable FailedBatch batch, boolean isNumberUsed) {
+    Failure(FailureKind end, String reason) {
       this(end, reason, null, false);
     }
   }
@@ -197,12 +197,12 @@ public final class Rollout {
   private final long soakSeconds;
   private final long timeoutNanos;
   private final Peers peers;
-  private final List<Turn> turns = new ArrayList<>();
+  private final List<Batch> batches = new ArrayList<>();
 
   private Phase phase = Phase.ASKING;
   private int questions;
-  private Window window = Window.QUESTION;
-  private int turn;
+  private Window window = Window.STATUS_REQUEST;
+  private int batch;
 
   /**
    * The nodes of the batch that is being updated or rolled back, in order.
@@ -214,7 +214,7 @@ public final class Rollout {
   /**
    * Since when the next batch has been allowed to start; null while the current batch is in progress.
    */
-  private @Nullable Long provenAt;
+  private @Nullable Long soakedAt;
 
   private int planned;
 
@@ -265,23 +265,23 @@ public final class Rollout {
   /**
    * Returns a rollout that only aborts the rolling update of a version, whoever coordinates it. All nodes roll back in batches.
    */
-  public static Rollout ofReturn(Key key) {
-    return new Rollout(key, Purpose.RETURN, Duration.ZERO, RolloutParticipant.SILENCE);
+  public static Rollout ofRollback(Key key) {
+    return new Rollout(key, Purpose.RETURN, Duration.ZERO, RolloutParticipant.PUBLISHER_TIMEOUT);
   }
 
   /**
    * Returns a rollout for a change in a source rather than for an explicit command. It does not retry content that has already failed. A key that no node has yet is published without batches if no file or rule uses it.
    * @param isFirst whether the source is being synced for the first time, in which case new keys are always published without batches
    */
-  public static Rollout ofStore(Key key, Duration soak, Duration timeout, boolean isFirst) {
+  public static Rollout ofSource(Key key, Duration soak, Duration timeout, boolean isFirst) {
     return new Rollout(key, isFirst ? Purpose.NEW_STORE : Purpose.STORE, soak, timeout);
   }
 
-  private boolean isReturn() {
+  private boolean isRollback() {
     return purpose == Purpose.RETURN;
   }
 
-  private boolean isOfStore() {
+  private boolean isFromSource() {
     return purpose == Purpose.STORE || purpose == Purpose.NEW_STORE;
   }
 
@@ -310,7 +310,7 @@ public final class Rollout {
     }
     boolean isFirst = peer.answer == null || peer.isFetching();
     peer.answer = answer;
-    peer.questions = 0;
+    peer.unansweredQueries = 0;
     peer.isNew = false;
     if (!peer.isFetching()) { // Otherwise a node that keeps fetching would never time out.
       peer.heardAt = now;
@@ -320,21 +320,21 @@ public final class Rollout {
     }
     peer.isOffered |=
         answer.state() == State.LENT
-            || (isReturn() && (answer.state() == State.BUSY || isGoingBack(answer)));
-    turn = peer.isOffered ? Math.max(turn, answer.turn()) : turn;
+            || (isRollback() && (answer.state() == State.BUSY || isRollingBack(answer)));
+    batch = peer.isOffered ? Math.max(batch, answer.batch()) : batch;
     if (phase == Phase.LENDING) {
       switch (answer.state()) {
-        case BUSY -> end(End.BUSY, "somebody else leads it now, or has ended it");
+        case BUSY -> end(FailureKind.BUSY, "somebody else leads it now, or has ended it");
         case REJECTED -> {
           peer.isOffered = false;
-          fail(End.FAILED, rejection(node, answer));
+          fail(FailureKind.FAILED, rejection(node, answer));
         }
         case OTHER -> {
           peer.isOffered = false;
-          fail(End.BUSY, answer.reason());
+          fail(FailureKind.BUSY, answer.reason());
         }
         case RETURNED -> {
-          End how = answer.isFaulty() ? End.FAILED : End.NOT_NOW;
+          FailureKind how = answer.isFaulty() ? FailureKind.FAILED : FailureKind.NOT_NOW;
           if (answer.reason().isEmpty()) {
             end(how, "somebody else has ended it");
           } else {
@@ -343,7 +343,7 @@ public final class Rollout {
         }
         case READY -> {
           if (isFaulty(answer)) {
-            fail(End.FAILED, describeFault(node, answer));
+            fail(FailureKind.FAILED, describeFault(node, answer));
           } else if (!current.contains(peer)) {
             // The node has lost its disk since its batch, so it joins a later batch.
             peer.isOffered = false;
@@ -358,11 +358,11 @@ public final class Rollout {
    * Fails the rolling update because consumers cannot reach a service on the node.
    */
   void unreached(String node, String reason) {
-    failed(End.FAILED, node, reason, "it failed on %s: %s".formatted(node, reason));
+    failed(FailureKind.FAILED, node, reason, "it failed on %s: %s".formatted(node, reason));
   }
 
   private boolean isFaulty(BatchResponse answer) {
-    return isOfStore() && answer.isFaulty();
+    return isFromSource() && answer.isFaulty();
   }
 
   private static String describeFault(String node, BatchResponse answer) {
@@ -371,14 +371,14 @@ public final class Rollout {
         : "it failed on %s: %s".formatted(node, answer.reason());
   }
 
-  private void failed(End how, String node, String reason, String text) {
+  private void failed(FailureKind how, String node, String reason, String text) {
     int number =
-        turns.stream()
+        batches.stream()
             .filter(one -> one.nodes().contains(node))
-            .mapToInt(Turn::number)
+            .mapToInt(Batch::number)
             .findAny()
-            .orElse(turn);
-    fail(new Failure(how, text, new FailedTurn(number, node, reason), false));
+            .orElse(batch);
+    fail(new Failure(how, text, new FailedBatch(number, node, reason), false));
   }
 
   private static String rejection(String node, BatchResponse answer) {
@@ -392,7 +392,7 @@ public final class Rollout {
   /**
    * Ends the rollout without further messages, because the nodes obey another coordinator.
    */
-  private void end(End how, String reason) {
+  private void end(FailureKind how, String reason) {
     failure = new Failure(how, reason);
     phase = Phase.ENDED;
   }
@@ -401,10 +401,10 @@ public final class Rollout {
    * Aborts the rolling update and makes the nodes roll back.
    */
   public void fail(String reason) {
-    fail(End.NOT_NOW, reason);
+    fail(FailureKind.NOT_NOW, reason);
   }
 
-  private void fail(End how, String reason) {
+  private void fail(FailureKind how, String reason) {
     fail(new Failure(how, reason));
   }
 
@@ -423,15 +423,15 @@ public final class Rollout {
   /**
    * Returns the kind of failure; empty while the version may still be published.
    */
-  public Optional<End> end() {
+  public Optional<FailureKind> end() {
     return Optional.ofNullable(failure).map(Failure::end);
   }
 
   /**
    * Returns the node on which the version failed; empty if it did not fail on a node.
    */
-  public Optional<FailedTurn> failedTurn() {
-    return Optional.ofNullable(failure).map(Failure::turn);
+  public Optional<FailedBatch> failedBatch() {
+    return Optional.ofNullable(failure).map(Failure::batch);
   }
 
   /**
@@ -444,8 +444,8 @@ public final class Rollout {
   /**
    * Returns whether a rollback has completed for a version that some nodes may have staged.
    */
-  boolean isTakenBack() {
-    return phase == Phase.RETURNED && (isReturn() || turn > 0);
+  boolean isRolledBack() {
+    return phase == Phase.RETURNED && (isRollback() || batch > 0);
   }
 
   /**
@@ -458,8 +458,8 @@ public final class Rollout {
   /**
    * Returns the batches that have succeeded.
    */
-  public List<Turn> turns() {
-    return Collections.unmodifiableList(turns);
+  public List<Batch> batches() {
+    return Collections.unmodifiableList(batches);
   }
 
   /**
@@ -479,7 +479,7 @@ public final class Rollout {
   private boolean isBlocked() {
     return phase == Phase.LENDING
         && blockedSince != null
-        && peers.all().stream().filter(peer -> peer.isOffered).allMatch(this::isProven);
+        && peers.all().stream().filter(peer -> peer.isOffered).allMatch(this::hasSoaked);
   }
 
   /**
@@ -509,8 +509,8 @@ public final class Rollout {
   /**
    * Returns the nodes on which the version may still be staged.
    */
-  public List<String> having() {
-    return peers.places(peer -> peer.isOffered).stream().map(Place::node).toList();
+  public List<String> stagedNodes() {
+    return peers.places(peer -> peer.isOffered).stream().map(NodePosition::node).toList();
   }
 
   /**
@@ -518,21 +518,21 @@ public final class Rollout {
    */
   public Step step(long now) {
     quiet = List.of();
-    if (isReturn() && takeovers < TAKEOVERS) {
+    if (isRollback() && takeovers < TAKEOVERS) {
       takeovers++;
       return new Step(Kind.ASK, Window.TAKEOVER, 0, Set.of());
     }
     if (phase == Phase.ASKING) {
-      List<Peer> open = peers.all().stream().filter(Peer::isOpen).toList();
-      boolean isBusy = !isReturn() && open.stream().anyMatch(Peer::takesPart);
+      List<Peer> open = peers.all().stream().filter(Peer::needsQuery).toList();
+      boolean isBusy = !isRollback() && open.stream().anyMatch(Peer::takesPart);
       if ((questions == 0 && !peers.all().isEmpty())
-          || (questions < (isBusy ? QUESTIONS_TO_SUCCEED : QUESTIONS) && !open.isEmpty())) {
+          || (questions < (isBusy ? TAKEOVER_QUERIES : QUESTIONS) && !open.isEmpty())) {
         questions++;
         return question(open);
       }
       begin();
       if (phase == Phase.LENDING
-          && isOfStore()
+          && isFromSource()
           && peers.participants().stream().allMatch(this::isUnused)) {
         phase = Phase.ENDED;
         return Step.of(Kind.PUBLISH);
@@ -542,21 +542,21 @@ public final class Rollout {
       checkObstacle(now);
     }
     if (phase == Phase.LENDING) {
-      boolean isProven = isProven(now);
-      List<Peer> open = isProven ? peers.silent(QUESTIONS) : unheard();
+      boolean hasSoaked = hasSoaked(now);
+      List<Peer> open = hasSoaked ? peers.silent(QUESTIONS) : unheard();
       wasQuestion = !wasQuestion && !open.isEmpty();
       if (wasQuestion) {
         return question(open);
       }
-      provenAt = !isProven ? null : provenAt == null ? (Long) now : provenAt;
-      quiet = provenAt == null ? List.of() : quiet(provenAt - RECENT_NANOS);
+      soakedAt = !hasSoaked ? null : soakedAt == null ? (Long) now : soakedAt;
+      quiet = soakedAt == null ? List.of() : quiet(soakedAt - RECENT_NANOS);
       if (!quiet.isEmpty()) {
         wasQuestion = true;
         Window both = new Window(window.after(), quiet.get(quiet.size() - 1).position, null);
         quiet.addAll(current); // Another coordinator may have taken over the current batch.
         return question(quiet, both);
       }
-      if (isProven && !next(now)) {
+      if (hasSoaked && !next(now)) {
         phase = Phase.ENDED;
         return Step.of(Kind.PUBLISH);
       }
@@ -568,7 +568,7 @@ public final class Rollout {
       startedAt = now;
     }
     if (phase == Phase.RETURNING) {
-      List<Peer> others = takeBack(now);
+      List<Peer> others = rollBack(now);
       wasQuestion = !wasQuestion && !others.isEmpty();
       if (wasQuestion) {
         return question(others);
@@ -576,7 +576,7 @@ public final class Rollout {
     }
     return phase == Phase.ENDED || phase == Phase.RETURNED
         ? Step.of(Kind.END)
-        : new Step(Kind.ASK, window, turn, Set.copyOf(current()));
+        : new Step(Kind.ASK, window, batch, Set.copyOf(current()));
   }
 
   private boolean isUnused(Peer peer) {
@@ -592,16 +592,16 @@ public final class Rollout {
    */
   boolean isAnswered() {
     return phase == Phase.ASKING
-        ? questions > 0 && peers.all().stream().noneMatch(Peer::isOpen)
-        : !quiet.isEmpty() && quiet.stream().allMatch(peer -> peer.questions == 0);
+        ? questions > 0 && peers.all().stream().noneMatch(Peer::needsQuery)
+        : !quiet.isEmpty() && quiet.stream().allMatch(peer -> peer.unansweredQueries == 0);
   }
 
   private static Step question(Collection<Peer> asked) {
-    return question(asked, Window.QUESTION);
+    return question(asked, Window.STATUS_REQUEST);
   }
 
   private static Step question(Collection<Peer> asked, Window window) {
-    asked.forEach(peer -> peer.questions++);
+    asked.forEach(peer -> peer.unansweredQueries++);
     return new Step(
         Kind.ASK,
         window,
@@ -615,7 +615,7 @@ public final class Rollout {
   private List<Peer> unheard() {
     List<Peer> open = new ArrayList<>(peers.silent(MAX_QUESTIONS));
     for (Peer peer : peers.all()) {
-      if (peer.isOffered && peer.isAlive && !current.contains(peer) && !isProven(peer)) {
+      if (peer.isOffered && peer.isAlive && !current.contains(peer) && !hasSoaked(peer)) {
         open.add(peer);
       }
     }
@@ -630,7 +630,7 @@ public final class Rollout {
     boolean isChanged = false;
     for (Peer peer : peers.at(peers.choose())) {
       if (!peer.isFetching() && peer.heardAt - since < 0) {
-        if (peer.questions < MAX_QUESTIONS) {
+        if (peer.unansweredQueries < MAX_QUESTIONS) {
           quiet.add(peer);
         } else {
           peer.answer = null;
@@ -645,7 +645,7 @@ public final class Rollout {
    * Evaluates the responses to the initial query.
    */
   private void begin() {
-    if (isReturn()) {
+    if (isRollback()) {
       phase = Phase.FAILED;
       return;
     }
@@ -654,7 +654,7 @@ public final class Rollout {
       BatchResponse answer = peer.answer;
       if (answer != null && isFaulty(answer)) {
         // Roll back, because the nodes that have the version may have no coordinator.
-        fail(End.FAILED, describeFault(peer.name, answer));
+        fail(FailureKind.FAILED, describeFault(peer.name, answer));
         return;
       }
     }
@@ -664,13 +664,13 @@ public final class Rollout {
       phase = Phase.ENDED;
       return;
     }
-    List<Place> having = peers.places(peer -> peer.isOffered);
-    String last = having.isEmpty() ? Window.FIRST : having.get(having.size() - 1).position();
+    List<NodePosition> stagedNodes = peers.places(peer -> peer.isOffered);
+    String last = stagedNodes.isEmpty() ? Window.FIRST : stagedNodes.get(stagedNodes.size() - 1).position();
     window = new Window(last, last, last);
-    planned = turn + peers.turnsLeft();
+    planned = batch + peers.batchesLeft();
     if (peers.participants().stream().anyMatch(Rollout::hasPart)) {
       // Those nodes would get the remaining keys only on publication, all at once.
-      fail(End.BUSY, "some of the keys are on their way already");
+      fail(FailureKind.BUSY, "some of the keys are on their way already");
     }
   }
 
@@ -679,7 +679,7 @@ public final class Rollout {
    */
   private @Nullable Failure refusal() {
     String reason = null;
-    End end = End.NOT_NOW;
+    FailureKind end = FailureKind.NOT_NOW;
     boolean isNumberUsed = false;
     for (Peer peer : peers.participants()) {
       BatchResponse answer = Objects.requireNonNull(peer.answer);
@@ -689,7 +689,7 @@ public final class Rollout {
           reason = peer.name + " has given this version back";
         }
         case BUSY, OTHER -> {
-          end = End.BUSY;
+          end = FailureKind.BUSY;
           reason = answer.reason();
         }
         case REJECTED -> reason = rejection(peer.name, answer);
@@ -707,7 +707,7 @@ public final class Rollout {
   }
 
   private static boolean hasPart(Peer peer) {
-    return peer.answer != null && peer.answer.hasPart();
+    return peer.answer != null && peer.answer.isPartlyStaged();
   }
 
   private void checkObstacle(long now) {
@@ -717,16 +717,16 @@ public final class Rollout {
     } else if (blockedSince == null) {
       blockedSince = now;
     } else if (now - blockedSince > timeoutNanos) {
-      fail(End.NOT_NOW, obstacle.get());
+      fail(FailureKind.NOT_NOW, obstacle.get());
     }
   }
 
-  private boolean isProven(Peer peer) {
+  private boolean hasSoaked(Peer peer) {
     BatchResponse answer = peer.answer;
     return peer.isAlive
         && answer != null
         && answer.state() == State.LENT
-        && answer.worksFor(soakSeconds);
+        && answer.isHealthyFor(soakSeconds);
   }
 
   /**
@@ -739,19 +739,19 @@ public final class Rollout {
   /**
    * Returns whether all nodes with the staged version have been healthy for the soak time. Fails the rollout if a node has timed out.
    */
-  private boolean isProven(long now) {
-    boolean isProven = blockedSince == null;
+  private boolean hasSoaked(long now) {
+    boolean hasSoaked = blockedSince == null;
     for (Peer peer : peers.all()) {
       if (peer.isOffered) {
-        boolean works = isProven(peer);
-        isProven &= works;
+        boolean works = hasSoaked(peer);
+        hasSoaked &= works;
         if (!works && isLate(peer.heardAt, now)) {
           BatchResponse answer = peer.answer;
           if (answer != null && peer.isFetching()) {
-            fail(End.NOT_NOW, describeFetching(peer.name, answer));
+            fail(FailureKind.NOT_NOW, describeFetching(peer.name, answer));
           } else {
             failed(
-                End.NOT_NOW, // The node may have stopped for an unrelated reason.
+                FailureKind.NOT_NOW, // The node may have stopped for an unrelated reason.
                 peer.name,
                 "no answer any more",
                 peer.name + " does not answer any more");
@@ -759,7 +759,7 @@ public final class Rollout {
         }
       }
     }
-    return isProven && phase == Phase.LENDING;
+    return hasSoaked && phase == Phase.LENDING;
   }
 
   /**
@@ -767,17 +767,17 @@ public final class Rollout {
    */
   private boolean next(long now) {
     if (!current.isEmpty()) {
-      turns.add(new Turn(turn, current(), now - startedAt, doubt()));
+      batches.add(new Batch(batch, current(), now - startedAt, doubt()));
       current = List.of();
     }
-    provenAt = null;
-    List<Place> chosen = peers.choose();
+    soakedAt = null;
+    List<NodePosition> chosen = peers.choose();
     if (chosen.isEmpty()) {
       return false;
     }
     String until = chosen.get(chosen.size() - 1).position();
     window = new Window(peers.before(chosen.get(0)), until, later(until, window.keep()));
-    turn++;
+    batch++;
     startedAt = now;
     current = peers.at(chosen);
     for (Peer peer : current) {
@@ -804,7 +804,7 @@ public final class Rollout {
    * Advances the rollback, in reverse update order. As during the update, a batch waits until all other nodes are healthy or known to be broken.
    * @return the other nodes that are not healthy yet
    */
-  private List<Peer> takeBack(long now) {
+  private List<Peer> rollBack(long now) {
     boolean isLate = isLate(startedAt, now);
     for (Peer peer : current) {
       if (peer.isOffered) {
@@ -818,38 +818,38 @@ public final class Rollout {
       }
     }
     current.forEach(peer -> peer.isOffered = false);
-    List<Place> having = new ArrayList<>(peers.places(peer -> peer.isOffered));
+    List<NodePosition> stagedNodes = new ArrayList<>(peers.places(peer -> peer.isOffered));
     boolean hasBegun = !window.equals(Window.TAKEOVER);
-    if (hasBegun || !having.isEmpty()) { // Silent nodes may have staged the version too.
+    if (hasBegun || !stagedNodes.isEmpty()) { // Silent nodes may have staged the version too.
       peers.silentPlaces().stream()
           .filter(place -> place.position().compareTo(window.after()) <= 0)
-          .forEach(having::add);
+          .forEach(stagedNodes::add);
     }
-    if (having.isEmpty()) {
+    if (stagedNodes.isEmpty()) {
       phase = Phase.RETURNED;
       return List.of();
     }
-    having.sort(Peers.ORDER.reversed());
+    stagedNodes.sort(Peers.ORDER.reversed());
     // Nodes on which the version is unhealthy roll back together, since that removes no capacity.
-    List<Place> broken = having.stream().takeWhile(place -> isBroken(place.node())).toList();
-    List<Place> chosen =
+    List<NodePosition> broken = stagedNodes.stream().takeWhile(place -> isBroken(place.node())).toList();
+    List<NodePosition> chosen =
         broken.isEmpty()
-            ? peers.allInUse().first(having.stream().map(Place::inUse).toList(), having.size())
+            ? peers.allInUse().first(stagedNodes.stream().map(NodePosition::inUse).toList(), stagedNodes.size())
             : broken;
-    Set<String> next = chosen.stream().map(Place::node).collect(Collectors.toSet());
+    Set<String> next = chosen.stream().map(NodePosition::node).collect(Collectors.toSet());
     List<Peer> others =
         peers.all().stream()
             .filter(peer -> peer.isAlive && isBroken(peer.name) && !next.contains(peer.name))
             .toList();
     boolean isLast =
-        peers.places(peer -> next.contains(peer.name)).stream().anyMatch(peers.order()::isLast);
+        peers.places(peer -> next.contains(peer.name)).stream().anyMatch(peers.planner()::isLastInRotation);
     if (!isLate && (isLast || !others.isEmpty())) {
       return others;
     }
     // These nodes are broken, so stop waiting for them.
     others.forEach(peer -> peer.isOffered = false);
     String keep =
-        having.size() == chosen.size() ? Window.FIRST : having.get(chosen.size()).position();
+        stagedNodes.size() == chosen.size() ? Window.FIRST : stagedNodes.get(chosen.size()).position();
     window = new Window(keep, chosen.get(0).position(), keep);
     current = peers.at(chosen);
     startedAt = now;
@@ -861,14 +861,14 @@ public final class Rollout {
    */
   private boolean isBroken(String node) {
     Peer peer = peers.get(node);
-    return peer != null && peer.isOffered && peer.answer != null && !peer.answer.worksFor(0);
+    return peer != null && peer.isOffered && peer.answer != null && !peer.answer.isHealthyFor(0);
   }
 
   /**
    * Returns whether a node has rolled back but is not healthy yet.
    */
-  private static boolean isGoingBack(BatchResponse answer) {
-    return answer.state() == State.RETURNED && !answer.worksFor(0);
+  private static boolean isRollingBack(BatchResponse answer) {
+    return answer.state() == State.RETURNED && !answer.isHealthyFor(0);
   }
 
   /**
@@ -878,6 +878,6 @@ public final class Rollout {
     return answer != null
         && answer.state() != State.LENT
         && answer.state() != State.BUSY
-        && !isGoingBack(answer);
+        && !isRollingBack(answer);
   }
 }

@@ -62,7 +62,7 @@ public final class RolloutCoordinator {
   /**
    * Upper bound for the query timeout. The nodes must receive the next query before they would let another publisher take over.
    */
-  private static final Duration MAX_PATIENCE = RolloutParticipant.SUCCESSION.minus(Rollout.ROUND);
+  private static final Duration MAX_QUERY_TIMEOUT = RolloutParticipant.TAKEOVER_DELAY.minus(Rollout.ROUND);
 
   /**
    * The coordinating node and its access to the cluster.
@@ -228,7 +228,7 @@ public final class RolloutCoordinator {
    */
   private final Map<String, Member> members = new TreeMap<>();
 
-  private final ReachabilityGate users;
+  private final ReachabilityGate reachabilityGate;
   private Update update;
   private Rollout rollout;
   private int attempts = 1;
@@ -236,7 +236,7 @@ public final class RolloutCoordinator {
   /**
    * The query timeout. The first query uses the Serf agent's default (zero here), and later queries use twice the slowest response time.
    */
-  private Duration patience = Duration.ZERO;
+  private Duration queryTimeout = Duration.ZERO;
 
   /**
    * When the Serf agent last responded.
@@ -254,7 +254,7 @@ public final class RolloutCoordinator {
     this.options = options;
     this.observer = observer;
     this.agent = host.stats();
-    this.users = new ReachabilityGate(host, options.timeout());
+    this.reachabilityGate = new ReachabilityGate(host, options.timeout());
     this.update = update;
     this.next = next;
     this.rollout = next.get();
@@ -275,24 +275,24 @@ public final class RolloutCoordinator {
   }
 
   /**
-   * Creates a coordinator for a change in a source; see {@link Rollout#ofStore}.
+   * Creates a coordinator for a change in a source; see {@link Rollout#ofSource}.
    */
-  static RolloutCoordinator ofStore(Host host, Options options, Update update, boolean isFirst) {
+  static RolloutCoordinator ofSource(Host host, Options options, Update update, boolean isFirst) {
     return new RolloutCoordinator(
         host,
         options,
         new Observer() {},
         update,
-        () -> Rollout.ofStore(update.key(), options.soak(), options.timeout(), isFirst));
+        () -> Rollout.ofSource(update.key(), options.soak(), options.timeout(), isFirst));
   }
 
   /**
    * Creates a coordinator that aborts the rolling update of a version, whoever started it.
    */
-  public static RolloutCoordinator ofReturn(
+  public static RolloutCoordinator ofRollback(
       Host host, Options options, Observer observer, Key key, long number) {
     Update any = Update.ofDeletion(key, number); // A deletion matches any content with this number.
-    return new RolloutCoordinator(host, options, observer, any, () -> Rollout.ofReturn(key));
+    return new RolloutCoordinator(host, options, observer, any, () -> Rollout.ofRollback(key));
   }
 
   /**
@@ -334,7 +334,7 @@ public final class RolloutCoordinator {
       reachedAt = host.nanoTime();
       return pause;
     } catch (SerfConnectionException e) { // The Serf agent may be restarting.
-      if (begin - reachedAt > RolloutParticipant.SILENCE.toNanos()) {
+      if (begin - reachedAt > RolloutParticipant.PUBLISHER_TIMEOUT.toNanos()) {
         throw e;
       }
       observer.unreachable(String.valueOf(e.getMessage()));
@@ -351,7 +351,7 @@ public final class RolloutCoordinator {
     observer.changed(this);
     if (step.kind() == Kind.ASK) {
       ask(step);
-      users.prove(catalog, serfOnly, rollout);
+      reachabilityGate.verify(catalog, serfOnly, rollout);
       if (rollout.isAnswered()) {
         return Optional.of(Duration.ZERO);
       }
@@ -364,7 +364,7 @@ public final class RolloutCoordinator {
       rollout = next.get();
       return Optional.of(Duration.ZERO);
     }
-    if (rollout.isTakenBack()) {
+    if (rollout.isRolledBack()) {
       publishEnd();
     }
     return Optional.empty();
@@ -414,21 +414,21 @@ public final class RolloutCoordinator {
             update.version(),
             step.window().needsContent() && !isOffered ? update.content() : Optional.empty(),
             step.window(),
-            step.turn(),
+            step.batch(),
             agent.agentName(),
             publisher,
             options.timeout(),
-            rollout.having().size(),
+            rollout.stagedNodes().size(),
             rollout.nodes());
     return Payload.of(
         query.payload(
             options
                 .signer()
-                .map(key -> key.signTurn(query.key(), query.version(), query.signedText()))));
+                .map(key -> key.signBatch(query.key(), query.version(), query.signedText()))));
   }
 
   private void ask(Step step) throws InterruptedException {
-    boolean isQuestion = step.window().equals(Window.QUESTION);
+    boolean isQuestion = step.window().equals(Window.STATUS_REQUEST);
     Payload payload = message(step);
     int room =
         options.limits().roomInQuery(BatchQuery.NAME, agent.agentName())
@@ -450,26 +450,26 @@ public final class RolloutCoordinator {
     QueryRequest.Builder question =
         Queries.Config.BATCH
             .request(payload)
-            .timeout(patience)
+            .timeout(queryTimeout)
             .filterNodes(isForFew ? step.expected() : List.of());
     long begin = host.nanoTime();
     host.query(
-        question, members.keySet(), step.expected(), (node, text) -> take(node, text, begin));
+        question, members.keySet(), step.expected(), (node, text) -> handleResponse(node, text, begin));
     if (!step.expected().isEmpty()) {
-      patience = Collections.max(List.of(patience, Rollout.ROUND));
+      queryTimeout = Collections.max(List.of(queryTimeout, Rollout.ROUND));
     }
   }
 
-  private void take(String node, Payload answer, long begin) {
+  private void handleResponse(String node, Payload answer, long begin) {
     Duration twice = Duration.ofNanos(2 * (host.nanoTime() - begin));
-    patience = Collections.max(List.of(patience, Collections.min(List.of(twice, MAX_PATIENCE))));
+    queryTimeout = Collections.max(List.of(queryTimeout, Collections.min(List.of(twice, MAX_QUERY_TIMEOUT))));
     if (answer.text().startsWith(ConfigMessage.BUSY)) {
       return; // The node is busy, and the next query asks it again.
     }
     Queries.Config.BATCH
         .response(node, answer)
         .ifPresentOrElse(
-            response -> users.answered(node, response, begin, rollout),
+            response -> reachabilityGate.answered(node, response, begin, rollout),
             () -> observer.foreign(node, answer));
   }
 }

@@ -20,7 +20,7 @@ public final class RolloutEnd {
    * Returns the key under which the marker for a key is stored. A multi-key change set has a marker per content hash, because its number says nothing about other keys. Earlier releases treat the key as instance metadata, which rules and key listings ignore. It cannot collide with real metadata, because no node has an empty name.
    */
   private static Key key(Key key, Version version) {
-    String subject = ChangeSet.isSeveral(key) ? version.sha256() : key.name();
+    String subject = ChangeSet.isMultiKey(key) ? version.sha256() : key.name();
     return NodeMetadata.key(key.product(), "", subject);
   }
 

@@ -9,24 +9,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A node's state machine for the rolling updates of one key: whether it has a staged version, and until when. It uses neither clock nor files: the caller passes the time in nanoseconds and performs the returned {@link Action}. Not thread-safe.
- * <p>The node stages a version when a {@link Window} covers its position. It rolls the version back: <ul> <li>when a window tells it to; <li>immediately if something that was healthy before fails with the version, or is not healthy within the publisher's timeout; <li>after two minutes without a message from the publisher, one batch after another (see {@link #SLOT}). An unhealthy node does not wait for its slot. </ul>
+ * <p>The node stages a version when a {@link Window} covers its position. It rolls the version back: <ul> <li>when a window tells it to; <li>immediately if something that was healthy before fails with the version, or is not healthy within the publisher's timeout; <li>after two minutes without a message from the publisher, one batch after another (see {@link #ROLLBACK_INTERVAL}). An unhealthy node does not wait for its slot. </ul>
  * <p>The node never stages a version number that it has rolled back, so old messages have no effect. The publication of a newer version ends the rolling update.
  */
 public final class RolloutParticipant {
   /**
    * How long a publisher may be silent before nodes start to roll back.
    */
-  public static final Duration SILENCE = Duration.ofMinutes(2);
+  public static final Duration PUBLISHER_TIMEOUT = Duration.ofMinutes(2);
 
   /**
    * The interval between the rollbacks of successive batches when the publisher is silent. Nothing then checks whether the previous batch has recovered, so this is the longest time that a node may take.
    */
-  public static final Duration SLOT = Duration.ofMinutes(2);
+  public static final Duration ROLLBACK_INTERVAL = Duration.ofMinutes(2);
 
   /**
    * How long a publisher must be silent before another publisher may take over.
    */
-  static final Duration SUCCESSION = Duration.ofSeconds(10);
+  static final Duration TAKEOVER_DELAY = Duration.ofSeconds(10);
 
   private static final long SECOND = 1_000_000_000L;
 
@@ -39,11 +39,11 @@ public final class RolloutParticipant {
      */
     NONE,
     /**
-     * Stage the version from the message, then call {@link #taken} or {@link #rejected}.
+     * Stage the version from the message, then call {@link #onStaged} or {@link #rejected}.
      */
     TAKE,
     /**
-     * Roll back to the published version, then call {@link #gaveBack}.
+     * Roll back to the published version, then call {@link #onRolledBack}.
      */
     GIVE_BACK
   }
@@ -69,7 +69,7 @@ public final class RolloutParticipant {
   /**
    * The current or most recent staged version; null before the first.
    */
-  private @Nullable LentVersion lent;
+  private @Nullable LentVersion stagedVersion;
 
   /**
    * The highest version number that was rolled back on all nodes; see {@link #ended}.
@@ -111,7 +111,7 @@ public final class RolloutParticipant {
 
   private String publisher = "";
   private long heardAt;
-  private long timeout = SILENCE.toNanos();
+  private long timeout = PUBLISHER_TIMEOUT.toNanos();
 
   /**
    * Since when the node has been waiting to become healthy; meaningless while it is healthy.
@@ -121,7 +121,7 @@ public final class RolloutParticipant {
   /**
    * Since when the node has been healthy; null if it is not.
    */
-  private @Nullable Long worksSince;
+  private @Nullable Long healthySince;
 
   /**
    * Creates the state of a node that has never staged a version.
@@ -133,7 +133,7 @@ public final class RolloutParticipant {
    * @param heardAt when that process received its last message, converted to this process's clock
    */
   public void restore(LentVersion left, long heardAt, long now) {
-    lent = left;
+    stagedVersion = left;
     reason = left.fault();
     this.heardAt = heardAt;
     pendingSince = left.isReturned() ? heardAt : now;
@@ -142,41 +142,41 @@ public final class RolloutParticipant {
   /**
    * Returns the current or most recent staged version; null before the first.
    */
-  public @Nullable LentVersion lent() {
-    return lent;
+  public @Nullable LentVersion stagedVersion() {
+    return stagedVersion;
   }
 
   /**
    * Returns whether the node has rolled back and is not yet healthy with the published version. No other rolling update may start until then. After the timeout, the node counts as broken and this returns false.
    */
-  boolean isGoingBack(long now) {
-    return lent != null && lent.isReturned() && worksSince == null && now - pendingSince <= timeout;
+  boolean isRollingBack(long now) {
+    return stagedVersion != null && stagedVersion.isReturned() && healthySince == null && now - pendingSince <= timeout;
   }
 
   /**
    * Returns whether this content has already failed on this node, so that the outcome is known without waiting.
    */
   boolean hasFailed(Version version) {
-    return lent != null
-        && lent.isReturned()
-        && !lent.fault().isEmpty()
-        && lent.version().hasContentOf(version);
+    return stagedVersion != null
+        && stagedVersion.isReturned()
+        && !stagedVersion.fault().isEmpty()
+        && stagedVersion.version().hasContentOf(version);
   }
 
   /**
    * Returns this node's position and state in the rolling update of the given version number, for display.
    */
   Place place(long number) {
-    return lent == null || lent.version().number() != number
+    return stagedVersion == null || stagedVersion.version().number() != number
         ? new Place(position, Place.WAITS)
-        : new Place(lent.position(), lent.isReturned() ? Place.RETURNED : lent.turn());
+        : new Place(stagedVersion.position(), stagedVersion.isReturned() ? Place.RETURNED : stagedVersion.turn());
   }
 
   /**
    * Returns whether a version is currently staged.
    */
-  public boolean isLent() {
-    return lent != null && !lent.isReturned();
+  public boolean isStaged() {
+    return stagedVersion != null && !stagedVersion.isReturned();
   }
 
   /**
@@ -185,20 +185,20 @@ public final class RolloutParticipant {
    * @param place this node's {@link Window#position}; only the first value for a version is used, so that the order is stable
    * @param rejected why this node rejects the version; empty if it accepts it
    */
-  public Action heard(
+  public Action onQuery(
       BatchQuery query, @Nullable Version published, String place, String rejected, long now) {
     published(published);
     Version next = query.version();
     if (published != null && next.number() <= published.number()) {
       return Action.NONE;
     }
-    LentVersion last = lent;
+    LentVersion last = stagedVersion;
     if (last != null && !last.isReturned()) {
-      if (isForeign(query, last, now) || isOfEarlierTurn(query, last) || hasEnded(query)) {
+      if (isForeign(query, last, now) || isOfEarlierBatch(query, last) || hasEnded(query)) {
         return Action.NONE;
       }
       listen(query, now);
-      if (query.window().takesBack(last.position())) {
+      if (query.window().rollsBack(last.position())) {
         reason = "";
         // A manual abort does not know the content, so it is sent as a deletion.
         fault = next.deleted() ? "somebody has taken it back" : "";
@@ -218,7 +218,7 @@ public final class RolloutParticipant {
       rejection = rejected;
     }
     askedBy = query.publisher();
-    if (!rejection.isEmpty() || !query.window().lendsTo(position)) {
+    if (!rejection.isEmpty() || !query.window().stagesOn(position)) {
       return Action.NONE;
     }
     listen(query, now);
@@ -226,17 +226,17 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns whether {@link #heard} needs the content, either to validate an unknown version or to stage it.
+   * Returns whether {@link #onQuery} needs the content, either to validate an unknown version or to stage it.
    */
   boolean needsContent(BatchQuery query, @Nullable Version published) {
     Version next = query.version();
-    LentVersion last = lent;
+    LentVersion last = stagedVersion;
     boolean isOver =
         (published != null && next.number() <= published.number())
-            || isLent()
+            || isStaged()
             || (last != null && next.number() <= last.version().number());
     boolean isKnown = next.equals(asked) && query.publisher().equals(askedBy);
-    return !isOver && (!isKnown || query.window().lendsTo(position));
+    return !isOver && (!isKnown || query.window().stagesOn(position));
   }
 
   private void listen(BatchQuery query, long now) {
@@ -252,24 +252,24 @@ public final class RolloutParticipant {
    * Returns whether a message is neither from the publisher that staged the version nor from a legitimate successor.
    */
   private boolean isForeign(BatchQuery query, LentVersion last, long now) {
-    boolean isFree = publisher.isEmpty() || now - heardAt >= SUCCESSION.toNanos();
+    boolean isFree = publisher.isEmpty() || now - heardAt >= TAKEOVER_DELAY.toNanos();
     return !query.isAbout(last.version())
-        || !(isFree || query.publisher().equals(publisher) || query.window().isReturn());
+        || !(isFree || query.publisher().equals(publisher) || query.window().isRollback());
   }
 
   /**
    * Returns whether a message predates this node's batch and must therefore be a replay. Status requests and manual aborts belong to no batch.
    */
-  private static boolean isOfEarlierTurn(BatchQuery query, LentVersion last) {
-    return !query.version().deleted() && query.turn() > 0 && query.turn() < last.turn();
+  private static boolean isOfEarlierBatch(BatchQuery query, LentVersion last) {
+    return !query.version().deleted() && query.batch() > 0 && query.batch() < last.turn();
   }
 
   /**
    * Clears the staged version if that version or a newer one has been published.
    */
   public void published(@Nullable Version published) {
-    if (lent != null && published != null && published.number() >= lent.version().number()) {
-      lent = null;
+    if (stagedVersion != null && published != null && published.number() >= stagedVersion.version().number()) {
+      stagedVersion = null;
     }
   }
 
@@ -290,17 +290,17 @@ public final class RolloutParticipant {
    * Returns the staged version that results from a query.
    */
   public LentVersion next(BatchQuery query) {
-    return new LentVersion(query.version(), query.turn(), position, query.from());
+    return new LentVersion(query.version(), query.batch(), position, query.from());
   }
 
   /**
    * Records that the version from a query has been staged.
    * @param joint whether the same message staged other keys too. A failure is then not attributed to this content, which may be retried on its own
    */
-  void taken(BatchQuery query, boolean joint, long now) {
+  void onStaged(BatchQuery query, boolean joint, long now) {
     isJoint = joint;
-    lent = next(query);
-    worksSince = null;
+    stagedVersion = next(query);
+    healthySince = null;
     pendingSince = now;
     reason = "";
   }
@@ -318,16 +318,16 @@ public final class RolloutParticipant {
    */
   public Action observe(Effects effects, String what, long now) {
     if (effects == Effects.WORK) {
-      worksSince = worksSince == null ? (Long) now : worksSince;
-    } else if (worksSince != null) {
-      worksSince = null;
+      healthySince = healthySince == null ? (Long) now : healthySince;
+    } else if (healthySince != null) {
+      healthySince = null;
       pendingSince = now;
     }
-    if (!isLent()) {
+    if (!isStaged()) {
       return Action.NONE;
     }
     reason = what;
-    boolean isLate = worksSince == null && now - pendingSince > timeout;
+    boolean isLate = healthySince == null && now - pendingSince > timeout;
     if (effects != Effects.FAILED && !isLate) {
       return Action.NONE;
     }
@@ -339,11 +339,11 @@ public final class RolloutParticipant {
    * Returns {@code GIVE_BACK} if the publisher has been silent for too long, otherwise {@code NONE}.
    */
   public Action due(long now) {
-    if (!isLent() || remaining(now) > 0) {
+    if (!isStaged() || remaining(now) > 0) {
       return Action.NONE;
     }
     fault = "";
-    reason = "no word from the publisher for %d minutes".formatted(SILENCE.toMinutes());
+    reason = "no word from the publisher for %d minutes".formatted(PUBLISHER_TIMEOUT.toMinutes());
     return Action.GIVE_BACK;
   }
 
@@ -351,16 +351,16 @@ public final class RolloutParticipant {
    * Returns the nanoseconds until the staged version must be rolled back unless a message arrives.
    */
   public long remaining(long now) {
-    int turn = lent == null || worksSince == null ? 1 : Math.max(1, lent.turn());
-    return heardAt + SILENCE.toNanos() + (turn - 1) * Math.max(timeout, SLOT.toNanos()) - now;
+    int turn = stagedVersion == null || healthySince == null ? 1 : Math.max(1, stagedVersion.turn());
+    return heardAt + PUBLISHER_TIMEOUT.toNanos() + (turn - 1) * Math.max(timeout, ROLLBACK_INTERVAL.toNanos()) - now;
   }
 
   /**
    * Records that the node has rolled back to the published version.
    */
-  public void gaveBack(long now) {
-    lent = lent == null ? null : lent.returned(fault);
-    worksSince = null;
+  public void onRolledBack(long now) {
+    stagedVersion = stagedVersion == null ? null : stagedVersion.returned(fault);
+    healthySince = null;
     pendingSince = now;
   }
 
@@ -384,13 +384,13 @@ public final class RolloutParticipant {
     if (answer == null) {
       return null;
     }
-    LentVersion last = lent;
+    LentVersion last = stagedVersion;
     String known = last != null && hasFailed(query.version()) ? last.fault() : "";
     boolean isAboutLast = last != null && query.isAbout(last.version());
     return new BatchResponse(
         answer.state(),
         answer.usesKey(),
-        answer.turn(),
+        answer.batch(),
         answer.seconds(),
         known.isEmpty() || isAboutLast ? answer.reason() : known,
         !known.isEmpty(),
@@ -404,7 +404,7 @@ public final class RolloutParticipant {
       String other = isOther ? "another " : "";
       return answer(State.OTHER, "somebody has published " + other + published + " by now", now);
     }
-    LentVersion last = lent;
+    LentVersion last = stagedVersion;
     if (last != null && !last.isReturned()) {
       if (!query.isAbout(last.version()) || !query.publisher().equals(publisher)) {
         String other =
@@ -412,7 +412,7 @@ public final class RolloutParticipant {
                 .formatted(last.version(), last.from(), query.key().product(), query.key().name());
         return answer(query.isAbout(last.version()) ? State.BUSY : State.OTHER, other, now);
       }
-      boolean isAsked = worksSince == null || query.window().asks(last.position());
+      boolean isAsked = healthySince == null || query.window().asks(last.position());
       return isAsked ? answer(State.LENT, reason, now) : null;
     }
     if (last != null && query.isAbout(last.version())) {
@@ -432,8 +432,8 @@ public final class RolloutParticipant {
   }
 
   private BatchResponse answer(State state, String why, long now) {
-    long seconds = worksSince == null ? -1 : (now - worksSince) / SECOND;
-    LentVersion last = lent;
+    long seconds = healthySince == null ? -1 : (now - healthySince) / SECOND;
+    LentVersion last = stagedVersion;
     boolean isAboutLast =
         last != null && state != State.READY && state != State.REJECTED && state != State.OTHER;
     return last != null && isAboutLast

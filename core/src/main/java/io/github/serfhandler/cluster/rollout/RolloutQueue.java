@@ -3,7 +3,7 @@ package io.github.serfhandler.cluster.rollout;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.cluster.rollout.Rollout.End;
+import io.github.serfhandler.cluster.rollout.Rollout.FailureKind;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
@@ -47,7 +47,7 @@ public final class RolloutQueue implements AutoCloseable {
     /**
      * Called when the update cannot be published.
      */
-    void ended(Update update, End how, String reason) throws InterruptedException;
+    void ended(Update update, FailureKind how, String reason) throws InterruptedException;
   }
 
   /**
@@ -58,11 +58,11 @@ public final class RolloutQueue implements AutoCloseable {
   /**
    * An update that is queued or being rolled out.
    */
-  private record Wanted(Update update, boolean isFirst, Owner owner) {
+  private record QueuedUpdate(Update update, boolean isFirst, Owner owner) {
     /**
      * Returns whether both updates can be in the same change set.
      */
-    boolean fits(Wanted other) {
+    boolean fits(QueuedUpdate other) {
       return update.key().product().equals(other.update.key().product())
           && isFirst == other.isFirst;
     }
@@ -71,7 +71,7 @@ public final class RolloutQueue implements AutoCloseable {
   /**
    * A rolling update in progress, for one or more updates.
    */
-  private record Running(List<Wanted> wanted, RolloutCoordinator lead) {}
+  private record Running(List<QueuedUpdate> wanted, RolloutCoordinator coordinator) {}
 
   /**
    * How long the first change waits for further changes, which a source may report one by one.
@@ -94,7 +94,7 @@ public final class RolloutQueue implements AutoCloseable {
   private final WorkerThread worker = new WorkerThread();
 
   @GuardedBy("this")
-  private final Map<Key, Wanted> waiting = new LinkedHashMap<>();
+  private final Map<Key, QueuedUpdate> waiting = new LinkedHashMap<>();
 
   @GuardedBy("this")
   private final Map<Key, Failed> failed = new HashMap<>();
@@ -109,7 +109,7 @@ public final class RolloutQueue implements AutoCloseable {
    * The halves of failed change sets, in the order of their retry. They take precedence over all other updates.
    */
   @GuardedBy("this")
-  private final Deque<List<Wanted>> halves = new ArrayDeque<>();
+  private final Deque<List<QueuedUpdate>> halves = new ArrayDeque<>();
 
   /**
    * Confined to the queue's thread.
@@ -136,17 +136,17 @@ public final class RolloutQueue implements AutoCloseable {
 
   /**
    * Queues an update for a rolling update, replacing any earlier update of the same key.
-   * @param isFirst see {@link Rollout#ofStore}
+   * @param isFirst see {@link Rollout#ofSource}
    */
   public void add(Update update, boolean isFirst, Owner owner) {
     synchronized (this) {
-      Wanted last = waiting.get(update.key());
+      QueuedUpdate last = waiting.get(update.key());
       if (last != null && isSame(last.update, update)) {
         return;
       }
       failed.remove(update.key());
       waitingSince = waiting.isEmpty() ? host.nanoTime() : waitingSince;
-      waiting.put(update.key(), new Wanted(update, isFirst, owner));
+      waiting.put(update.key(), new QueuedUpdate(update, isFirst, owner));
     }
     worker.signal();
   }
@@ -164,7 +164,7 @@ public final class RolloutQueue implements AutoCloseable {
    * Removes a key's update from the queue, and aborts its rolling update if that is in progress.
    */
   public void remove(Key key) {
-    Wanted removed;
+    QueuedUpdate removed;
     synchronized (this) {
       failed.remove(key);
       removed = waiting.remove(key);
@@ -181,11 +181,11 @@ public final class RolloutQueue implements AutoCloseable {
     return one.version().hasContentOf(other.version()) && one.order().equals(other.order());
   }
 
-  private synchronized boolean isWanted(Wanted wanted) {
+  private synchronized boolean isWanted(QueuedUpdate wanted) {
     return wanted.equals(waiting.get(wanted.update.key()));
   }
 
-  private synchronized boolean areWanted(List<Wanted> all) {
+  private synchronized boolean areWanted(List<QueuedUpdate> all) {
     return all.stream().allMatch(this::isWanted);
   }
 
@@ -198,7 +198,7 @@ public final class RolloutQueue implements AutoCloseable {
     return waiting.isEmpty() ? 0 : waitingSince + GATHER_NANOS - host.nanoTime();
   }
 
-  private boolean isNew(Wanted wanted) throws InterruptedException {
+  private boolean isNew(QueuedUpdate wanted) throws InterruptedException {
     return replica.store().newest(wanted.update.key()).map(Version::deleted).orElse(true);
   }
 
@@ -208,10 +208,10 @@ public final class RolloutQueue implements AutoCloseable {
   @GuardedBy("this")
   // Compared by identity, so that an update which was added again waits behind the others.
   @SuppressWarnings("ReferenceEquality")
-  private Collection<Wanted> candidates() {
+  private Collection<QueuedUpdate> candidates() {
     while (!halves.isEmpty()) {
-      List<Wanted> left = new ArrayList<>();
-      for (Wanted wanted : halves.getFirst()) {
+      List<QueuedUpdate> left = new ArrayList<>();
+      for (QueuedUpdate wanted : halves.getFirst()) {
         if (waiting.get(wanted.update.key()) == wanted) {
           left.add(wanted);
         }
@@ -227,10 +227,10 @@ public final class RolloutQueue implements AutoCloseable {
   /**
    * Returns the first update and those that can share a change set with it.
    */
-  private synchronized List<Wanted> next(int maxBytes) throws InterruptedException {
-    List<Wanted> next = new ArrayList<>();
+  private synchronized List<QueuedUpdate> next(int maxBytes) throws InterruptedException {
+    List<QueuedUpdate> next = new ArrayList<>();
     int bytes = 0;
-    for (Wanted wanted : candidates()) {
+    for (QueuedUpdate wanted : candidates()) {
       // New keys are kept apart because they may not need batches.
       if (next.isEmpty() || (wanted.fits(next.get(0)) && isNew(wanted) == isNew(next.get(0)))) {
         bytes += wanted.update.key().name().length() + wanted.update.fileBytes().length;
@@ -258,7 +258,7 @@ public final class RolloutQueue implements AutoCloseable {
     }
     Duration pause;
     try {
-      pause = lead();
+      pause = coordinator();
     } catch (SerfException e) { // The Serf agent may be restarting. The nodes wait for two minutes.
       pause = Rollout.ROUND;
     }
@@ -266,23 +266,23 @@ public final class RolloutQueue implements AutoCloseable {
     return running == null && isEmpty() ? WorkerThread.NEVER : pause.toNanos();
   }
 
-  private Duration lead() throws InterruptedException {
+  private Duration coordinator() throws InterruptedException {
     running = running == null && !isEmpty() ? begin() : running;
     Running now = running;
     if (now == null) {
       return Duration.ZERO;
     }
     if (!areWanted(now.wanted)) {
-      now.lead.fail("the store has another value by now");
+      now.coordinator.fail("the store has another value by now");
     }
     try {
-      Optional<Duration> pause = now.lead.step();
+      Optional<Duration> pause = now.coordinator.step();
       if (pause.isEmpty()) {
         end(now);
       }
       return pause.orElse(Duration.ZERO);
     } catch (TooLongException | RejectedException | StoreException e) {
-      end(now, End.NOT_NOW, String.valueOf(e.getMessage()));
+      end(now, FailureKind.NOT_NOW, String.valueOf(e.getMessage()));
       return Duration.ZERO;
     }
   }
@@ -293,15 +293,15 @@ public final class RolloutQueue implements AutoCloseable {
   private @Nullable Running begin() throws InterruptedException {
     AgentStats agent = host.stats();
     boolean servesPeers = agent.tags().containsKey(Publisher.PEER_TAG);
-    List<Wanted> next = next(servesPeers ? MAX_BYTES : MAX_MESSAGE_BYTES);
+    List<QueuedUpdate> next = next(servesPeers ? MAX_BYTES : MAX_MESSAGE_BYTES);
     Set<Key> elsewhere =
         replica.progress().stream()
             .filter(other -> !other.from().equals(agent.agentName()))
             .map(RolloutProgress::key)
             .collect(Collectors.toSet());
-    List<Wanted> free = new ArrayList<>();
+    List<QueuedUpdate> free = new ArrayList<>();
     long number = 0;
-    for (Wanted one : next) {
+    for (QueuedUpdate one : next) {
       Key key = one.update.key();
       Optional<Entry> newest = replica.store().entry(key);
       boolean isPublished = newest.filter(entry -> entry.hasContentOf(one.update)).isPresent();
@@ -310,70 +310,70 @@ public final class RolloutQueue implements AutoCloseable {
         long least = newest.map(entry -> entry.version().number() + 1).orElse(0L);
         number = Math.max(number, Math.max(least, one.update.version().number()));
       } else if (remove(one)) {
-        one.owner.ended(one.update, End.BUSY, "");
+        one.owner.ended(one.update, FailureKind.BUSY, "");
       }
     }
     if (free.isEmpty()) {
       return null;
     }
-    Update update = new ChangeSet(free.stream().map(Wanted::update).toList()).asUpdate(number);
+    Update update = new ChangeSet(free.stream().map(QueuedUpdate::update).toList()).asUpdate(number);
     return new Running(
         free,
-        RolloutCoordinator.ofStore(
+        RolloutCoordinator.ofSource(
             host, options, RolloutEnd.above(replica.store(), update), free.get(0).isFirst));
   }
 
-  private synchronized boolean remove(Wanted wanted) {
+  private synchronized boolean remove(QueuedUpdate wanted) {
     return waiting.remove(wanted.update.key(), wanted);
   }
 
   private void end(Running now) throws InterruptedException {
-    Optional<End> how = now.lead.rollout().end();
+    Optional<FailureKind> how = now.coordinator.rollout().end();
     if (how.isPresent()) {
-      end(now, how.get(), now.lead.rollout().failure().orElse(""));
+      end(now, how.get(), now.coordinator.rollout().failure().orElse(""));
       return;
     }
     running = null;
-    long number = now.lead.update().version().number();
-    for (Wanted wanted : now.wanted) {
+    long number = now.coordinator.update().version().number();
+    for (QueuedUpdate wanted : now.wanted) {
       boolean unused = remove(wanted);
       // Publish even if the source has a newer value by now.
       wanted.owner.works(wanted.update.withNumber(number));
     }
-    withdraw(now.lead);
+    withdraw(now.coordinator);
   }
 
   /**
    * Stops offering the content, which the nodes either have by now or do not need.
    */
-  private void withdraw(RolloutCoordinator lead) throws InterruptedException {
-    if (lead.isOffered()) {
+  private void withdraw(RolloutCoordinator coordinator) throws InterruptedException {
+    if (coordinator.isOffered()) {
       try {
-        replica.store().withdraw(lead.update().key());
+        replica.store().withdraw(coordinator.update().key());
       } catch (StoreException e) {
         return; // The next offer of the key replaces it.
       }
     }
   }
 
-  private void end(Running now, End how, String reason) throws InterruptedException {
+  private void end(Running now, FailureKind how, String reason) throws InterruptedException {
     running = null;
-    if (now.wanted.size() > 1 && how != End.BUSY) {
+    if (now.wanted.size() > 1 && how != FailureKind.BUSY) {
       halve(now.wanted);
     } else {
-      long number = now.lead.update().version().number();
-      for (Wanted wanted : now.wanted) {
+      long number = now.coordinator.update().version().number();
+      for (QueuedUpdate wanted : now.wanted) {
         if (remove(wanted)) {
-          tell(wanted.owner, wanted.update.withNumber(number), how, reason);
+          notifyEnded(wanted.owner, wanted.update.withNumber(number), how, reason);
         }
       }
     }
-    withdraw(now.lead);
+    withdraw(now.coordinator);
   }
 
-  private void tell(Owner owner, Update update, End how, String reason)
+  private void notifyEnded(Owner owner, Update update, FailureKind how, String reason)
       throws InterruptedException {
-    if (how == End.FAILED) {
+    if (how == FailureKind.FAILED) {
       synchronized (this) {
         failed.put(update.key(), new Failed(update, reason));
       }
@@ -381,7 +381,7 @@ public final class RolloutQueue implements AutoCloseable {
     owner.ended(update, how, reason);
   }
 
-  private synchronized void halve(List<Wanted> set) {
+  private synchronized void halve(List<QueuedUpdate> set) {
     // Only split the set if the source has not changed its values in the meantime.
     if (areWanted(set)) {
       halves.addFirst(set.subList(set.size() / 2, set.size()));

@@ -28,7 +28,7 @@ public record Window(String after, String until, @Nullable String keep) {
   /**
    * The window that asks all nodes whether they accept the version.
    */
-  public static final Window QUESTION = new Window(FIRST, LAST, null);
+  public static final Window STATUS_REQUEST = new Window(FIRST, LAST, null);
 
   /**
    * The window that changes no version but makes the sender the coordinator.
@@ -72,14 +72,14 @@ public record Window(String after, String until, @Nullable String keep) {
   /**
    * Returns whether the node at this position is in the batch that stages the version.
    */
-  boolean lendsTo(String position) {
+  boolean stagesOn(String position) {
     return keep != null && asks(position) && position.compareTo(keep) <= 0;
   }
 
   /**
    * Returns whether the node at this position must roll back if it has staged the version.
    */
-  boolean takesBack(String position) {
+  boolean rollsBack(String position) {
     return keep != null && position.compareTo(keep) > 0;
   }
 
@@ -87,21 +87,21 @@ public record Window(String after, String until, @Nullable String keep) {
    * Returns whether nodes need the content, to validate it or to stage it.
    */
   public boolean needsContent() {
-    return keep == null || lends();
+    return keep == null || stages();
   }
 
   /**
    * Returns whether any node can stage the version with this window.
    */
-  boolean lends() {
+  boolean stages() {
     return keep != null && keep.compareTo(after) > 0;
   }
 
   /**
    * Returns whether this window only rolls nodes back and stages the version on none.
    */
-  boolean isReturn() {
-    return keep != null && !lends();
+  boolean isRollback() {
+    return keep != null && !stages();
   }
 
   /** Parses what {@link #toString} returns. */

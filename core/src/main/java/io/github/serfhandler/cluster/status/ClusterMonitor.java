@@ -47,13 +47,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The daemon's view of the other nodes. It remembers them, responds to their status queries, and queries them while someone is watching the status. Thread-safe.
- * <p>The monitor sends one query at a random time after startup, so that other nodes learn that serf-handler runs here. Apart from {@link SerfOnlyDetector}, it then sends nothing until {@link #look} is called. While a person is watching, it queries every five seconds. For monitoring programs, which poll every node, the whole cluster sends about one query per second. A node that does not respond or has different configuration is queried again and is only reported if that persists, so a restart of serf-handler is not reported as a problem.
+ * <p>The monitor sends one query at a random time after startup, so that other nodes learn that serf-handler runs here. Apart from {@link SerfOnlyDetector}, it then sends nothing until {@link #requestStatus} is called. While a person is watching, it queries every five seconds. For monitoring programs, which poll every node, the whole cluster sends about one query per second. A node that does not respond or has different configuration is queried again and is only reported if that persists, so a restart of serf-handler is not reported as a problem.
  */
 public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   /**
    * How long a cluster problem must last before it is reported, since Serf may be restarting on a node.
    */
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration MIN_PROBLEM_DURATION = Duration.ofSeconds(2);
 
   /**
    * The jitter of the startup query per cluster member, since all nodes may have started together.
@@ -70,7 +70,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   /**
    * How long a person is assumed to keep watching a page after its last request.
    */
-  private static final long LOOK_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long WATCH_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
    * Minimum time for which responses stay valid.
@@ -106,7 +106,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private @Nullable StateFile file;
   private KnownNodes written = KnownNodes.NONE;
   private long writtenAt;
-  private boolean isOtherAgent = true;
+  private boolean mayHaveRestarted = true;
 
   private volatile @Nullable ConfigFreshness keys;
 
@@ -137,7 +137,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
    * When anyone last requested the status; null if never. {@code watchedAt} counts only requests by a person.
    */
   @GuardedBy("this")
-  private @Nullable Long lookedAt;
+  private @Nullable Long requestedAt;
 
   @GuardedBy("this")
   private @Nullable Long watchedAt;
@@ -219,8 +219,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     this.serfOnly = new SerfOnlyDetector(agent, new Memory(), clock, nanoTime, log);
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
-    problems.others("cluster", new LastingProblems(this::clusterProblems, PATIENCE, nanoTime));
-    problems.others("fleet", this::fleetProblems);
+    problems.others("cluster", new LastingProblems(this::clusterProblems, MIN_PROBLEM_DURATION, nanoTime));
+    problems.others("fleet", this::remoteProblems);
     problems.foundElsewhere(this::foundElsewhere);
   }
 
@@ -284,7 +284,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    isOtherAgent = true;
+    mayHaveRestarted = true;
   }
 
   @Override
@@ -292,7 +292,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     synchronized (this) {
       forgetSilenceOfChangedNodes(result.snapshot().catalog());
       snapshot = result.snapshot();
-      known = known.next(snapshot.self(), snapshot.catalog(), isOtherAgent, clock.millis());
+      known = known.next(snapshot.self(), snapshot.catalog(), mayHaveRestarted, clock.millis());
       if (!worker.isStarted()) {
         due =
             nanoTime.getAsLong()
@@ -302,9 +302,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     }
     reach.read(result.snapshot());
     if (hasAnswers) {
-      serfOnly.look();
+      serfOnly.checkMembers();
     }
-    isOtherAgent = false;
+    mayHaveRestarted = false;
   }
 
   @GuardedBy("this")
@@ -318,7 +318,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
 
   @GuardedBy("this")
   private void forgetSilence(String node) {
-    status = status.heard(node);
+    status = status.withoutSilenceOf(node);
     changed.add(node);
   }
 
@@ -349,11 +349,11 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
    * Schedules a query of the other nodes because someone has requested the problems. Does not block.
    * @param isUrgent whether the request is from a person rather than from a polling program
    */
-  public void look(boolean isUrgent) {
+  public void requestStatus(boolean isUrgent) {
     List<String> down;
     synchronized (this) {
       long now = nanoTime.getAsLong();
-      lookedAt = now;
+      requestedAt = now;
       watchedAt = isUrgent ? Long.valueOf(now) : watchedAt;
       long wait = isUrgent ? Math.max(0, askedAt + PAUSE_NANOS - now) : waitForProgram(now);
       if (worker.isStarted() && (due == null || isUrgent || (hasAnswers && wait < due - now))) {
@@ -411,11 +411,11 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     try (SerfClient client = agent.get()) {
       StatusQuery query = new StatusQuery(client, seen, nodes);
       long time = clock.millis();
-      accept(worker.interruptibly(() -> query.askAsAgent(time)));
-      serfOnly.look();
+      accept(worker.interruptibly(() -> query.askAsDaemon(time)));
+      serfOnly.checkMembers();
       accept(
           wantsUses()
-              ? worker.interruptibly(() -> query.uses(QueryEnd.TIMEOUT, Optional.empty()))
+              ? worker.interruptibly(() -> query.consumerReports(QueryEnd.TIMEOUT, Optional.empty()))
               : ConsumerReports.NONE);
       // Uninstalling the package leaves this tag behind. With it, other nodes would not notice if this process stopped.
       if (seen.catalog().node(seen.self()).filter(KnownNodes::isRemoved).isPresent()) {
@@ -428,7 +428,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
       isAsking = false;
       if (due == null && (isRecent(watchedAt) || !hasAnswers)) {
         due = askedAt + PAUSE_NANOS;
-      } else if (due == null && isRecent(lookedAt) && !status.problems(snapshot).isEmpty()) {
+      } else if (due == null && isRecent(requestedAt) && !status.problems(snapshot).isEmpty()) {
         // Keep querying until the problem is resolved.
         due = askedAt + Math.max(PAUSE_NANOS, SHARE_NANOS * members() / 10);
       }
@@ -437,8 +437,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   @GuardedBy("this")
-  private boolean isRecent(@Nullable Long look) {
-    return look != null && nanoTime.getAsLong() - look < LOOK_NANOS;
+  private boolean isRecent(@Nullable Long requestStatus) {
+    return requestStatus != null && nanoTime.getAsLong() - requestStatus < WATCH_NANOS;
   }
 
   /**
@@ -459,7 +459,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     hasAnswers = true;
     status = answers;
     found = answers.found();
-    changed.forEach(node -> status = status.heard(node));
+    changed.forEach(node -> status = status.withoutSilenceOf(node));
     statusAt = askedAt;
   }
 
@@ -489,7 +489,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     Snapshot seen;
     KnownNodes nodes;
     synchronized (this) {
-      known = known.answering(Set.of(asker));
+      known = known.withHandler(Set.of(asker));
       forgetSilence(asker);
       seen = snapshot;
       nodes = known;
@@ -507,7 +507,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
             own == null ? Map.of() : own.read(products),
             own == null ? "" : own.fleet(products),
             own == null ? List.of() : own.rollouts())
-        .seeing(!reach.uses().isEmpty(), problems.found())
+        .withObservations(!reach.uses().isEmpty(), problems.found())
         .payload();
   }
 
@@ -531,8 +531,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     return cluster;
   }
 
-  private synchronized List<Problem> fleetProblems() {
-    return presentUses().judge(isValid() ? status.problems(snapshot) : List.of());
+  private synchronized List<Problem> remoteProblems() {
+    return presentUses().mergeProblems(isValid() ? status.problems(snapshot) : List.of());
   }
 
   private synchronized Map<String, Long> foundElsewhere() {
@@ -546,7 +546,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private boolean isValid() {
     long now = nanoTime.getAsLong();
     long valid = VALID_NANOS + 4 * SHARE_NANOS * members();
-    return lookedAt != null && now - lookedAt <= valid && now - statusAt <= valid;
+    return requestedAt != null && now - requestedAt <= valid && now - statusAt <= valid;
   }
 
   /**

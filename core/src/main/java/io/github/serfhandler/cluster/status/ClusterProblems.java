@@ -80,7 +80,7 @@ public final class ClusterProblems {
     /**
      * Whether all instances are down, so that the service fails open.
      */
-    boolean isKept;
+    boolean failsOpen;
 
     /**
      * Returns whether all instances that are down on alive nodes were drained.
@@ -93,7 +93,7 @@ public final class ClusterProblems {
      * Returns whether all instances are drained and therefore stay in rotation through fail-open.
      */
     boolean isInUse() {
-      return isKept && isDrained();
+      return failsOpen && isDrained();
     }
 
     void add(ServiceRegistration service, Node node, DownReasons all) {
@@ -159,7 +159,7 @@ public final class ClusterProblems {
       }
     }
     if (!addAlone()) {
-      addApart();
+      addSplitOff();
       addServices();
       addGuard();
       problems.addAll(ForgottenDrains.of(snapshot.catalog(), evidence.reasons, now));
@@ -198,7 +198,7 @@ public final class ClusterProblems {
               .on(List.of(snapshot.self())));
       return true;
     }
-    Map<String, String> apart = evidence.known.apart(now);
+    Map<String, String> apart = evidence.known.splitOff(now);
     problems.add(
         alone
             .because("it saw " + Names.of(lost.keySet()) + " until " + Instant.ofEpochMilli(since))
@@ -211,8 +211,8 @@ public final class ClusterProblems {
     return "serf join " + nodes.values().iterator().next();
   }
 
-  private void addApart() {
-    Map<String, String> apart = evidence.known.apart(now);
+  private void addSplitOff() {
+    Map<String, String> apart = evidence.known.splitOff(now);
     if (!apart.isEmpty()) {
       problems.add(
           Problem.critical(
@@ -258,9 +258,9 @@ public final class ClusterProblems {
                 reduced.add(name + " has " + count);
               }
             });
-    addShort(out, names -> Problem.critical(ProblemCode.SERVICE_DOWN, outText(names)));
-    addShort(drained, names -> Problem.warning(ProblemCode.SERVICE_DRAINED, drainedText(names)));
-    addShort(
+    addMerged(out, names -> Problem.critical(ProblemCode.SERVICE_DOWN, outText(names)));
+    addMerged(drained, names -> Problem.warning(ProblemCode.SERVICE_DRAINED, drainedText(names)));
+    addMerged(
         broken,
         names ->
             Problem.warning(
@@ -295,7 +295,7 @@ public final class ClusterProblems {
   /**
    * Adds per-service problems. If many have the same nodes and remedy, they are merged into one.
    */
-  private void addShort(List<Problem> found, Function<List<String>, Problem> summary) {
+  private void addMerged(List<Problem> found, Function<List<String>, Problem> summary) {
     Map<List<Object>, List<Problem>> alike = new LinkedHashMap<>();
     for (Problem one : found) {
       boolean isDrained = undrainable.contains(one.about());
@@ -332,7 +332,7 @@ public final class ClusterProblems {
           service.failed.add(node.name());
         } else if (one.down()) {
           service.add(one, node, evidence.reasons);
-          service.isKept = snapshot.catalog().isAllDown(one.product(), one.service());
+          service.failsOpen = snapshot.catalog().isAllDown(one.product(), one.service());
         } else {
           service.inService++;
         }
@@ -350,7 +350,7 @@ public final class ClusterProblems {
     String reason =
         service.reason(service.reasons.keySet())
             + "; "
-            + (service.isKept && !service.isInUse()
+            + (service.failsOpen && !service.isInUse()
                 ? "%d of %d still get requests, as no other is left"
                     .formatted(count.used(), count.all())
                 : count);

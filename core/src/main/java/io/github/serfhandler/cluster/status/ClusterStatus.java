@@ -52,7 +52,7 @@ public record ClusterStatus(
   /**
    * Returns a copy in which a node does not count as silent, for use when its silence is outdated.
    */
-  ClusterStatus heard(String node) {
+  ClusterStatus withoutSilenceOf(String node) {
     if (!asked.contains(node) || answers.containsKey(node)) {
       return this;
     }
@@ -95,7 +95,7 @@ public record ClusterStatus(
   /**
    * Returns the nodes whose {@code config.fleet} differs from that of the majority, so that they accept different signed configuration.
    */
-  private Set<String> strangers() {
+  private Set<String> nodesOfOtherFleet() {
     Map<String, Set<String>> fleets = new TreeMap<>();
     answers.forEach(
         (node, status) -> {
@@ -185,17 +185,17 @@ public record ClusterStatus(
   /**
    * Returns the nodes that consume services.
    */
-  Set<String> users() {
-    Set<String> users = new TreeSet<>(answers.keySet());
-    users.removeIf(node -> !requireNonNull(answers.get(node)).isUser());
-    return users;
+  Set<String> consumers() {
+    Set<String> consumers = new TreeSet<>(answers.keySet());
+    consumers.removeIf(node -> !requireNonNull(answers.get(node)).isConsumer());
+    return consumers;
   }
 
   /**
    * Returns the known nodes updated with the results of this query.
    */
   public KnownNodes update(KnownNodes known) {
-    return known.answering(answers.keySet()).with(ports);
+    return known.withHandler(answers.keySet()).with(ports);
   }
 
   /**
@@ -226,7 +226,7 @@ public record ClusterStatus(
     different()
         .forEach(
             (product, nodes) -> {
-              nodes.removeIf(node -> tellsWhy(node, product) || !isAlive(node, snapshot));
+              nodes.removeIf(node -> reportsConfigProblem(node, product) || !isAlive(node, snapshot));
               if (!nodes.isEmpty()) {
                 problems.add(
                     Problem.warning(
@@ -254,8 +254,8 @@ public record ClusterStatus(
               }
             });
     addForgotten(snapshot, problems);
-    Set<String> strangers = strangers();
-    if (!strangers.isEmpty()) {
+    Set<String> nodesOfOtherFleet = nodesOfOtherFleet();
+    if (!nodesOfOtherFleet.isEmpty()) {
       problems.add(
           Problem.critical(
                   ProblemCode.FLEET_MISMATCH, "config.fleet is not the same as on the other nodes")
@@ -263,13 +263,13 @@ public record ClusterStatus(
               .fix(
                   "set the same name on all nodes; if two clusters have joined by mistake, give each"
                       + " its own encrypt_key")
-              .on(strangers));
+              .on(nodesOfOtherFleet));
     }
     answers.forEach(
         (node, status) -> {
           if (!node.equals(snapshot.self()) && isAlive(node, snapshot)) {
             status.problems().forEach(problem -> problems.add(problem.on(List.of(node))));
-            if (status.others() > 0) {
+            if (status.omittedProblems() > 0) {
               problems.add(
                   Problem.warning(ProblemCode.MORE_PROBLEMS, "has more problems")
                       .fix(NodeStatus.MORE)
@@ -284,7 +284,7 @@ public record ClusterStatus(
   /**
    * Returns whether a node itself reports a problem with its configuration of a product.
    */
-  private boolean tellsWhy(String node, String product) {
+  private boolean reportsConfigProblem(String node, String product) {
     NodeStatus status = answers.get(node);
     return status != null
         && status.problems().stream()

@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigFreshness implements Replica.Listener {
   /** How long a new version may need to reach all nodes. */
-  private static final long SPREAD_NANOS = Duration.ofSeconds(8).toNanos();
+  private static final long PROPAGATION_NANOS = Duration.ofSeconds(8).toNanos();
 
   /**
    * How long the status is cached, since many nodes may query it at once.
    */
-  private static final long REUSE_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long CACHE_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final int MAX_CHANGES = 10_000;
 
@@ -78,7 +78,7 @@ public final class ConfigFreshness implements Replica.Listener {
   @GuardedBy("this")
   private void forgetOld() {
     long now = nanoTime.getAsLong();
-    while (!changes.isEmpty() && now - changes.getFirst().time > SPREAD_NANOS) {
+    while (!changes.isEmpty() && now - changes.getFirst().time > PROPAGATION_NANOS) {
       changes.removeFirst();
     }
   }
@@ -88,7 +88,7 @@ public final class ConfigFreshness implements Replica.Listener {
    * @param products the products that this node subscribes to
    */
   synchronized Map<String, Keys> read(Set<String> products) {
-    if (nanoTime.getAsLong() - started < SPREAD_NANOS) {
+    if (nanoTime.getAsLong() - started < PROPAGATION_NANOS) {
       return Map.of();
     }
     forgetOld();
@@ -118,7 +118,7 @@ public final class ConfigFreshness implements Replica.Listener {
   @GuardedBy("this")
   private Optional<ConfigStatus> status(Set<String> products) {
     long now = nanoTime.getAsLong();
-    if (readAt != null && now - readAt <= REUSE_NANOS) {
+    if (readAt != null && now - readAt <= CACHE_NANOS) {
       return read;
     }
     readAt = now;

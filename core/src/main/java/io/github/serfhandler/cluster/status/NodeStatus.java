@@ -31,23 +31,23 @@ import java.util.stream.Stream;
  * A node's response to the Serf query {@link #QUERY}, shortened to fit Serf's size limit. Immutable.
  * @param version the node's serf-handler version
  * @param problems as many of the node's own problems as fit, most severe first; their texts are shortened if not all fit
- * @param others the number of problems that did not fit
+ * @param omittedProblems the number of problems that did not fit
  * @param failed the members that the node sees as failed
  * @param keys a summary of the node's configuration by product; products that do not fit are omitted
  * @param fleet the {@code config.fleet} identity whose signed configuration the node accepts; empty if it accepts any
  * @param rollouts the rolling updates in progress that the node knows of
- * @param isUser whether the node consumes services and therefore has a response to {@link ConsumerReports#QUERY}
+ * @param isConsumer whether the node consumes services and therefore has a response to {@link ConsumerReports#QUERY}
  * @param found when the node first saw problems that other nodes also see; see {@link ProblemList#found}
  */
 public record NodeStatus(
     String version,
     List<Problem> problems,
-    int others,
+    int omittedProblems,
     FailedMembers failed,
     Map<String, Keys> keys,
     String fleet,
     List<RolloutProgress> rollouts,
-    boolean isUser,
+    boolean isConsumer,
     Map<String, Long> found) {
   /**
    * The name of the query. Its payload is the name of the node whose daemon sends it.
@@ -140,18 +140,18 @@ public record NodeStatus(
   public NodeStatus(
       String version,
       List<Problem> problems,
-      int others,
+      int omittedProblems,
       FailedMembers failed,
       Map<String, Keys> keys,
       String fleet,
       List<RolloutProgress> rollouts) {
-    this(version, problems, others, failed, keys, fleet, rollouts, /* isUser= */ false, Map.of());
+    this(version, problems, omittedProblems, failed, keys, fleet, rollouts, /* isConsumer= */ false, Map.of());
   }
 
   /**
    * Returns a copy with the node's consumer flag and as many of the first-seen times as fit.
    */
-  NodeStatus seeing(boolean usesServices, Map<String, Long> times) {
+  NodeStatus withObservations(boolean usesServices, Map<String, Long> times) {
     Map<String, Long> fitting = new TreeMap<>();
     int room = MAX_BYTES - payload().length - "'found':{},'uses':true,".length();
     for (Map.Entry<String, Long> time : times.entrySet()) {
@@ -161,7 +161,7 @@ public record NodeStatus(
       }
     }
     return new NodeStatus(
-        version, problems, others, failed, keys, fleet, rollouts, usesServices, fitting);
+        version, problems, omittedProblems, failed, keys, fleet, rollouts, usesServices, fitting);
   }
 
   /**
@@ -203,7 +203,7 @@ public record NodeStatus(
         new NodeStatus(version, List.of(), problems.size(), failed, fitting, fleet, first);
     for (int max = WHOLE_TEXT; max > MAX_TEXT; max -= MAX_TEXT) {
       NodeStatus all = none.with(problems, max);
-      if (all.others == 0) {
+      if (all.omittedProblems == 0) {
         return all;
       }
     }
@@ -279,8 +279,8 @@ public record NodeStatus(
     problems.forEach(problem -> rows.add(json(problem, rows.size() < codes)));
     JsonObject.Builder json =
         JsonObject.builder().put("version", version).put("problems", JsonArray.of(rows));
-    if (others > 0) {
-      json.put("others", others);
+    if (omittedProblems > 0) {
+      json.put("others", omittedProblems);
     }
     if (!failed.names().isEmpty()) {
       json.put("failed", JsonArray.ofTexts(failed.names()));
@@ -294,7 +294,7 @@ public record NodeStatus(
     if (!rollouts.isEmpty()) {
       json.put("rollouts", JsonArray.of(rollouts.stream().map(RolloutProgress::json).toList()));
     }
-    if (isUser) {
+    if (isConsumer) {
       json.put("uses", true);
     }
     if (!found.isEmpty()) {

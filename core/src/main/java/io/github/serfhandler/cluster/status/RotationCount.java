@@ -23,7 +23,7 @@ public record RotationCount(int used, int all) {
     for (Node node : catalog.nodes().stream().filter(counted(catalog)).toList()) {
       for (ServiceRegistration one : node.services()) {
         boolean isUsed =
-            node.status() == MemberStatus.ALIVE && (!one.down() || staysInUse(one, catalog));
+            node.status() == MemberStatus.ALIVE && (!one.down() || failsOpen(one, catalog));
         services.merge(
             one.product() + "/" + one.service(),
             new RotationCount(isUsed ? 1 : 0, 1),
@@ -46,7 +46,7 @@ public record RotationCount(int used, int all) {
   /**
    * Returns whether an instance that is down stays in rotation because its service fails open.
    */
-  public static boolean staysInUse(ServiceRegistration service, Catalog catalog) {
+  public static boolean failsOpen(ServiceRegistration service, Catalog catalog) {
     return !service.starting()
         && !service.isInMaintenance()
         && catalog.isAllDown(service.product(), service.service());

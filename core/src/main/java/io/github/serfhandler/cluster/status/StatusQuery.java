@@ -33,7 +33,7 @@ public final class StatusQuery {
   /**
    * The connect timeout for a node in the same network.
    */
-  private static final Duration CONNECTING = Duration.ofSeconds(1);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
   private final ClusterQuery nodes;
   private final Snapshot snapshot;
@@ -96,17 +96,17 @@ public final class StatusQuery {
   /**
    * Runs the query for the daemon, which also tells the other nodes that serf-handler runs here. It always waits for the full timeout, because Serf logs an error for each query that ends early. This also gives silent nodes time to restart before they are queried again.
    */
-  ClusterStatus askAsAgent(long now) {
+  ClusterStatus askAsDaemon(long now) {
     return ask(
         Queries.STATUS.request(snapshot.self()).end(QueryEnd.TIMEOUT), Set.copyOf(asked), now);
   }
 
   /**
    * Collects consumer reports from the nodes that have responded and consume services.
-   * @param proof the maximum age of connection results; see {@link DependencyQuery}
+   * @param maxResultAge the maximum age of connection results; see {@link DependencyQuery}
    * @throws SerfException if the Serf agent does not respond
    */
-  public ConsumerReports uses(QueryEnd end, Optional<Duration> proof) {
+  public ConsumerReports consumerReports(QueryEnd end, Optional<Duration> maxResultAge) {
     ClusterStatus status = status(Map.of());
     Set<String> troubled = new TreeSet<>();
     for (NodeStatus answer : status.answers().values()) {
@@ -114,40 +114,40 @@ public final class StatusQuery {
           .filter(problem -> problem.kind() == Kind.REACH)
           .forEach(problem -> troubled.add(problem.about()));
     }
-    DependencyQuery question = new DependencyQuery(troubled, snapshot.self(), proof);
-    ConsumerReports uses =
-        ConsumerReports.ask(nodes, status.users(), Queries.DEPENDENCIES.request(question).end(end));
-    uses.disputed()
+    DependencyQuery question = new DependencyQuery(troubled, snapshot.self(), maxResultAge);
+    ConsumerReports consumerReports =
+        ConsumerReports.ask(nodes, status.consumers(), Queries.DEPENDENCIES.request(question).end(end));
+    consumerReports.disputed()
         .ifPresent(
             query -> {
               // The results appear in the nodes' next responses.
               ClusterQuery.Answers unused =
                   nodes.only(
-                      Queries.REACHABILITY.request(query).timeout(CONNECTING).end(end),
-                      status.users());
+                      Queries.REACHABILITY.request(query).timeout(CONNECT_TIMEOUT).end(end),
+                      status.consumers());
             });
-    return uses;
+    return consumerReports;
   }
 
   private ClusterStatus ask(QueryRequest.Builder question, Set<String> expected, long now) {
-    Map<String, InetSocketAddress> toTry = known.toTry(now);
+    Map<String, InetSocketAddress> toTry = known.addressesToProbe(now);
     try (Connections<String> ports = new Connections<>(toTry)) {
       // Skip the query if this node is alone.
       if (!expected.isEmpty() || names(MemberStatus.ALIVE).size() > 1) {
         add(nodes.all(question, expected));
       }
       Map<String, Port> found =
-          ports(toTry.keySet(), ports.await(expected.isEmpty() ? CONNECTING : Duration.ZERO));
+          ports(toTry.keySet(), ports.await(expected.isEmpty() ? CONNECT_TIMEOUT : Duration.ZERO));
       ClusterStatus first = status(found);
       Set<String> again = first.incomplete();
       if (question.build().end() == QueryEnd.ANSWERS) {
         // A person is waiting, and the silent nodes have already had the full timeout.
         again.removeAll(first.silent());
       }
-      Map<String, InetSocketAddress> places = known.places(first.silent());
+      Map<String, InetSocketAddress> places = known.socketAddresses(first.silent());
       try (Connections<String> silent = new Connections<>(places)) {
         add(nodes.only(question, again));
-        found.putAll(ports(places.keySet(), silent.await(CONNECTING)));
+        found.putAll(ports(places.keySet(), silent.await(CONNECT_TIMEOUT)));
       }
       return status(found);
     }

@@ -50,8 +50,8 @@ public final class AntiEntropy {
   /**
    * Sets the number of alive members, including this node. Nodes wait longer in larger clusters.
    */
-  public void fleet(int nodes) {
-    sender.fleet(nodes);
+  public void clusterSize(int nodes) {
+    sender.clusterSize(nodes);
   }
 
   /**
@@ -69,7 +69,7 @@ public final class AntiEntropy {
    * Records the order of a key's JSON fields on this node. Must be called after each {@link #stored}.
    * @param order the field order, as {@link io.github.serfhandler.config.Update#order} returns it
    */
-  public void ordered(String product, String key, Version revision, String order, long now) {
+  public void storedOrder(String product, String key, Version revision, String order, long now) {
     ProductSync productSync = products.get(product);
     if (productSync != null) {
       productSync.ordered(key, revision.number(), order, now);

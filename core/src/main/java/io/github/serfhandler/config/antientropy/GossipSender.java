@@ -33,15 +33,15 @@ final class GossipSender {
   }
 
   /** Sets the number of nodes. */
-  void fleet(int nodes) {
+  void clusterSize(int nodes) {
     delays = ResponseDelays.of(settings, nodes, random);
   }
 
   /**
    * Returns when to try to send; {@code now} if sending is allowed now.
-   * @param talking whether this node is continuing an exchange. Other nodes wait for an additional delay, so that they do not all send as soon as the budget allows
+   * @param inExchange whether this node is continuing an exchange. Other nodes wait for an additional delay, so that they do not all send as soon as the budget allows
    */
-  long nextAttempt(long now, boolean talking) {
+  long nextAttempt(long now, boolean inExchange) {
     if (budget.ownAt() > now) {
       return budget.ownAt();
     }
@@ -49,7 +49,7 @@ final class GossipSender {
     if (shared <= now) {
       return now;
     }
-    return shared + (talking ? delays.alone(delays.delay()) : delays.among());
+    return shared + (inExchange ? delays.uniformDelay(delays.delay()) : delays.biasedDelay());
   }
 
   void sendDigest(byte[] payload, long now) {

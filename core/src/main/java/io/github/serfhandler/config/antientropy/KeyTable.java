@@ -45,7 +45,7 @@ final class KeyTable {
     /**
      * Whether this node found the revision in a source and no digest has yet shown that another node lacks it.
      */
-    boolean isNews;
+    boolean isLocalChange;
 
     /** Number of times that any node has broadcast this revision, as far as known. */
     int repairs;
@@ -106,7 +106,7 @@ final class KeyTable {
     hash -= key.hash;
     key.revision = revision;
     key.repairs = 0;
-    key.isNews = false;
+    key.isLocalChange = false;
     key.line = KeyDigest.of(key.line.key(), revision);
     key.hash = key.line.hash();
     hash += key.hash;

@@ -35,7 +35,7 @@ final class ProductSync {
   /**
    * The number of digests after startup that carry the "just started" flag, unless an equal digest arrives first.
    */
-  private static final int FIRST_DIGESTS = 3;
+  private static final int STARTUP_DIGESTS = 3;
 
   /** The pause between repairs of a key doubles this often at most. */
   private static final int MAX_DOUBLINGS = 16;
@@ -71,12 +71,12 @@ final class ProductSync {
   /**
    * Keys to broadcast immediately and in order, because only this node has their new versions.
    */
-  private final Set<LocalKey> news = new LinkedHashSet<>(0);
+  private final Set<LocalKey> localChanges = new LinkedHashSet<>(0);
 
   /**
    * Whether this node was the first to broadcast the last change that it found in a source. If so, it broadcasts further changes without delay, while other nodes that sync from the same source wait.
    */
-  private boolean isFirst;
+  private boolean isFirstSender;
 
   /**
    * The prefixes to respond with, and whether each response may be a list.
@@ -84,11 +84,11 @@ final class ProductSync {
   private final Map<HashPrefix, Boolean> answers = new LinkedHashMap<>(2);
 
   /** Number of keys that fit in a list. */
-  private final int leaf;
+  private final int maxListKeys;
 
   private long answersAt = NEVER;
   private long repairsAt = NEVER;
-  private long talkingUntil = Long.MIN_VALUE;
+  private long exchangeUntil = Long.MIN_VALUE;
 
   /**
    * Whether the periodic digest must be sent.
@@ -96,7 +96,7 @@ final class ProductSync {
   private boolean digestDue;
 
   /** How many of the next digests say that this node has just started. */
-  private int firstDigests = FIRST_DIGESTS;
+  private int firstDigests = STARTUP_DIGESTS;
 
   /** Whether the last received digest differed from the local data. */
   private boolean outOfSync;
@@ -114,7 +114,7 @@ final class ProductSync {
     this.pulls = new PullScheduler(product, sender);
     this.conflicts = new PersistentConflicts(sender.settings.imax().toNanos());
     int room = sender.settings.payload() - Digest.emptyLength(product, "", true) - LIST_LENGTH;
-    this.leaf = Math.max(1, Math.min(AntiEntropySettings.LEAF, room / LINE_LENGTH));
+    this.maxListKeys = Math.max(1, Math.min(AntiEntropySettings.LEAF, room / LINE_LENGTH));
   }
 
   /** Records the revision of a key on this node. */
@@ -173,7 +173,7 @@ final class ProductSync {
 
   private void remove(LocalKey key) {
     cancelRepair(key);
-    news.remove(key);
+    localChanges.remove(key);
     keys.remove(key);
   }
 
@@ -185,14 +185,14 @@ final class ProductSync {
     }
     // Only one node publishes the metadata of its instances, but all may do so at the same time.
     boolean isMetadata = NodeMetadata.isKey(name);
-    key.isNews = !isMetadata;
-    if (isFirst && key.isNews) {
-      news.add(key);
+    key.isLocalChange = !isMetadata;
+    if (isFirstSender && key.isLocalChange) {
+      localChanges.add(key);
       return;
     }
     key.repairPending = true;
     repairs.add(key);
-    repairsAt = Math.min(repairsAt, now + (isMetadata ? 0 : sender.delays().among()));
+    repairsAt = Math.min(repairsAt, now + (isMetadata ? 0 : sender.delays().biasedDelay()));
   }
 
   /** Sends a digest soon, because differences are likely. */
@@ -214,15 +214,15 @@ final class ProductSync {
     }
     boolean own = key.repairSent;
     // If several nodes were first at the same time, about one of them keeps that role.
-    if (key.isNews) {
-      isFirst = own || (isFirst && sender.random.nextBoolean());
+    if (key.isLocalChange) {
+      isFirstSender = own || (isFirstSender && sender.random.nextBoolean());
     }
-    news.remove(key);
+    localChanges.remove(key);
     key.repairSent = false;
     key.repairs += own ? 0 : 1;
     key.updatedAt = now;
-    if (cancelRepair(key) && !own && !repairs.isEmpty() && !isTalking(now)) {
-      repairsAt = now + sender.delays().among(); // Another node sends the same repairs.
+    if (cancelRepair(key) && !own && !repairs.isEmpty() && !isInExchange(now)) {
+      repairsAt = now + sender.delays().biasedDelay(); // Another node sends the same repairs.
     }
     return own || ownOrder;
   }
@@ -300,7 +300,7 @@ final class ProductSync {
     for (Item item : different) {
       if (item.lines().isPresent()) {
         compare(item, item.lines().get(), digest, now);
-      } else if (repairs.size() <= leaf) {
+      } else if (repairs.size() <= maxListKeys) {
         answerSum(item, now);
       }
     }
@@ -312,11 +312,11 @@ final class ProductSync {
     boolean waited = answers.containsKey(prefix);
     dropAnswer(prefix);
     if (all || waited) {
-      talkingUntil = now;
+      exchangeUntil = now;
     }
     if (all) {
       trickle.consistent();
-      pulls.equal(keys.sum(), now);
+      pulls.onEqualDigest(keys.sum(), now);
       outOfSync = false;
       firstDigests = 0;
     }
@@ -376,7 +376,7 @@ final class ProductSync {
    * Queues a repair of a key that another node lacks, unless the key was just sent. The delay backs off, because the other node may reject the revision or be unable to store it. A restart of that node resets the backoff.
    */
   private void queueRepair(LocalKey key, boolean hasStarted, long now) {
-    key.isNews = false; // From now on, messages with it may be repairs.
+    key.isLocalChange = false; // From now on, messages with it may be repairs.
     key.repairs = hasStarted ? 0 : key.repairs;
     long arrival = ARRIVAL_DELAYS * sender.delays().delay();
     long pause =
@@ -419,22 +419,22 @@ final class ProductSync {
   }
 
   private boolean isList(HashPrefix prefix) {
-    return keys.sum(prefix).count() <= leaf;
+    return keys.sum(prefix).count() <= maxListKeys;
   }
 
-  private boolean isTalking(long now) {
-    return now < talkingUntil;
+  private boolean isInExchange(long now) {
+    return now < exchangeUntil;
   }
 
   private long answerDelay(long now) {
     ResponseDelays delays = sender.delays();
-    return isTalking(now) ? delays.alone(delays.delay()) : delays.among();
+    return isInExchange(now) ? delays.uniformDelay(delays.delay()) : delays.biasedDelay();
   }
 
   /** Returns the time of the next {@link #run}. */
   long next() {
     long next = Math.min(pulls.next(), Math.min(answersAt, repairsAt));
-    next = news.isEmpty() ? next : Math.min(next, sender.budget.newsAt());
+    next = localChanges.isEmpty() ? next : Math.min(next, sender.budget.nextChangeAt());
     return orders == null ? next : Math.min(next, Math.min(trickle.next(), orders.next()));
   }
 
@@ -448,17 +448,17 @@ final class ProductSync {
       answersAt = Math.min(answersAt, now);
     }
     pulls.run(keys.sum(), now);
-    if (!news.isEmpty() && sender.budget.newsAt() <= now) {
-      LocalKey key = news.iterator().next();
-      news.remove(key);
-      sender.budget.sentNews(now);
+    if (!localChanges.isEmpty() && sender.budget.nextChangeAt() <= now) {
+      LocalKey key = localChanges.iterator().next();
+      localChanges.remove(key);
+      sender.budget.sentChange(now);
       send(key, now);
       return;
     }
     if (Math.min(answersAt, repairsAt) > now) {
       return;
     }
-    long at = sender.nextAttempt(now, isTalking(now));
+    long at = sender.nextAttempt(now, isInExchange(now));
     if (at > now) {
       answersAt = answersAt <= now ? at : answersAt;
       repairsAt = repairsAt <= now ? at : repairsAt;
@@ -541,14 +541,14 @@ final class ProductSync {
 
   private Item item(HashPrefix prefix, boolean list) {
     KeySum sum = keys.sum(prefix);
-    return sum.count() > (list ? leaf : 1)
+    return sum.count() > (list ? maxListKeys : 1)
         ? Item.ofSum(prefix, sum)
         : Item.ofLines(prefix, keys.within(prefix).stream().map(key -> key.line).toList());
   }
 
   /** After a sent message, this node continues the exchange with short delays. */
   private void continueExchange(long now) {
-    talkingUntil = now + 2 * sender.delays().window();
+    exchangeUntil = now + 2 * sender.delays().window();
   }
 
   boolean isOutOfSync() {

@@ -72,13 +72,13 @@ final class PullScheduler {
     // All nodes with fewer keys need a pull, so spread them out. Among the other nodes, one pull is enough.
     at =
         behind
-            ? now + delays.alone(2 * delays.window())
-            : now + 4 * delays.window() + delays.among();
+            ? now + delays.uniformDelay(2 * delays.window())
+            : now + 4 * delays.window() + delays.biasedDelay();
     return true;
   }
 
   /** Handles a digest that is equal to the local data. */
-  void equal(KeySum mine, long now) {
+  void onEqualDigest(KeySum mine, long now) {
     if (at != NEVER && !behind) {
       finish(mine, now);
     }

@@ -27,10 +27,10 @@ record ResponseDelays(
   private static final double DELAYS = 20;
 
   /** Larger clusters use the delays for this number of nodes. */
-  private static final int MOST_NODES = 1_000_000;
+  private static final int MAX_NODES = 1_000_000;
 
   static ResponseDelays of(AntiEntropySettings settings, int nodes, RandomGenerator random) {
-    int known = Math.max(1, Math.min(nodes, MOST_NODES));
+    int known = Math.max(1, Math.min(nodes, MAX_NODES));
     double log = Math.log(known);
     long base = AntiEntropySettings.IMIN.toNanos();
     long delay = (long) (base / DELAYS * (log + 1));
@@ -40,17 +40,17 @@ record ResponseDelays(
   }
 
   /** Returns a delay for a message that many nodes may send: 0 to {@link #window}, mostly long. */
-  long among() {
-    return among(window);
+  long biasedDelay() {
+    return biasedDelay(window);
   }
 
-  /** As {@link #among()} with this maximum. */
-  long among(long length) {
+  /** As {@link #biasedDelay()} with this maximum. */
+  long biasedDelay(long length) {
     return (long) (length / bias * Math.log1p(Math.expm1(bias) * random.nextDouble()));
   }
 
   /** Returns a uniform delay for a message that only this node sends. */
-  long alone(long length) {
+  long uniformDelay(long length) {
     return (long) (length * random.nextDouble());
   }
 }

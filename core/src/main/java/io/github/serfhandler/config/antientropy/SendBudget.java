@@ -3,7 +3,7 @@ package io.github.serfhandler.config.antientropy;
 import io.github.serfhandler.util.RateLimiter;
 
 /**
- * Limits the rate of anti-entropy messages. Not thread-safe. There are three limits: <ul> <li>The node's own messages are at least 1/rate apart. <li>A small token bucket, refilled at the rate, is charged for the messages of all nodes, so that the whole cluster stays within the capacity of gossip. After a long wait, a node may send one message anyway; otherwise one constant sender would block all others. <li>Changes that only this node has are not delayed by the messages of others. After an idle period, a burst of {@link #NEWS_AT_ONCE} is allowed, and then the rate applies. </ul>
+ * Limits the rate of anti-entropy messages. Not thread-safe. There are three limits: <ul> <li>The node's own messages are at least 1/rate apart. <li>A small token bucket, refilled at the rate, is charged for the messages of all nodes, so that the whole cluster stays within the capacity of gossip. After a long wait, a node may send one message anyway; otherwise one constant sender would block all others. <li>Changes that only this node has are not delayed by the messages of others. After an idle period, a burst of {@link #CHANGE_BURST} is allowed, and then the rate applies. </ul>
  */
 final class SendBudget {
   private static final long SECOND = 1_000_000_000L;
@@ -24,7 +24,7 @@ final class SendBudget {
   /**
    * The burst size for local changes, which gossip can carry in its next few rounds.
    */
-  private static final int NEWS_AT_ONCE = 16;
+  private static final int CHANGE_BURST = 16;
 
   private final long gap;
   private final RateLimiter shared;
@@ -37,7 +37,7 @@ final class SendBudget {
     long longAgo = Long.MIN_VALUE / 2;
     this.gap = SECOND / rate;
     this.shared = RateLimiter.every(gap, Math.max(1, rate * BURST), rate * DEBT, longAgo);
-    this.news = RateLimiter.every(gap, NEWS_AT_ONCE, /* maxDebt= */ 0, longAgo);
+    this.news = RateLimiter.every(gap, CHANGE_BURST, /* maxDebt= */ 0, longAgo);
   }
 
   /** Counts a message of another node. */
@@ -57,14 +57,14 @@ final class SendBudget {
   /**
    * Counts the broadcast of a local change, in addition to {@link #sent}.
    */
-  void sentNews(long now) {
+  void sentChange(long now) {
     news.add(1, now);
   }
 
   /**
    * Returns when the next local change may be sent.
    */
-  long newsAt() {
+  long nextChangeAt() {
     return news.readyAt();
   }
 
@@ -88,7 +88,7 @@ final class SendBudget {
       waitingSince = now;
       long together = 2 * gap * delays.nodes();
       long least = Math.max(together, MIN_WAIT + 2 * delays.window());
-      maxWait = least / 2 + delays.alone(least);
+      maxWait = least / 2 + delays.uniformDelay(least);
     } else if (now - waitingSince >= maxWait) {
       return now;
     }

@@ -63,7 +63,7 @@ final class TrickleTimer {
     long half = interval / 2;
     redundant = false;
     fired = false;
-    fireAt = now + half + delays.among(interval - half);
+    fireAt = now + half + delays.biasedDelay(interval - half);
     endAt = now + interval;
   }
 }

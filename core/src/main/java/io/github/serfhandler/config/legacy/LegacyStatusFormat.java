@@ -30,16 +30,16 @@ public final class LegacyStatusFormat {
   /**
    * Returns the legacy query for a subject; see {@link ConfigStatus}.
    */
-  public static String question(String subject) {
-    JsonObject.Builder question = JsonObject.builder();
+  public static String query(String subject) {
+    JsonObject.Builder query = JsonObject.builder();
     int slash = subject.indexOf('/');
     if (!subject.isEmpty()) {
-      question.put("p", slash < 0 ? subject : subject.substring(0, slash));
+      query.put("p", slash < 0 ? subject : subject.substring(0, slash));
     }
     if (slash >= 0) {
-      question.put("k", subject.substring(slash + 1));
+      query.put("k", subject.substring(slash + 1));
     }
-    return question.build().compact();
+    return query.build().compact();
   }
 
   /**
@@ -49,16 +49,16 @@ public final class LegacyStatusFormat {
     return answer.startsWith("error: not a question for a status");
   }
 
-  public static boolean isQuestion(String question) {
-    return question.startsWith("{");
+  public static boolean isQuery(String query) {
+    return query.startsWith("{");
   }
 
   /**
    * Returns the subject of a legacy query.
    */
-  public static String subject(String question) {
+  public static String subject(String query) {
     try {
-      JsonValue json = JsonValue.parse(question);
+      JsonValue json = JsonValue.parse(query);
       String product = json.member("p").map(JsonValue::asText).orElse("");
       return product + json.member("k").map(key -> "/" + key.asText()).orElse("");
     } catch (JsonException e) {

@@ -44,7 +44,7 @@ public final class CatalogMetadata implements UnaryOperator<Catalog> {
     PublishedMetadata next = latest;
     if (next != published) {
       published = next;
-      described.forget();
+      described.invalidate();
     } else if (catalog == ofTags) {
       return complete;
     }

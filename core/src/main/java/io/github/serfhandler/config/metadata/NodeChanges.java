@@ -30,7 +30,7 @@ final class NodeChanges {
   /**
    * Clears the cache, for use when the function would give different results.
    */
-  void forget() {
+  void invalidate() {
     known = new IdentityHashMap<>();
   }
 }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  * @param node the name of the node
  * @param service the name of the service
- * @param instances the metadata by {@link #place}
+ * @param instances the metadata by {@link #instanceId}
  */
 public record NodeMetadata(
     String node, String service, SortedMap<String, InstanceMetadata> instances) {
@@ -53,7 +53,7 @@ public record NodeMetadata(
   /**
    * Returns the identifier of an instance on its node: its port, or {@code ADDRESS:PORT} as in the {@code svc} tag.
    */
-  public static String place(@Nullable InetAddress addr, int port) {
+  public static String instanceId(@Nullable InetAddress addr, int port) {
     if (addr == null) {
       return Integer.toString(port);
     }
@@ -95,7 +95,7 @@ public record NodeMetadata(
    */
   public JsonObject content() {
     JsonObject.Builder places = JsonObject.builder();
-    instances.forEach((place, instance) -> places.put(place, instance.content()));
+    instances.forEach((instanceId, instance) -> places.put(instanceId, instance.content()));
     return JsonObject.builder()
         .put("node", node)
         .put("service", service)

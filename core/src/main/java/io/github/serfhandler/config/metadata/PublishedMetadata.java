@@ -81,10 +81,10 @@ public final class PublishedMetadata {
     }
     // The mass-loss guard does not remember whether an address was the service's own.
     InstanceMetadata found =
-        node.instances().get(NodeMetadata.place(instance.addr(), instance.port()));
+        node.instances().get(NodeMetadata.instanceId(instance.addr(), instance.port()));
     return found != null || instance.source().addr() != null
         ? found
-        : node.instances().get(NodeMetadata.place(null, instance.port()));
+        : node.instances().get(NodeMetadata.instanceId(null, instance.port()));
   }
 
   /** Returns what all instances of a service have in common. */
@@ -93,7 +93,7 @@ public final class PublishedMetadata {
   }
 
   /**
-   * Returns the metadata that a node has published for its instances of a service, by {@link NodeMetadata#place}.
+   * Returns the metadata that a node has published for its instances of a service, by {@link NodeMetadata#instanceId}.
    */
   public SortedMap<String, InstanceMetadata> ofNode(String product, String service, String node) {
     NodeMetadata found = own.getOrDefault(name(product, service), Map.of()).get(node);

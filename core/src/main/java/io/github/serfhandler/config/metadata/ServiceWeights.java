@@ -19,9 +19,9 @@ final class ServiceWeights {
    * The aggregated weights of a service's instances. Immutable.
    * @param isRegistered whether any application has registered weights
    * @param max the largest weight
-   * @param isNoneLeft whether all instances currently have weight 0
+   * @param isAllZero whether all instances currently have weight 0
    */
-  private record Total(boolean isRegistered, int max, boolean isNoneLeft) {
+  private record Total(boolean isRegistered, int max, boolean isAllZero) {
     static Total of(ServiceRegistration one) {
       Weights weights = ServiceWeights.of(one);
       return new Total(
@@ -32,7 +32,7 @@ final class ServiceWeights {
       return new Total(
           isRegistered || other.isRegistered,
           Math.max(max, other.max),
-          isNoneLeft && other.isNoneLeft);
+          isAllZero && other.isAllZero);
     }
   }
 
@@ -50,7 +50,7 @@ final class ServiceWeights {
     Map<String, Map<String, Total>> next = totals(nodes);
     if (!next.equals(totals)) {
       totals = next;
-      weighed.forget();
+      weighed.invalidate();
     }
     if (!next.isEmpty()) {
       weighed.apply(nodes);
@@ -99,7 +99,7 @@ final class ServiceWeights {
     }
     Weights weights = of(one);
     // If all weights are 0, an instance with a warning still gets traffic, because it is healthy.
-    int share = total.isNoneLeft() && weights.passing() > 0 ? 1 : weights.now(one.metadata());
+    int share = total.isAllZero() && weights.passing() > 0 ? 1 : weights.now(one.metadata());
     return one.with(one.metadata().with(weights)).withWeight(scaled(share, total.max()));
   }
 

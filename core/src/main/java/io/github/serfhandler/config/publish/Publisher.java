@@ -15,7 +15,7 @@ import java.util.List;
  */
 public final class Publisher {
   /** The kinds of messages for an update, the smallest first. */
-  public enum Way {
+  public enum Transport {
     /** A user event, never coalesced. */
     EVENT,
     /**
@@ -32,7 +32,7 @@ public final class Publisher {
    * @param name name of the event or query
    * @param room maximum size of the payload in bytes
    */
-  public record Message(Way way, String name, Payload payload, int room) {}
+  public record Message(Transport way, String name, Payload payload, int room) {}
 
   /**
    * Limits for the length of messages. Serf counts its own encoding together with name and payload;
@@ -125,11 +125,11 @@ public final class Publisher {
     for (Authorship author : update.authorship().shorterForms()) {
       Payload event = Payload.of(ConfigMessage.of(update.with(author), true, fromStore));
       if (event.size() <= eventRoom) {
-        return new Message(Way.EVENT, name, event, eventRoom);
+        return new Message(Transport.EVENT, name, event, eventRoom);
       }
       query = Payload.of(ConfigMessage.of(update.with(author), false, fromStore));
       if (query.size() <= queryRoom) {
-        return new Message(Way.QUERY, name, query, queryRoom);
+        return new Message(Transport.QUERY, name, query, queryRoom);
       }
     }
     if (servesPeers && update.content().isPresent()) {
@@ -143,7 +143,7 @@ public final class Publisher {
                     new Announcement(
                         update.key(), update.version(), size, update.signature(), node, author)));
         if (payload.size() <= room || author.equals(Authorship.UNKNOWN)) {
-          return new Message(Way.ANNOUNCED, announced, payload, room);
+          return new Message(Transport.ANNOUNCED, announced, payload, room);
         }
       }
     }

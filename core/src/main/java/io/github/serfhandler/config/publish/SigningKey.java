@@ -113,17 +113,17 @@ public final class SigningKey {
 
   /**
    * Returns the signature for a staged, unpublished version.
-   * @param turn the nodes that may stage the version; see {@link Trust#checkTurn}
+   * @param batchScope the nodes that may stage the version; see {@link Trust#checkTurn}
    */
-  public String signTurn(Key place, Version version, String turn) {
-    return sign(place, version, turn);
+  public String signBatch(Key configKey, Version version, String batchScope) {
+    return sign(configKey, version, batchScope);
   }
 
-  private String sign(Key place, Version version, String turn) {
+  private String sign(Key configKey, Version version, String batchScope) {
     try {
       Signature signer = Signature.getInstance("Ed25519");
       signer.initSign(key);
-      signer.update(SignatureFormat.signedBytes(fleet, place, version, turn));
+      signer.update(SignatureFormat.signedBytes(fleet, configKey, version, batchScope));
       return SignatureFormat.format(fleet, signer.sign());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("cannot sign with the key " + name, e);

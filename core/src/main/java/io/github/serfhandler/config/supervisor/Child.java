@@ -39,7 +39,7 @@ public final class Child {
   /**
    * The program's descendants, collected before their parent exits because they cannot be found afterwards.
    */
-  private final Set<ProcessHandle> family = ConcurrentHashMap.newKeySet();
+  private final Set<ProcessHandle> knownDescendants = ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable Process process;
 
@@ -95,7 +95,7 @@ public final class Child {
    */
   synchronized void start(ProcessBuilder builder) {
     try {
-      process = isEnding() ? process : builder.start();
+      process = isShuttingDown() ? process : builder.start();
       isStopped = false;
     } catch (IOException e) {
       throw command.failure(
@@ -112,7 +112,7 @@ public final class Child {
   /**
    * Returns whether a signal has requested shutdown, after which no process is started.
    */
-  boolean isEnding() {
+  boolean isShuttingDown() {
     return endSignal != 0;
   }
 
@@ -140,7 +140,7 @@ public final class Child {
    * Returns the exit status. If a signal has requested shutdown, first stops the program and its descendants.
    */
   int finish() throws InterruptedException {
-    if (isEnding()) {
+    if (isShuttingDown()) {
       stop();
     }
     return status();
@@ -150,7 +150,7 @@ public final class Child {
   public void relayed(String signal) {
     boolean isFromTerminal = false;
     if (signal.equals("INT") && isInForeground()) {
-      noteEnd(signal);
+      noteShutdownSignal(signal);
       pause();
       isFromTerminal = System.nanoTime() - interruptedAt < 2 * SAME_SIGNAL.toNanos();
     }
@@ -167,7 +167,7 @@ public final class Child {
     }
     if (signal.equals("INT") || signal.equals("TERM")) {
       pause();
-      if (!isEnding()) {
+      if (!isShuttingDown()) {
         forward(signal, /* isFromTerminal= */ false);
       }
     }
@@ -179,21 +179,21 @@ public final class Child {
   }
 
   private synchronized void forward(String signal, boolean isFromTerminal) {
-    noteEnd(signal);
+    noteShutdownSignal(signal);
     // The terminal has already sent the signal to the program, and a second Ctrl-C often means "exit immediately".
     if (!isFromTerminal) {
       send(signal);
     }
   }
 
-  private synchronized void noteEnd(String signal) {
+  private synchronized void noteShutdownSignal(String signal) {
     // A running program decides what SIGHUP and SIGQUIT mean.
     if (signal.equals("TERM")
         || signal.equals("INT")
         || (signal.equals("HUP") && process == null)
         || (signal.equals("QUIT") && (isStopped || !isRunning()))) {
       endSignal = ENDING.getOrDefault(signal, 0);
-      findFamily();
+      collectDescendants();
     }
   }
 
@@ -233,22 +233,22 @@ public final class Child {
   void stop() throws InterruptedException {
     isStopped = true;
     long end = System.nanoTime() + killTimeout.toNanos();
-    findFamily();
+    collectDescendants();
     send("TERM");
     while (isRunning() && System.nanoTime() - end < 0) {
       await(Duration.ofMillis(5 * POLL_MILLIS));
-      findFamily();
+      collectDescendants();
     }
     if (!isRunning()) {
-      family.forEach(ProcessHandle::destroy);
+      knownDescendants.forEach(ProcessHandle::destroy);
     }
     if (!awaitAll(end)) {
       log.accept(
           "%s, or what it has started, still runs %s s after SIGTERM; sending SIGKILL. If it needs longer, raise --kill-timeout"
               .formatted(command, killTimeout.toMillis() / 1000.0));
-      findFamily();
+      collectDescendants();
       Optional.ofNullable(process).ifPresent(Process::destroyForcibly);
-      family.forEach(ProcessHandle::destroyForcibly);
+      knownDescendants.forEach(ProcessHandle::destroyForcibly);
       boolean unused = awaitAll(System.nanoTime() + AFTER_KILL.toNanos());
     }
     Process now = process;
@@ -260,8 +260,8 @@ public final class Child {
   private boolean awaitAll(long end) throws InterruptedException {
     while (true) {
       // A zombie counts as alive, and stays if the first process of a container does not reap it.
-      family.removeIf(one -> !one.isAlive() || isZombie(one));
-      if (family.isEmpty() && !isRunning()) {
+      knownDescendants.removeIf(one -> !one.isAlive() || isZombie(one));
+      if (knownDescendants.isEmpty() && !isRunning()) {
         return true;
       } else if (System.nanoTime() - end >= 0) {
         return false;
@@ -270,10 +270,10 @@ public final class Child {
     }
   }
 
-  private void findFamily() {
+  private void collectDescendants() {
     Process now = process;
     if (now != null && now.isAlive()) {
-      now.descendants().forEach(family::add);
+      now.descendants().forEach(knownDescendants::add);
     }
   }
 

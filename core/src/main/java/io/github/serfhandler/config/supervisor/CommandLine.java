@@ -39,7 +39,7 @@ public final class CommandLine {
    */
   public CommandLine(List<String> argv) throws IOException, InterruptedException {
     this.name = argv.get(0);
-    this.argv = typed(argv);
+    this.argv = rawArguments(argv);
     this.environment = Launcher.environment();
     ProgramRunner.removeSecrets(environment);
     Optional<Path> unused = find();
@@ -191,7 +191,7 @@ public final class CommandLine {
   /**
    * Returns the raw bytes of the arguments, since Java's decoding may be lossy.
    */
-  private static List<String> typed(List<String> argv) throws IOException {
+  private static List<String> rawArguments(List<String> argv) throws IOException {
     List<String> all =
         List.of(Files.readString(Path.of("/proc/self/cmdline"), ISO_8859_1).split("\0", -1));
     int first = all.size() - 1 - argv.size();

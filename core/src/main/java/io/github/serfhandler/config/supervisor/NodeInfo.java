@@ -22,25 +22,25 @@ import java.util.stream.Collectors;
 /**
  * The information about this node that the daemon provides to the {@code run} command, in the file {@value #FILE}. Immutable.
  * @param slots this node's time slot for each product, in millionths of a {@code spread}
- * @param turns the keys that currently have a rolling update in progress
- * @param own the services that this node runs, as {@code PRODUCT/SERVICE}
+ * @param rollingKeys the keys that currently have a rolling update in progress
+ * @param localServices the services that this node runs, as {@code PRODUCT/SERVICE}
  */
-record NodeInfo(Map<String, Long> slots, Set<String> turns, Set<String> own) {
+record NodeInfo(Map<String, Long> slots, Set<String> rollingKeys, Set<String> localServices) {
   static final String FILE = "run.json";
 
-  private static final long WHOLE = 1_000_000;
+  private static final long SLOT_SCALE = 1_000_000;
 
-  static NodeInfo of(Snapshot snapshot, Set<String> turns) {
+  static NodeInfo of(Snapshot snapshot, Set<String> rollingKeys) {
     Map<String, Long> slots = new TreeMap<>();
     for (String product : snapshot.subscription().products()) {
-      slots.put(product, TimeSlot.of(Duration.ofNanos(WHOLE), snapshot, Set.of(product)).toNanos());
+      slots.put(product, TimeSlot.of(Duration.ofNanos(SLOT_SCALE), snapshot, Set.of(product)).toNanos());
     }
-    Set<String> own = new TreeSet<>();
+    Set<String> localServices = new TreeSet<>();
     snapshot
         .node(snapshot.self())
         .ifPresent(
-            node -> node.services().forEach(one -> own.add(one.product() + "/" + one.service())));
-    return new NodeInfo(slots, new TreeSet<>(turns), own);
+            node -> node.services().forEach(one -> localServices.add(one.product() + "/" + one.service())));
+    return new NodeInfo(slots, new TreeSet<>(rollingKeys), localServices);
   }
 
   /**
@@ -48,7 +48,7 @@ record NodeInfo(Map<String, Long> slots, Set<String> turns, Set<String> own) {
    */
   Optional<Duration> slot(String product, Duration spread) {
     return Optional.ofNullable(slots.get(product))
-        .map(part -> spread.multipliedBy(part).dividedBy(WHOLE));
+        .map(part -> spread.multipliedBy(part).dividedBy(SLOT_SCALE));
   }
 
   String text() {
@@ -56,8 +56,8 @@ record NodeInfo(Map<String, Long> slots, Set<String> turns, Set<String> own) {
     slots.forEach(parts::put);
     return JsonObject.builder()
             .put("slots", parts.build())
-            .put("turns", JsonArray.ofTexts(List.copyOf(turns)))
-            .put("own", JsonArray.ofTexts(List.copyOf(own)))
+            .put("turns", JsonArray.ofTexts(List.copyOf(rollingKeys)))
+            .put("own", JsonArray.ofTexts(List.copyOf(localServices)))
             .build()
             .indented()
         + "\n";

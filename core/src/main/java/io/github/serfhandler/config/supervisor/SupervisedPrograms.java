@@ -47,8 +47,8 @@ public final class SupervisedPrograms implements KeyReaders {
   private final Path confDir;
   private final Path folder;
   private final FileStore store;
-  private final StateFile placeFile;
-  private final Set<String> turns = new HashSet<>();
+  private final StateFile nodeInfoFile;
+  private final Set<String> rollingKeys = new HashSet<>();
   private Map<Path, Report> reports = Map.of();
   private long readAt = System.nanoTime() - CACHE_NANOS;
   private @Nullable Snapshot snapshot;
@@ -61,7 +61,7 @@ public final class SupervisedPrograms implements KeyReaders {
     this.confDir = confDir;
     this.folder = confDir.resolve(StateFile.FOLDER).resolve(Report.FOLDER);
     this.store = store;
-    this.placeFile = new StateFile(store, confDir, NodeInfo.FILE, log);
+    this.nodeInfoFile = new StateFile(store, confDir, NodeInfo.FILE, log);
   }
 
   /**
@@ -80,14 +80,14 @@ public final class SupervisedPrograms implements KeyReaders {
     if (!folder.toFile().exists()) {
       isWritten = false;
     } else if (!isWritten && snapshot != null) {
-      placeFile.writeUnsynced(NodeInfo.of(snapshot, turns).text());
+      nodeInfoFile.writeUnsynced(NodeInfo.of(snapshot, rollingKeys).text());
       isWritten = true;
     }
   }
 
   @Override
   public synchronized void takesTurns(String key, boolean takes) {
-    isWritten &= !(takes ? turns.add(key) : turns.remove(key));
+    isWritten &= !(takes ? rollingKeys.add(key) : rollingKeys.remove(key));
     writeStatus();
   }
 
@@ -103,7 +103,7 @@ public final class SupervisedPrograms implements KeyReaders {
     Progress progress = Progress.DONE;
     for (Report report : all) {
       if (!Objects.equals(report.versions().get(key), number)) {
-        progress = progress.and(Progress.underWay(report.program() + " does not have it yet"));
+        progress = progress.and(Progress.inProgress(report.program() + " does not have it yet"));
       } else if (!report.reason().isEmpty()) {
         Progress.Stage stage =
             report.isFailure() ? Progress.Stage.FAILED : Progress.Stage.UNDER_WAY;

@@ -117,16 +117,16 @@ public final class Supervisor {
       return child.run(files.values().variables(), pid -> {});
     }
     try (report) {
-      for (refresh(); values == null && !child.isEnding(); refresh()) {
-        tell(problem, /* isFailure= */ false);
+      for (refresh(); values == null && !child.isShuttingDown(); refresh()) {
+        writeReport(problem, /* isFailure= */ false);
         child.await(POLL);
       }
       if (values != null) {
         child.command().warnOfLimits(values.variables(), log);
       }
-      while (!child.isEnding()) {
+      while (!child.isShuttingDown()) {
         Values given = start();
-        if (!follow(given) && !awaitReturn(given)) {
+        if (!watch(given) && !awaitRollback(given)) {
           break;
         }
         isForChange = true;
@@ -186,13 +186,13 @@ public final class Supervisor {
 
   private Values start() throws InterruptedException {
     Values given = Objects.requireNonNull(values);
-    tell(child.command() + " starts", /* isFailure= */ false);
+    writeReport(child.command() + " starts", /* isFailure= */ false);
     isForChange |= report.followsFailure();
     startedAt = System.nanoTime();
     try {
       child.start(child.command().builder(given.variables()));
     } catch (StartException e) {
-      tell(String.valueOf(e.getMessage()), isForChange);
+      writeReport(String.valueOf(e.getMessage()), isForChange);
       throw e;
     }
     return given;
@@ -201,22 +201,22 @@ public final class Supervisor {
   /**
    * Watches the values until the program exits; returns true if it was stopped for a restart.
    */
-  private boolean follow(Values given) throws InterruptedException {
+  private boolean watch(Values given) throws InterruptedException {
     RestartPlan plan = new RestartPlan(given);
     for (child.await(POLL); child.isRunning(); child.await(POLL)) {
       refresh();
       Values now = Objects.requireNonNull(values);
-      Optional<NodeInfo> place = NodeInfo.read(store, confDir);
-      Predicate<ServiceName> counts =
+      Optional<NodeInfo> nodeInfo = NodeInfo.read(store, confDir);
+      Predicate<ServiceName> isRelevant =
           name ->
               options.services().isPresent()
-                  || place.filter(known -> !known.own().contains(name.toString())).isPresent();
-      if (plan.isDue(now, counts, slot(place), System.nanoTime())
-          && !child.isEnding()
+                  || nodeInfo.filter(known -> !known.localServices().contains(name.toString())).isPresent();
+      if (plan.isDue(now, isRelevant, slot(nodeInfo), System.nanoTime())
+          && !child.isShuttingDown()
           && (options.signal().isPresent() || canRestart(now))) {
         if (options.signal().isEmpty()) {
           log.accept(plan.reason() + "; restarting " + child.command());
-          tell(child.command() + " restarts", /* isFailure= */ false);
+          writeReport(child.command() + " restarts", /* isFailure= */ false);
           child.stop();
           refresh();
           return true;
@@ -231,11 +231,11 @@ public final class Supervisor {
       }
       if (!problem.isEmpty()) {
         // A deleted key is reported as done, so that the command that deleted it does not wait.
-        tell(isMissing ? "" : problem, !isMissing);
+        writeReport(isMissing ? "" : problem, !isMissing);
       } else if (!plan.reason().isEmpty()) {
-        tell(child.command() + " waits for its time to restart", /* isFailure= */ false);
+        writeReport(child.command() + " waits for its time to restart", /* isFailure= */ false);
       } else {
-        tell(
+        writeReport(
             System.nanoTime() - startedAt < SETTLE_NANOS ? child.command() + " starts" : "",
             /* isFailure= */ false);
       }
@@ -243,41 +243,41 @@ public final class Supervisor {
     return false;
   }
 
-  private Duration slot(Optional<NodeInfo> place) {
-    return isInTurns(place)
+  private Duration slot(Optional<NodeInfo> nodeInfo) {
+    return isInRollingUpdate(nodeInfo)
         ? Duration.ZERO
-        : place.flatMap(known -> known.slot(files.product(), options.spread())).orElse(randomSlot);
+        : nodeInfo.flatMap(known -> known.slot(files.product(), options.spread())).orElse(randomSlot);
   }
 
-  private boolean isInTurns(Optional<NodeInfo> place) {
-    return place.isPresent()
-        && files.keys().stream().anyMatch(key -> place.get().turns().contains(key.toString()));
+  private boolean isInRollingUpdate(Optional<NodeInfo> nodeInfo) {
+    return nodeInfo.isPresent()
+        && files.keys().stream().anyMatch(key -> nodeInfo.get().rollingKeys().contains(key.toString()));
   }
 
   /**
    * Reports the program's exit and, if it failed during a rolling update, waits for the rollback. Returns true if the values have changed since.
    */
-  private boolean awaitReturn(Values given) throws InterruptedException {
+  private boolean awaitRollback(Values given) throws InterruptedException {
     long endedAt = System.nanoTime();
-    boolean isOnTrial = isInTurns(NodeInfo.read(store, confDir));
-    if (child.isEnding()
+    boolean isStaged = isInRollingUpdate(NodeInfo.read(store, confDir));
+    if (child.isShuttingDown()
         || child.status() == 0
-        || !(isOnTrial || (isForChange && endedAt - startedAt < BLAME_NANOS))) {
-      tell("", /* isFailure= */ false);
+        || !(isStaged || (isForChange && endedAt - startedAt < BLAME_NANOS))) {
+      writeReport("", /* isFailure= */ false);
       return false;
     }
     String failure = "%s has ended with status %d".formatted(child.command(), child.status());
     log.accept(
         failure
-            + (isOnTrial
+            + (isStaged
                 ? "; waiting for the rollout to take the version back"
                 : " after a change; to go back: serf-handler config rollback "
                     + (options.keys().get(0) instanceof Key key ? key : "PRODUCT KEY")));
-    tell(failure, /* isFailure= */ true);
-    while (isOnTrial && !child.isEnding() && System.nanoTime() - endedAt < BLAME_NANOS) {
+    writeReport(failure, /* isFailure= */ true);
+    while (isStaged && !child.isShuttingDown() && System.nanoTime() - endedAt < BLAME_NANOS) {
       child.await(POLL);
       // Read this before refreshing the values, so that no change is missed.
-      isOnTrial = isInTurns(NodeInfo.read(store, confDir));
+      isStaged = isInRollingUpdate(NodeInfo.read(store, confDir));
       refresh();
       if (!Objects.requireNonNull(values).config().equals(given.config())) {
         return true;
@@ -286,7 +286,7 @@ public final class Supervisor {
     return false;
   }
 
-  private void tell(String reason, boolean isFailure) throws InterruptedException {
+  private void writeReport(String reason, boolean isFailure) throws InterruptedException {
     report.write(new Report(child.command().toString(), files.versions(), reason, isFailure));
   }
 }

@@ -45,7 +45,7 @@ record Values(Map<String, String> config, SortedMap<ServiceName, List<Instance>>
   /**
    * Returns the first service that matches {@code counts} and has an instance which {@code other} lacks.
    */
-  Optional<ServiceName> beyond(Values other, Predicate<ServiceName> counts) {
+  Optional<ServiceName> firstWithExtraInstance(Values other, Predicate<ServiceName> counts) {
     return services.entrySet().stream()
         .filter(one -> counts.test(one.getKey()))
         .filter(

@@ -35,7 +35,7 @@ final class ConfigProblems {
   private static final int MAX_REASONS = 20;
 
   private static final int MAX_UNSENT = 1000;
-  private static final long DISTRUST_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long UNTRUSTED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /**
    * A fault of one or more keys of a product. Immutable.
@@ -77,7 +77,7 @@ final class ConfigProblems {
   /**
    * Why the comparison with another node failed, by product.
    */
-  private final Map<String, String> incomparable = new ConcurrentHashMap<>();
+  private final Map<String, String> comparisonFailures = new ConcurrentHashMap<>();
 
   /**
    * Why a version cannot be sent to the nodes that lack it, by key.
@@ -176,7 +176,7 @@ final class ConfigProblems {
 
   /** Sets why a product cannot be compared with another node; empty if it can. */
   void compared(String product, String problem) {
-    set(incomparable, product, problem);
+    set(comparisonFailures, product, problem);
   }
 
   /**
@@ -207,7 +207,7 @@ final class ConfigProblems {
    * Clears a product's sync problems, because it matches another node or this node has left it.
    */
   void forget(String product) {
-    incomparable.remove(product);
+    comparisonFailures.remove(product);
     unsent.keySet().removeIf(key -> key.product().equals(product));
   }
 
@@ -241,7 +241,7 @@ final class ConfigProblems {
         found.add(of(ProblemCode.CONFIG_UNREADABLE, product, "is unreadable", reason));
       }
     }
-    incomparable.forEach(
+    comparisonFailures.forEach(
         (product, reason) ->
             found.add(
                 index.keys(product).isEmpty()
@@ -292,7 +292,7 @@ final class ConfigProblems {
       distrustedAt = now;
     }
     return distrusted
-        .filter(one -> now - distrustedAt < DISTRUST_NANOS)
+        .filter(one -> now - distrustedAt < UNTRUSTED_NANOS)
         .map(
             one ->
                 Problem.warning(

@@ -67,9 +67,9 @@ public final class ConfigSync
    */
   private static final int MAX_DIGEST_BYTES = 2 << 20;
 
-  private static final Duration REFRESH = Duration.ofSeconds(5);
-  private static final Duration COUNT = Duration.ofMinutes(1);
-  private static final Duration END = Duration.ofSeconds(4);
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration KEY_COUNT_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
   private static final int MAX_LOGGED_ONCE = 1000;
 
   /** Work for the thread {@code config-sync}. */
@@ -80,7 +80,7 @@ public final class ConfigSync
   private final Replica replica;
   private final SerfClient client;
   private final ConfigIndex index;
-  private final AntiEntropy convergence;
+  private final AntiEntropy antiEntropy;
   private final Network network;
   private final @Nullable PeerFetcher fetcher;
   private final @Nullable PeerServer server;
@@ -97,7 +97,7 @@ public final class ConfigSync
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile boolean closing;
   private volatile boolean refreshNow = true;
-  private volatile boolean agentAnswers;
+  private volatile boolean isSerfAvailable;
 
   /**
    * A copy of {@link AntiEntropy#outOfSync} that may be a few seconds old.
@@ -154,7 +154,7 @@ public final class ConfigSync
             : new PeerServer(settings.listen().get(), secret, replica, index, log);
     this.network = new Network(settings.limits());
     int payload = settings.limits().roomInEvent(ConfigEvent.DIGEST.wireName());
-    this.convergence =
+    this.antiEntropy =
         new AntiEntropy(
             new AntiEntropySettings(
                 settings.digestMax(),
@@ -172,13 +172,13 @@ public final class ConfigSync
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    agentAnswers = false;
+    isSerfAvailable = false;
     healing.lost();
   }
 
   @Override
   public void passed(PassResult result) {
-    agentAnswers = true;
+    isSerfAvailable = true;
     int alive = 0;
     Member self = null;
     for (Member member : result.members()) {
@@ -195,7 +195,7 @@ public final class ConfigSync
           server == null ? "" : Integer.toString(server.address().getPort()));
     }
     worker.start("config-sync", this::step, log);
-    enqueue(() -> follow(result.snapshot(), local, nodes, healed));
+    enqueue(() -> onPass(result.snapshot(), local, nodes, healed));
   }
 
   // Called by the threads that receive messages and updates.
@@ -207,7 +207,7 @@ public final class ConfigSync
           if (replica.shared().contains(key.product())) {
             // A forked handler or a command may already have stored the update.
             refresh(key);
-            convergence.updateReceived(key.product(), key.name(), version, nanoTime.getAsLong());
+            antiEntropy.updateReceived(key.product(), key.name(), version, nanoTime.getAsLong());
           }
         });
   }
@@ -245,7 +245,7 @@ public final class ConfigSync
         && enqueue(
             () -> {
               digestBytes.addAndGet(-payload.length);
-              convergence.digestReceived(payload, nanoTime.getAsLong());
+              antiEntropy.digestReceived(payload, nanoTime.getAsLong());
             })) {
       return;
     }
@@ -254,7 +254,7 @@ public final class ConfigSync
 
   @Override
   public void requireSendable(Update update) {
-    Publisher.Message unused = network.ofStores.messageOf(update, snapshot.self(), server != null);
+    Publisher.Message unused = network.sourcePublisher.messageOf(update, snapshot.self(), server != null);
   }
 
   @Override
@@ -265,7 +265,7 @@ public final class ConfigSync
             refreshAll(nanoTime.getAsLong());
           }
           refresh(key);
-          convergence.broadcast(key.product(), key.name(), nanoTime.getAsLong());
+          antiEntropy.broadcast(key.product(), key.name(), nanoTime.getAsLong());
         });
   }
 
@@ -297,12 +297,12 @@ public final class ConfigSync
     for (int i = 0; i < MAX_QUEUE && !isDue && !queue.isEmpty(); i++) {
       handle(queue.remove());
       // A constant stream of local changes must not delay the messages to other nodes.
-      isDue = convergence.nextDeadline() <= nanoTime.getAsLong();
+      isDue = antiEntropy.nextDeadline() <= nanoTime.getAsLong();
     }
     long now = nanoTime.getAsLong();
     if (refreshNow || now - nextRefresh >= 0) {
       refreshAll(now);
-      if (agentAnswers) {
+      if (isSerfAvailable) {
         Set<String> used = new HashSet<>(replica.withKept(snapshot.subscription().products()));
         outOfSync.forEach(
             (product, isOutOfSync) -> {
@@ -313,13 +313,13 @@ public final class ConfigSync
         leftProducts.check(snapshot, used, now);
         subscribe(now); // The check may have removed the files of a product.
       } else {
-        leftProducts.pause();
+        leftProducts.restartDelay();
       }
-      nextRefresh = nanoTime.getAsLong() + REFRESH.toNanos();
+      nextRefresh = nanoTime.getAsLong() + REFRESH_INTERVAL.toNanos();
     }
-    convergence.run(nanoTime.getAsLong());
+    antiEntropy.run(nanoTime.getAsLong());
     now = nanoTime.getAsLong();
-    return queue.isEmpty() ? Math.min(nextRefresh - now, convergence.nextDeadline() - now) : 0;
+    return queue.isEmpty() ? Math.min(nextRefresh - now, antiEntropy.nextDeadline() - now) : 0;
   }
 
   /**
@@ -334,17 +334,17 @@ public final class ConfigSync
     }
   }
 
-  private void follow(Snapshot current, @Nullable Member self, int nodes, boolean healed)
+  private void onPass(Snapshot current, @Nullable Member self, int nodes, boolean healed)
       throws InterruptedException {
     long now = nanoTime.getAsLong();
-    convergence.fleet(nodes);
+    antiEntropy.clusterSize(nodes);
     snapshot = current;
     subscribe(now);
     if (healed) {
       if (refreshNow) { // Otherwise the first digest would report an empty directory.
         refreshAll(now);
       }
-      convergence.compareSoon(now);
+      antiEntropy.compareSoon(now);
     }
     // Announce the port last, because other nodes may connect immediately.
     if (server != null && self != null) {
@@ -360,7 +360,7 @@ public final class ConfigSync
     if (!all.equals(before)) {
       before.stream().filter(product -> !all.contains(product)).forEach(faults::forget);
       replica.share(all);
-      convergence.subscribe(all, now);
+      antiEntropy.subscribe(all, now);
       refreshNow = true;
     }
   }
@@ -381,7 +381,7 @@ public final class ConfigSync
       log.log(loggedProblems.contains(problem) ? Level.DEBUG : Level.WARNING, problem);
     }
     loggedProblems = found;
-    outOfSync = convergence.outOfSync();
+    outOfSync = antiEntropy.outOfSync();
     outOfSync.forEach(
         (product, isOutOfSync) -> {
           if (!isOutOfSync) {
@@ -389,7 +389,7 @@ public final class ConfigSync
           }
         });
     if (now - nextCount >= 0) {
-      nextCount = now + COUNT.toNanos();
+      nextCount = now + KEY_COUNT_INTERVAL.toNanos();
       try {
         faults.limit(replica.store().limit().warning());
       } catch (StoreException e) {
@@ -461,10 +461,10 @@ public final class ConfigSync
     String key = change.key().name();
     Optional<Version> revision = change.now().flatMap(KeyState::version);
     if (revision.isPresent()) {
-      convergence.stored(product, key, revision.get(), now);
-      convergence.ordered(product, key, revision.get(), order(change.now()), now);
+      antiEntropy.stored(product, key, revision.get(), now);
+      antiEntropy.storedOrder(product, key, revision.get(), order(change.now()), now);
     } else {
-      convergence.removed(product, key, now);
+      antiEntropy.removed(product, key, now);
       replica.removed(change.key());
     }
     Optional<Version> before = written(change.before());
@@ -485,8 +485,8 @@ public final class ConfigSync
     Optional<Drift> drift = change.now().flatMap(KeyState::drift);
     faults.changed(change.key(), change.now());
     Optional<Drift> earlier = change.before().flatMap(KeyState::drift);
-    boolean wasTrying = earlier.equals(Optional.of(Drift.TRYING)) && drift.isEmpty();
-    if (change.now().isPresent() && !drift.equals(earlier) && !wasTrying) {
+    boolean wasStaged = earlier.equals(Optional.of(Drift.TRYING)) && drift.isEmpty();
+    if (change.now().isPresent() && !drift.equals(earlier) && !wasStaged) {
       logDrift(product + " " + key, product + "/" + key + ".json", drift);
     }
   }
@@ -543,13 +543,13 @@ public final class ConfigSync
    */
   private final class Network implements GossipNetwork {
     private final Publisher publisher;
-    private final Publisher ofStores;
+    private final Publisher sourcePublisher;
     private final Set<String> loggedOnce = new HashSet<>();
     private boolean failing;
 
     Network(Publisher.Limits limits) {
       this.publisher = new Publisher(client, limits);
-      this.ofStores = new Publisher(client, limits, true);
+      this.sourcePublisher = new Publisher(client, limits, true);
     }
 
     @Override
@@ -561,17 +561,17 @@ public final class ConfigSync
     public void repair(String product, String key) {
       attempt(
           () -> {
-            Key place = new Key(product, key);
-            Optional<Update> update = replica.newest(place);
+            Key configKey = new Key(product, key);
+            Optional<Update> update = replica.newest(configKey);
             if (update.isPresent()) {
-              boolean fromStore = replica.store().history(place).get(0).isFromStore();
-              Publisher used = fromStore ? ofStores : publisher;
+              boolean fromStore = replica.store().history(configKey).get(0).isFromStore();
+              Publisher used = fromStore ? sourcePublisher : publisher;
               try {
-                Publisher.Way way = used.send(update.get(), snapshot.self(), tag.isOwn()).way();
+                Publisher.Transport way = used.send(update.get(), snapshot.self(), tag.isOwn()).way();
                 log.log(Level.DEBUG, update.get() + " sent: " + way);
-                faults.sent(place, "");
+                faults.sent(configKey, "");
               } catch (TooLongException e) {
-                faults.sent(place, String.valueOf(e.getMessage()));
+                faults.sent(configKey, String.valueOf(e.getMessage()));
                 throw e;
               }
             }
@@ -642,7 +642,7 @@ public final class ConfigSync
     }
     worker.signal();
     try {
-      boolean unused = !worker.isStarted() || ended.await(END.toMillis(), TimeUnit.MILLISECONDS);
+      boolean unused = !worker.isStarted() || ended.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

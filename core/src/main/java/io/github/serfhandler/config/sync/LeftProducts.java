@@ -28,7 +28,7 @@ final class LeftProducts {
   /**
    * How long a product must be missing from the subscription, while the Serf agent is available, before it is removed.
    */
-  static final Duration WAIT = Duration.ofMinutes(1);
+  static final Duration REMOVAL_DELAY = Duration.ofMinutes(1);
 
   private static final String NAME = "subscribed.json";
 
@@ -69,7 +69,7 @@ final class LeftProducts {
         continue;
       }
       long since = missingSince.computeIfAbsent(product, p -> nanoTime);
-      if (nanoTime - since >= WAIT.toNanos()) {
+      if (nanoTime - since >= REMOVAL_DELAY.toNanos()) {
         missingSince.remove(product);
         remove(product);
       }
@@ -87,7 +87,7 @@ final class LeftProducts {
   /**
    * Restarts the waiting period because the Serf agent is unavailable.
    */
-  void pause() {
+  void restartDelay() {
     missingSince.clear();
   }
 

@@ -75,12 +75,12 @@ public final class PeerClient {
   }
 
   private final MessageCipher cipher;
-  private final MessageCipher firstCipher;
+  private final MessageCipher legacyCipher;
 
   /**
    * The peers that support only {@link LegacyPeerFormat}.
    */
-  private final Set<InetSocketAddress> firstFormat = ConcurrentHashMap.newKeySet();
+  private final Set<InetSocketAddress> legacyPeers = ConcurrentHashMap.newKeySet();
 
   private final BlockingHttpClient http;
 
@@ -91,15 +91,15 @@ public final class PeerClient {
 
   PeerClient(PeerSecret secret, Duration timeout) {
     this.cipher = new MessageCipher(secret);
-    this.firstCipher = LegacyPeerFormat.cipher(secret);
+    this.legacyCipher = LegacyPeerFormat.cipher(secret);
     this.http = new BlockingHttpClient(MAX_REPLY_BYTES + MessageCipher.OVERHEAD, timeout);
   }
 
   /**
    * Uses the legacy format for further requests to a peer. Otherwise the peer would reject the first request and log a warning about a wrong secret.
    */
-  void useFirstFormat(InetSocketAddress peer) {
-    firstFormat.add(peer);
+  void useLegacyFormat(InetSocketAddress peer) {
+    legacyPeers.add(peer);
   }
 
   /**
@@ -130,7 +130,7 @@ public final class PeerClient {
           }
           return inOrder(keys, after);
         },
-        () -> inOrder(LegacyPeerFormat.keys(firstConnection(peer), product, after), after));
+        () -> inOrder(LegacyPeerFormat.keys(legacyConnection(peer), product, after), after));
   }
 
   private static List<RemoteKey> inOrder(List<RemoteKey> keys, String after) {
@@ -171,7 +171,7 @@ public final class PeerClient {
           }
           return updates;
         },
-        () -> LegacyPeerFormat.updates(firstConnection(peer), product, keys));
+        () -> LegacyPeerFormat.updates(legacyConnection(peer), product, keys));
   }
 
   /**
@@ -225,28 +225,28 @@ public final class PeerClient {
 
   /**
    * Sends a request in the format that the peer supports.
-   * @param first the equivalent request in {@link LegacyPeerFormat}
+   * @param legacy the equivalent request in {@link LegacyPeerFormat}
    */
-  private <T> T request(InetSocketAddress peer, String product, Request<T> newest, Request<T> first)
+  private <T> T request(InetSocketAddress peer, String product, Request<T> newest, Request<T> legacy)
       throws InterruptedException {
     String problem;
     Exception cause;
     try {
-      if (firstFormat.contains(peer)) {
-        return first.send();
+      if (legacyPeers.contains(peer)) {
+        return legacy.send();
       }
       try {
         return newest.send();
       } catch (ForbiddenException e) {
-        T reply = first.send();
-        firstFormat.add(peer);
+        T reply = legacy.send();
+        legacyPeers.add(peer);
         return reply;
       }
     } catch (JsonException | IllegalArgumentException | RejectedException e) {
       problem = "invalid reply: " + e.getMessage();
       cause = e;
     } catch (IOException e) {
-      firstFormat.remove(peer); // The peer may have been upgraded.
+      legacyPeers.remove(peer); // The peer may have been upgraded.
       problem = e.getMessage() == null ? e.toString() : e.getMessage();
       cause = e;
     }
@@ -273,8 +273,8 @@ public final class PeerClient {
     return lines;
   }
 
-  private LegacyPeerFormat.Connection firstConnection(InetSocketAddress peer) {
-    return request -> send(peer, firstCipher, request);
+  private LegacyPeerFormat.Connection legacyConnection(InetSocketAddress peer) {
+    return request -> send(peer, legacyCipher, request);
   }
 
   private byte[] send(InetSocketAddress peer, MessageCipher with, byte[] content)

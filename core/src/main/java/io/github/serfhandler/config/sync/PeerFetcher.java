@@ -52,7 +52,7 @@ final class PeerFetcher implements AutoCloseable {
   /**
    * Matches a port with an optional address. An IPv6 address is in brackets.
    */
-  private static final Pattern PLACE =
+  private static final Pattern ENDPOINT =
       Pattern.compile("(?:\\[?([0-9a-fA-F.:]{2,39})]?:)?([1-9][0-9]{0,4})");
 
   /** Maximum number of pending tasks. */
@@ -61,9 +61,9 @@ final class PeerFetcher implements AutoCloseable {
   /**
    * The jitter per cluster member before a fetch, since all nodes receive an announcement at once.
    */
-  private static final long SPREAD_MILLIS = 10;
+  private static final long JITTER_MILLIS = 10;
 
-  private static final long MAX_SPREAD_MILLIS = 5_000;
+  private static final long MAX_JITTER_MILLIS = 5_000;
 
   private static final int MAX_KEYS = 100_000;
   private static final int BATCH_KEYS = 256;
@@ -137,7 +137,7 @@ final class PeerFetcher implements AutoCloseable {
       InetSocketAddress address = address(member);
       // Only nodes that use the legacy format put their address into the tag.
       if (address != null && member.tag(TAG).indexOf(':') >= 0) {
-        client.useFirstFormat(address);
+        client.useLegacyFormat(address);
       }
     }
   }
@@ -164,7 +164,7 @@ final class PeerFetcher implements AutoCloseable {
    */
   static @Nullable InetSocketAddress address(Member member) {
     InetAddress own = member.addr();
-    Matcher place = PLACE.matcher(member.tag(TAG));
+    Matcher place = ENDPOINT.matcher(member.tag(TAG));
     if (own == null || !place.matches() || Integer.parseInt(place.group(2)) > Addresses.MAX_PORT) {
       return null;
     }
@@ -186,7 +186,7 @@ final class PeerFetcher implements AutoCloseable {
   }
 
   private long delayMillis() {
-    long spread = Math.min(MAX_SPREAD_MILLIS, others.size() * SPREAD_MILLIS);
+    long spread = Math.min(MAX_JITTER_MILLIS, others.size() * JITTER_MILLIS);
     return ThreadLocalRandom.current().nextLong(spread + 1);
   }
 

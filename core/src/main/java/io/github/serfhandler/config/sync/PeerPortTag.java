@@ -60,7 +60,7 @@ final class PeerPortTag {
     InetSocketAddress other = PeerFetcher.address(self);
     isOwn = false;
     // Compare the ports, because a tag in the legacy format may also refer to this port.
-    if (other != null && other.getPort() != port.getPort() && answers(other)) {
+    if (other != null && other.getPort() != port.getPort() && acceptsConnections(other)) {
       report(
           "another serf-handler of this node serves the peer port %s, so other nodes cannot fetch from this one. Run only one with peer.listen; a store can be followed by serf-handler agent, too"
               .formatted(tag));
@@ -98,7 +98,7 @@ final class PeerPortTag {
     return "cannot change the tag " + PeerFetcher.TAG + " of this node: " + e.getMessage();
   }
 
-  private static boolean answers(InetSocketAddress port) {
+  private static boolean acceptsConnections(InetSocketAddress port) {
     try (Socket socket = new Socket()) {
       socket.connect(port, 1000);
       return true;

@@ -46,7 +46,7 @@ final class PeerServer implements AutoCloseable {
   private static final int MAX_LOGGED_CLIENTS = 64;
 
   private final MessageCipher cipher;
-  private final MessageCipher firstCipher;
+  private final MessageCipher legacyCipher;
   private final Replica replica;
   private final ConfigIndex index;
   private final Logger log;
@@ -72,7 +72,7 @@ final class PeerServer implements AutoCloseable {
       ConfigIndex index,
       Logger log) {
     this.cipher = new MessageCipher(secret);
-    this.firstCipher = LegacyPeerFormat.cipher(secret);
+    this.legacyCipher = LegacyPeerFormat.cipher(secret);
     this.replica = replica;
     this.index = index;
     this.log = log;
@@ -110,8 +110,8 @@ final class PeerServer implements AutoCloseable {
         cipher.answer(request.body(), in -> reply(in, this::writeReply, PeerServer::error));
     if (reply == null) {
       reply =
-          firstCipher.answer(
-              request.body(), in -> reply(in, this::writeFirstReply, LegacyPeerFormat::error));
+          legacyCipher.answer(
+              request.body(), in -> reply(in, this::writeLegacyReply, LegacyPeerFormat::error));
     }
     if (reply == null) {
       logRejected(request.client());
@@ -187,7 +187,7 @@ final class PeerServer implements AutoCloseable {
     }
   }
 
-  private void writeFirstReply(JsonValue request, ByteArrayOutputStream out)
+  private void writeLegacyReply(JsonValue request, ByteArrayOutputStream out)
       throws InterruptedException {
     String product = request.required("product").asText();
     requireProduct(product);

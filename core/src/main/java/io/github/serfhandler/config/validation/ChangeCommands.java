@@ -242,7 +242,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       throws InterruptedException {
     FollowUp.Changes input = input(changes, confDir, false);
     Program program = rule.run().orElseThrow().with(input.variables());
-    ProgramResult result = new ProgramRunner().runOrLeave(program, input.input(), rule.logOutput());
+    ProgramResult result = new ProgramRunner().runWithoutKilling(program, input.input(), rule.logOutput());
     String name = "the command for changes of " + rule;
     if (result.end() == ProgramResult.End.TIMED_OUT) {
       log.log(

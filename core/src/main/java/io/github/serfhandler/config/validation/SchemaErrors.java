@@ -86,7 +86,7 @@ final class SchemaErrors {
   /**
    * Returns a formatter that reveals only field names that occur in the schema, as names or strings. Other field names in a document may be secret.
    */
-  static SchemaErrors naming(JsonValue schema, URI uri) {
+  static SchemaErrors redacting(JsonValue schema, URI uri) {
     Set<String> names = new HashSet<>();
     collectNames(schema, names);
     return new SchemaErrors(schema, names, uri.toString());
@@ -144,7 +144,7 @@ final class SchemaErrors {
   private String describe(Error error, JsonValue content) {
     String pointer = error.getInstanceLocation();
     String keyword = keyword(error);
-    @Nullable JsonValue limit = child(part(error, ""), keyword);
+    @Nullable JsonValue limit = child(subschema(error, ""), keyword);
     String wanted =
         limit == null ? "" : shortened(SafeText.replace(limit.compact(), '?'), MAX_WANTED);
     String says = "does not fit " + keyword + (wanted.isEmpty() ? "" : ": " + wanted);
@@ -168,7 +168,7 @@ final class SchemaErrors {
             default -> says;
           };
     }
-    return place(pointer, content) + " " + says;
+    return redactedPointer(pointer, content) + " " + says;
   }
 
   private static String types(JsonValue type) {
@@ -193,7 +193,7 @@ final class SchemaErrors {
    * Returns a message suffix that lists the fields the schema defines where an additional field was rejected; empty if there are none.
    */
   private String allowed(Error error) {
-    return child(part(error, "/additionalProperties"), "properties") instanceof JsonObject known
+    return child(subschema(error, "/additionalProperties"), "properties") instanceof JsonObject known
         ? "; the schema knows "
             + shortened(
                 SafeText.replace(String.join(", ", known.members().keySet()), '?'), MAX_WANTED)
@@ -205,7 +205,7 @@ final class SchemaErrors {
    * @param end the suffix to remove from the error's schema location in order to reach the enclosing subschema
    * @return null if there is no such subschema, or if it has its own URI
    */
-  private @Nullable JsonValue part(Error error, String end) {
+  private @Nullable JsonValue subschema(Error error, String end) {
     String location = error.getSchemaLocation();
     return schema != null && location.startsWith(uri + "#") && location.endsWith(end)
         ? at(schema, location.substring(uri.length() + 1, location.length() - end.length()))
@@ -235,7 +235,7 @@ final class SchemaErrors {
   /**
    * Returns a JSON pointer in which {@code *} replaces the field names that must not be revealed.
    */
-  String place(String pointer, JsonValue content) {
+  String redactedPointer(String pointer, JsonValue content) {
     StringBuilder out = new StringBuilder();
     @Nullable JsonValue at = content;
     String[] tokens = pointer.split("/", -1);

@@ -29,7 +29,7 @@ final class SchemaValidator {
     this.validator = validator;
     this.uri = uri;
     this.limits = limits;
-    this.errors = SchemaErrors.naming(schema, uri);
+    this.errors = SchemaErrors.redacting(schema, uri);
   }
 
   /**
@@ -97,7 +97,7 @@ final class SchemaValidator {
           throw new InterruptedException("interrupted in a validation");
         }
         return Optional.of(
-            e.pointer == null ? e.reason : shown.place(e.pointer, content) + ": " + e.reason);
+            e.pointer == null ? e.reason : shown.redactedPointer(e.pointer, content) + ": " + e.reason);
       } catch (StackOverflowError e) {
         return Optional.of("it takes too deep a stack to validate");
       } catch (JsonSchemaException e) {

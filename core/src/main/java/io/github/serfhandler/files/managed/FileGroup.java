@@ -41,7 +41,7 @@ final class FileGroup {
   /**
    * How long a discovery pass waits for files that involve no external program. A file that takes longer is not waited for until an update is fast again.
    */
-  static final Duration PATIENCE = Duration.ofMillis(300);
+  static final Duration SYNC_WAIT = Duration.ofMillis(300);
 
   /**
    * How long to wait for a pooled buffer, which is cheaper than allocating one. If the groups that hold the buffers hang, only the first waiter is delayed, because it adds its new buffer to the pool.
@@ -116,7 +116,7 @@ final class FileGroup {
    */
   private volatile Step last;
 
-  /** Whether the last update took longer than {@link #PATIENCE}. */
+  /** Whether the last update took longer than {@link #SYNC_WAIT}. */
   private volatile boolean isSlow;
 
   /**
@@ -240,10 +240,10 @@ final class FileGroup {
     List<GroupFile> order = new ArrayList<>(files);
     order.sort(Comparator.comparing(GroupFile::isStuck));
     for (GroupFile file : order) {
-      file.make(snapshot, buffer);
+      file.refresh(snapshot, buffer);
     }
     boolean unused = borrows && context.buffers.offer(buffer);
-    isSlow = context.now() - begin > PATIENCE.toNanos();
+    isSlow = context.now() - begin > SYNC_WAIT.toNanos();
     if (files.stream().anyMatch(GroupFile::isStuck)) {
       updates.failed(context.now());
     } else {
@@ -279,7 +279,7 @@ final class FileGroup {
       sufficient &= program.reloaded();
     }
     if (sufficient) {
-      done.satisfied();
+      done.resetBackoff();
     }
   }
 
@@ -345,13 +345,13 @@ final class FileGroup {
    */
   void offer(Snapshot snapshot) {
     offered = snapshot;
-    lookAgain();
+    requestRecheck();
   }
 
   /**
    * Makes the next step check whether the files are out of date with the configuration.
    */
-  void lookAgain() {
+  void requestRecheck() {
     requests.incrementAndGet();
     worker.signal();
   }
@@ -372,8 +372,8 @@ final class FileGroup {
   /**
    * Returns whether any file of the group may depend on a key, given as {@code PRODUCT/KEY}.
    */
-  boolean shows(String key) {
-    return files.stream().anyMatch(file -> file.shows(key));
+  boolean dependsOn(String key) {
+    return files.stream().anyMatch(file -> file.dependsOn(key));
   }
 
   /**
@@ -386,7 +386,7 @@ final class FileGroup {
   /**
    * Records that waiting for this group timed out. Callers skip the wait until an update is fast again.
    */
-  void tooSlow() {
+  void markSlow() {
     isSlow = true;
   }
 
@@ -401,7 +401,7 @@ final class FileGroup {
    * Returns the progress of the files and their programs in applying the services of the latest snapshot.
    */
   Progress progress() {
-    if (files.stream().noneMatch(GroupFile::showsServices)
+    if (files.stream().noneMatch(GroupFile::dependsOnServices)
         || (command != null && command.isAwaitingDrain())) {
       // Waiting would deadlock: the command may be restarting a service, which waits until every node has taken it out of rotation.
       return Progress.DONE;
@@ -409,7 +409,7 @@ final class FileGroup {
     Step step = last;
     return step.requests == requests.get() || isBroken()
         ? step.services
-        : Progress.underWay("updating " + this);
+        : Progress.inProgress("updating " + this);
   }
 
   /**
@@ -418,11 +418,11 @@ final class FileGroup {
   Progress progress(String key) {
     Progress all = Progress.DONE;
     for (GroupFile file : files) {
-      if (file.shows(key)) {
+      if (file.dependsOn(key)) {
         all = all.and(file.progress());
       }
     }
-    return command == null ? all : all.and(command.progress(key, shows(key)));
+    return command == null ? all : all.and(command.progress(key, dependsOn(key)));
   }
 
   /**
@@ -454,8 +454,8 @@ final class FileGroup {
   /**
    * Describes the command that would still be pending if this process exited; empty if there is none.
    */
-  String left() {
-    return command != null && command.isLeft() ? command.toString() : "";
+  String pendingCommand() {
+    return command != null && command.hasPendingWork() ? command.toString() : "";
   }
 
   /**

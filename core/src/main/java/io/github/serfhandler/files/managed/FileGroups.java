@@ -25,7 +25,7 @@ final class FileGroups {
   /**
    * The keys that are being distributed by a rolling update.
    */
-  private final Set<String> inTurns = ConcurrentHashMap.newKeySet();
+  private final Set<String> rollingKeys = ConcurrentHashMap.newKeySet();
 
   /** See {@link ManagedFiles#start}; null while nobody knows. */
   private volatile @Nullable LongSupplier drainedAt;
@@ -64,7 +64,7 @@ final class FileGroups {
     return end != null && System.nanoTime() - end < 0;
   }
 
-  void drains(LongSupplier time) {
+  void setDrainTime(LongSupplier time) {
     drainedAt = time;
   }
 
@@ -101,38 +101,38 @@ final class FileGroups {
   private Stream<GroupFile> files(Set<String> keys) {
     return all.stream()
         .flatMap(group -> group.files().stream())
-        .filter(file -> keys.stream().anyMatch(file::shows));
+        .filter(file -> keys.stream().anyMatch(file::dependsOn));
   }
 
   /**
    * Returns whether a file that depends on any of the keys is being updated or is about to be.
    */
-  boolean areBeingMade(Set<String> keys) {
-    return files(keys).anyMatch(GroupFile::isBeingMade);
+  boolean areUpdating(Set<String> keys) {
+    return files(keys).anyMatch(GroupFile::isUpdating);
   }
 
   /**
    * Returns those keys whose current value has not yet reached every file that depends on them.
    */
   Set<String> outdated(Set<String> keys) {
-    List<GroupFile> old = files(keys).filter(GroupFile::showsOldValues).toList();
+    List<GroupFile> old = files(keys).filter(GroupFile::hasOutdatedValues).toList();
     return keys.stream()
-        .filter(key -> old.stream().anyMatch(file -> file.shows(key)))
+        .filter(key -> old.stream().anyMatch(file -> file.dependsOn(key)))
         .collect(Collectors.toSet());
   }
 
   /**
-   * Records whether a key is being distributed by a rolling update; see {@link ManagedFiles#takesTurns}.
+   * Records whether a key is being distributed by a rolling update; see {@link ManagedFiles#setRolling}.
    */
-  void takesTurns(String key, boolean takes) {
-    boolean unused = takes ? inTurns.add(key) : inTurns.remove(key);
+  void setRolling(String key, boolean takes) {
+    boolean unused = takes ? rollingKeys.add(key) : rollingKeys.remove(key);
   }
 
   /**
    * Returns whether any of the keys is being distributed by a rolling update.
    */
-  boolean takeTurns(Set<String> keys) {
-    return keys.stream().anyMatch(inTurns::contains);
+  boolean isAnyRolling(Set<String> keys) {
+    return keys.stream().anyMatch(rollingKeys::contains);
   }
 
   /**
@@ -154,11 +154,11 @@ final class FileGroups {
    * Waits until the files that involve no external program reflect the latest snapshot, so that a handler that runs next finds them up to date. Groups that were too slow last time are skipped.
    */
   void awaitSimpleFiles() throws InterruptedException {
-    long end = System.nanoTime() + FileGroup.PATIENCE.toNanos();
+    long end = System.nanoTime() + FileGroup.SYNC_WAIT.toNanos();
     for (FileGroup group : all) {
       for (long seen = steps.get(); group.isWorthWaiting(); seen = steps.get()) {
         if (!awaitStep(seen, end)) {
-          group.tooSlow();
+          group.markSlow();
           break;
         }
       }

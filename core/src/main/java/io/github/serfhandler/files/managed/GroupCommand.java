@@ -54,7 +54,7 @@ final class GroupCommand {
   /**
    * The fallback interval for rechecking a blocked command. A file update wakes the command immediately, but the wait can also end for other reasons.
    */
-  private static final long LOOK_AGAIN = Duration.ofSeconds(5).toNanos();
+  private static final long RECHECK_NANOS = Duration.ofSeconds(5).toNanos();
 
   /**
    * The run time after which a command may be a restart. Load balancers reload faster than this.
@@ -228,7 +228,7 @@ final class GroupCommand {
   /**
    * Resets the backoff, because the last reload brought the program up to date.
    */
-  void satisfied() {
+  void resetBackoff() {
     schedule.succeeded();
   }
 
@@ -252,7 +252,7 @@ final class GroupCommand {
       }
       changes = followUp.pending();
     }
-    if (schedule.remaining(now()) > 0 || !isFree(snapshot, changes.keys())) {
+    if (schedule.remaining(now()) > 0 || !isReadyToRun(snapshot, changes.keys())) {
       return false;
     }
     boolean unused = schedule.poll(now());
@@ -277,16 +277,16 @@ final class GroupCommand {
   /**
    * Returns whether the command may run: it is waiting neither for a file nor for its time slot.
    */
-  private boolean isFree(@Nullable Snapshot snapshot, Set<String> changed) {
+  private boolean isReadyToRun(@Nullable Snapshot snapshot, Set<String> changed) {
     Set<String> keys = withRequest(changed);
     FileGroups groups = context.groups();
     waitsForFile = true; // Set before the check, so that a concurrent file update wakes this group.
     waitsForFile =
         groups.areHeld()
-            || groups.areBeingMade(keys)
-            || isReturning(snapshot)
+            || groups.areUpdating(keys)
+            || isAwaitingRestartedService(snapshot)
             || (request == null && !changed.isEmpty() && groups.outdated(changed).equals(changed));
-    if (waitsForFile || spread.isZero() || snapshot == null || groups.takeTurns(keys)) {
+    if (waitsForFile || spread.isZero() || snapshot == null || groups.isAnyRolling(keys)) {
       return !waitsForFile;
     }
     if (slot == null) {
@@ -298,7 +298,7 @@ final class GroupCommand {
   }
 
   /** Returns whether a service that the last run has restarted is not back in the files yet. */
-  private boolean isReturning(@Nullable Snapshot snapshot) {
+  private boolean isAwaitingRestartedService(@Nullable Snapshot snapshot) {
     if (restart == null || snapshot == null || now() - restart.ended > RETURN_NANOS) {
       return false;
     }
@@ -355,7 +355,7 @@ final class GroupCommand {
     last = new Run(result.reason(), succeeded ? Progress.DONE : Progress.failed(cause()));
     if (succeeded) {
       runs++;
-      problem.solve();
+      problem.clear();
       failure = "";
       double seconds = result.took().toMillis() / 1000.0;
       String what = specs.isEmpty() ? "ran " + this : "reloaded " + names();
@@ -378,7 +378,7 @@ final class GroupCommand {
       throws InterruptedException {
     Program command = program.with(changes.variables());
     byte[] input = changes.input();
-    deadline = problem.isSolved() ? (Long) (now() + program.timeout().toNanos()) : null;
+    deadline = problem.isClear() ? (Long) (now() + program.timeout().toNanos()) : null;
     ProgramResult result;
     try {
       result =
@@ -424,7 +424,7 @@ final class GroupCommand {
     if (left > 0 || (slot == null && !waitsForFile)) {
       return left;
     }
-    return waitsForFile || slot == null ? LOOK_AGAIN : Math.max(0, slot - now);
+    return waitsForFile || slot == null ? RECHECK_NANOS : Math.max(0, slot - now);
   }
 
   /**
@@ -469,7 +469,7 @@ final class GroupCommand {
   /**
    * Returns whether the next process would have to run the command, for a reload or for rules. Thread-safe.
    */
-  boolean isLeft() {
+  boolean hasPendingWork() {
     return markers.exist() || !pendingKeys().isEmpty();
   }
 
@@ -497,7 +497,7 @@ final class GroupCommand {
       String turn = seconds > 0 ? ", whose turn on this node is in " + seconds + " s" : "";
       reason = LegacyReasons.write(Reason.of(Code.WAITING, "", this + turn));
     }
-    return last.progress.and(Progress.underWay(reason));
+    return last.progress.and(Progress.inProgress(reason));
   }
 
   /**

@@ -52,12 +52,12 @@ final class GroupFile extends ManagedFile {
   /**
    * Whether the content depends on cluster membership. Otherwise the file contains only published configuration.
    */
-  private final boolean showsServices;
+  private final boolean dependsOnServices;
 
   /**
    * The snapshot of the last successful update; null before the first.
    */
-  private @Nullable Snapshot shown;
+  private @Nullable Snapshot renderedSnapshot;
 
   /**
    * The result of the last update attempt.
@@ -124,7 +124,7 @@ final class GroupFile extends ManagedFile {
             .map(live -> new LiveProgram(toString(), live, command, this::mark, context, worker))
             .orElse(null);
     Set<String> fixed = spec.renderer().configuration();
-    this.showsServices = fixed.isEmpty();
+    this.dependsOnServices = fixed.isEmpty();
     this.keys = fixed.isEmpty() && spec.renderer().isSecret() ? null : fixed;
   }
 
@@ -133,7 +133,7 @@ final class GroupFile extends ManagedFile {
    */
   void noticeEdit(RetrySchedule schedule) {
     long now = context.now();
-    if (conflict.isNew(edited())) {
+    if (conflict.isNew(externalEdit())) {
       schedule.schedule(now, conflict.pause(now));
     }
   }
@@ -141,8 +141,8 @@ final class GroupFile extends ManagedFile {
   /**
    * Renders, checks and replaces the file. A failure is logged and reported through {@link #progress}.
    */
-  void make(Snapshot snapshot, Utf8Buffer buffer) throws InterruptedException {
-    FileFingerprint foreign = edited();
+  void refresh(Snapshot snapshot, Utf8Buffer buffer) throws InterruptedException {
+    FileFingerprint foreign = externalEdit();
     boolean isForConfiguration = isStale();
     boolean wasPublic = Files.exists(path()) && !FileAccess.isPrivate(path());
     boolean isMade = false;
@@ -150,14 +150,14 @@ final class GroupFile extends ManagedFile {
     try {
       boolean isReplaced = write(snapshot, buffer) == WriteResult.UPDATED;
       // An edit outside the managed block is not a conflict if the block had to change anyway.
-      boolean isOurChange = spec.isBlock() && (isForConfiguration || !snapshot.equals(shown));
+      boolean isOurChange = spec.isBlock() && (isForConfiguration || !snapshot.equals(renderedSnapshot));
       if (isReplaced && foreign != null && !isOurChange) {
         overwroteEdit();
       }
-      shown = snapshot;
+      renderedSnapshot = snapshot;
       isMade = true;
       last = Result.MADE;
-      if (problem.solve()) {
+      if (problem.clear()) {
         context.log().accept(Level.INFO, path() + " is up to date again");
       }
       if (isReplaced) {
@@ -246,7 +246,7 @@ final class GroupFile extends ManagedFile {
     try {
       result =
           worker.awaitProgram(
-              () -> context.runner().run(check.withFile(file), ProgramRunner.NOTHING));
+              () -> context.runner().run(check.withFile(file), ProgramRunner.NO_INPUT));
     } finally {
       attempt = new Attempt(context.now(), /* isChecking= */ false);
     }
@@ -313,7 +313,7 @@ final class GroupFile extends ManagedFile {
           "%s was changed %d times by %s. This process (%d) writes it again after growing pauses; let only one program write it"
               .formatted(
                   path(),
-                  WriteConflict.WORTH_A_WARNING,
+                  WriteConflict.WARNING_THRESHOLD,
                   WriteConflict.others(),
                   ProcessHandle.current().pid()));
     }
@@ -328,10 +328,10 @@ final class GroupFile extends ManagedFile {
    * @param isScheduled whether the group has scheduled an update of its files
    */
   void updateProgram(Snapshot newest, boolean isScheduled) throws InterruptedException {
-    boolean isOutdated = last.progress.hasFailed() || (shown != null && isScheduled);
-    Snapshot snapshot = isOutdated ? newest : shown;
+    boolean isOutdated = last.progress.hasFailed() || (renderedSnapshot != null && isScheduled);
+    Snapshot snapshot = isOutdated ? newest : renderedSnapshot;
     if (program != null && snapshot != null) {
-      program.follow(snapshot, isOutdated);
+      program.applySnapshot(snapshot, isOutdated);
     }
   }
 
@@ -355,7 +355,7 @@ final class GroupFile extends ManagedFile {
    */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   private boolean waitsFor(@Nullable Snapshot scheduled) {
-    return shown == null || (scheduled != null && (scheduled != shown || isStale()));
+    return renderedSnapshot == null || (scheduled != null && (scheduled != renderedSnapshot || isStale()));
   }
 
   /**
@@ -363,7 +363,7 @@ final class GroupFile extends ManagedFile {
    * @param isScheduled whether the group has scheduled an update of its files
    */
   Progress progress(Snapshot newest, boolean isScheduled) {
-    if (program != null && !program.follows(newest)) {
+    if (program != null && !program.hasApplied(newest)) {
       return updating();
     } else if (program != null && !program.isStopped()) {
       // The running program's state takes precedence, because it may never read the file again.
@@ -419,14 +419,14 @@ final class GroupFile extends ManagedFile {
   /**
    * Returns whether the content depends on cluster membership and not only on published configuration.
    */
-  boolean showsServices() {
-    return showsServices;
+  boolean dependsOnServices() {
+    return dependsOnServices;
   }
 
   /**
    * Returns whether the file may depend on a key, given as {@code PRODUCT/KEY}.
    */
-  boolean shows(String key) {
+  boolean dependsOn(String key) {
     Set<String> known = keys;
     return known == null
         || known.contains(key)
@@ -438,14 +438,14 @@ final class GroupFile extends ManagedFile {
    */
   Progress progress() {
     // Read this before the result, which an attempt sets just before it ends.
-    Progress work = isBeingMade() ? updating() : Progress.DONE;
+    Progress work = isUpdating() ? updating() : Progress.DONE;
     return last.progress.and(work);
   }
 
   /**
    * Returns whether an update is in progress or a configuration change requires one.
    */
-  boolean isBeingMade() {
+  boolean isUpdating() {
     // The order matters, because the renderer stops being stale as soon as an attempt begins.
     return keys == null || spec.renderer().isStale() || attempt != null;
   }
@@ -453,10 +453,10 @@ final class GroupFile extends ManagedFile {
   /**
    * Returns whether a command could read outdated configuration from the file. A file that does not exist yet and is blocked on missing input does not count.
    */
-  boolean showsOldValues() {
+  boolean hasOutdatedValues() {
     Progress progress = progress();
     return progress.stage() == Stage.BLOCKED
-        ? Files.exists(path()) || isBeingMade()
+        ? Files.exists(path()) || isUpdating()
         : !progress.isDone();
   }
 
@@ -478,6 +478,6 @@ final class GroupFile extends ManagedFile {
   }
 
   private Progress updating() {
-    return Progress.underWay("updating " + this);
+    return Progress.inProgress("updating " + this);
   }
 }

@@ -31,7 +31,7 @@ final class LiveProgram {
   /**
    * The number of ineffective reloads after which a slow start is ruled out and a warning is logged.
    */
-  private static final int VAIN_RELOADS = 3;
+  private static final int MAX_INEFFECTIVE_RELOADS = 3;
 
   private final String file;
   private final LiveUpdate update;
@@ -91,7 +91,7 @@ final class LiveProgram {
    * Applies a snapshot to the running program if the snapshot is new, the file was replaced, or a retry is due.
    * @param isFileOutdated whether the file does not reflect the snapshot because it cannot be updated at the moment
    */
-  void follow(Snapshot snapshot, boolean isFileOutdated) throws InterruptedException {
+  void applySnapshot(Snapshot snapshot, boolean isFileOutdated) throws InterruptedException {
     if (!schedule.poll(now()) && !fileReplaced && snapshot.equals(sent)) {
       return;
     }
@@ -119,7 +119,7 @@ final class LiveProgram {
       // The reload failed because the program was stopped, and its next retry may be far away.
       reload.request(Set.of());
     }
-    tell(result.unreached());
+    updateUnreached(result.unreached());
     result.again().ifPresent(again -> schedule.schedule(now(), again));
     if (!result.done().isEmpty()) {
       updates++;
@@ -129,7 +129,7 @@ final class LiveProgram {
     reloads = reloadNeeded && !fileReplaced ? reloads : 0;
     if (reloadNeeded && reload == null) {
       problem.report(Level.ERROR, file + " needs a reload, and none is set; set one");
-    } else if (reloads >= VAIN_RELOADS) {
+    } else if (reloads >= MAX_INEFFECTIVE_RELOADS) {
       // The reload command exits before the program has read the file, so it cannot report that this failed.
       problem.report(
           Level.WARNING,
@@ -137,7 +137,7 @@ final class LiveProgram {
               + " is reloaded without effect: the program still has the old one; its log says why, for"
               + " example a port in use: journalctl -u haproxy");
     } else {
-      if (problem.solve()) {
+      if (problem.clear()) {
         context.log().accept(Level.INFO, "the program of " + file + " is up to date again");
       }
     }
@@ -147,7 +147,7 @@ final class LiveProgram {
     fileReplaced = false;
   }
 
-  private void tell(List<Unreached> found) {
+  private void updateUnreached(List<Unreached> found) {
     List<String> known =
         unreached.stream().flatMap(Unreached::rejection).map(one -> one.text()).toList();
     found.stream()
@@ -168,7 +168,7 @@ final class LiveProgram {
         command.request(Set.of());
       }
     } else if (!needed && needsReload) {
-      command.satisfied();
+      command.resetBackoff();
     }
     needsReload = needed;
   }
@@ -202,7 +202,7 @@ final class LiveProgram {
   /**
    * Returns whether the last live update attempt used this snapshot.
    */
-  boolean follows(Snapshot snapshot) {
+  boolean hasApplied(Snapshot snapshot) {
     return snapshot.equals(sent);
   }
 
@@ -241,7 +241,7 @@ final class LiveProgram {
     return updates;
   }
 
-  /** Returns the nanoseconds until the next {@link #follow}. */
+  /** Returns the nanoseconds until the next {@link #applySnapshot}. */
   long remaining(long now) {
     return schedule.remaining(now);
   }

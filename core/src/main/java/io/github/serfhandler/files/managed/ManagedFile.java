@@ -50,7 +50,7 @@ public class ManagedFile {
    */
   private @Nullable FileFingerprint known;
 
-  private @Nullable Snapshot shown;
+  private @Nullable Snapshot renderedSnapshot;
 
   /**
    * The renderer's persistent state, which is stored separately from the file; null before the first rendering.
@@ -79,7 +79,7 @@ public class ManagedFile {
   /**
    * Returns the file's fingerprint if another program has modified it since the last update attempt; otherwise null.
    */
-  final @Nullable FileFingerprint edited() {
+  final @Nullable FileFingerprint externalEdit() {
     FileFingerprint now = FileFingerprint.of(spec.path());
     return known == null || known.equals(now) ? null : now;
   }
@@ -119,19 +119,19 @@ public class ManagedFile {
   final WriteResult updateChecked(Snapshot snapshot, Utf8Buffer buffer, WriteBatch batch)
       throws InterruptedException {
     FileFingerprint last = known;
-    if (last != null && last.exists() && snapshot.equals(shown) && edited() == null && !isStale()) {
+    if (last != null && last.exists() && snapshot.equals(renderedSnapshot) && externalEdit() == null && !isStale()) {
       return WriteResult.UNCHANGED;
     }
-    shown = null;
-    restoreMemory();
+    renderedSnapshot = null;
+    restoreRendererState();
     WriteResult result = replace(snapshot, buffer, batch);
-    saveMemory();
-    shown = snapshot;
+    saveRendererState();
+    renderedSnapshot = snapshot;
     wasPublic = !spec.renderer().isSecret();
     return result;
   }
 
-  private void restoreMemory() {
+  private void restoreRendererState() {
     if (memory == null && !spec.isPlain()) {
       memory = "";
       try {
@@ -144,7 +144,7 @@ public class ManagedFile {
     }
   }
 
-  private void saveMemory() {
+  private void saveRendererState() {
     String now = spec.renderer().memory();
     if (memory != null && !now.equals(memory)) {
       try {
@@ -158,7 +158,7 @@ public class ManagedFile {
 
   private WriteResult replace(Snapshot snapshot, Utf8Buffer buffer, WriteBatch batch)
       throws InterruptedException {
-    boolean isShared = spec.isBlock() && edited() != null && WriteConflict.hasOthers();
+    boolean isShared = spec.isBlock() && externalEdit() != null && WriteConflict.hasOthers();
     known = FileFingerprint.of(spec.path());
     Optional<String> obsolete = spec.renderer().obsolete(snapshot);
     if (obsolete.isPresent()) {
@@ -242,7 +242,7 @@ public class ManagedFile {
     ByteBuffer content = render(spec, block, store, snapshot, buffer);
     if (isShared
         && block.isEmpty()
-        && ManagedBlock.isOfAnother(
+        && ManagedBlock.belongsToAnotherProcess(
             store.read(path(), MAX_BYTES_AROUND_BLOCK).orElse(EMPTY), buffer.bytes())) {
       // The other process finds its own lines in the unnamed block and keeps it, so only one of the two switches to a named block.
       block = originals.blockName();

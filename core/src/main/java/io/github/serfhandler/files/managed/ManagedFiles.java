@@ -41,7 +41,7 @@ public final class ManagedFiles implements AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
   public static final String STATUS_FILE = "files.json";
 
-  private static final Duration CLOSE_TIMEOUT = ProgramRunner.END.plusSeconds(1);
+  private static final Duration CLOSE_TIMEOUT = ProgramRunner.MAX_TERMINATION_TIME.plusSeconds(1);
   private static final long MIN_STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final SharedThreads threads;
@@ -153,7 +153,7 @@ public final class ManagedFiles implements AutoCloseable {
       Path confDir,
       System.Logger log) {
     FileGroup.Context context = context(store, confDir, log::log, /* once= */ false);
-    context.groups().drains(drainedAt);
+    context.groups().setDrainTime(drainedAt);
     ManagedFiles started = new ManagedFiles(files, followUps, readers, context, confDir, log);
     started.threads.start();
     return started;
@@ -203,17 +203,17 @@ public final class ManagedFiles implements AutoCloseable {
       }
     }
     groups.hold();
-    prepared = give(snapshot);
+    prepared = submit(snapshot);
   }
 
   /**
-   * Submits a snapshot and lets commands run. Waits at most {@link FileGroup#PATIENCE} for the files that involve no external program, skipping those that were slow last time.
+   * Submits a snapshot and lets commands run. Waits at most {@link FileGroup#SYNC_WAIT} for the files that involve no external program, skipping those that were slow last time.
    */
   public void offer(Snapshot snapshot) {
     boolean isNew = prepared;
     prepared = false;
     groups.release();
-    if (!isNew && !give(snapshot)) {
+    if (!isNew && !submit(snapshot)) {
       return;
     }
     try {
@@ -226,7 +226,7 @@ public final class ManagedFiles implements AutoCloseable {
   /**
    * Submits a snapshot to all groups without waiting, and returns whether it differs from the previous one.
    */
-  boolean give(Snapshot snapshot) {
+  boolean submit(Snapshot snapshot) {
     boolean changed;
     Snapshot next;
     synchronized (this) {
@@ -245,7 +245,7 @@ public final class ManagedFiles implements AutoCloseable {
    * Records whether a key is being distributed by a rolling update. The commands for such a key run immediately, because waiting for a time slot would delay all later nodes.
    */
   public void takesTurns(String key, boolean takes) {
-    groups.takesTurns(key, takes);
+    groups.setRolling(key, takes);
     readers.takesTurns(key, takes);
   }
 
@@ -266,7 +266,7 @@ public final class ManagedFiles implements AutoCloseable {
         return;
       }
     }
-    groups().stream().filter(group -> group.shows(key)).forEach(FileGroup::lookAgain);
+    groups().stream().filter(group -> group.dependsOn(key)).forEach(FileGroup::requestRecheck);
   }
 
   /**
@@ -316,8 +316,8 @@ public final class ManagedFiles implements AutoCloseable {
   /**
    * Returns whether a file may depend on a key, given as {@code PRODUCT/KEY}, or a program watches it.
    */
-  public boolean shows(String key) {
-    return groups().stream().anyMatch(group -> group.shows(key)) || !readers(key).isEmpty();
+  public boolean dependsOn(String key) {
+    return groups().stream().anyMatch(group -> group.dependsOn(key)) || !readers(key).isEmpty();
   }
 
   /**
@@ -426,7 +426,7 @@ public final class ManagedFiles implements AutoCloseable {
     threads.close(CLOSE_TIMEOUT);
     boolean finishing = groups.isFinishing();
     for (FileGroup group : groups()) {
-      String left = group.left();
+      String left = group.pendingCommand();
       if (!left.isEmpty()) {
         log.log(
             finishing ? Level.INFO : Level.WARNING,

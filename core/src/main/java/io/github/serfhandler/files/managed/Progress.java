@@ -33,7 +33,7 @@ public record Progress(Stage stage, String reason) {
   /**
    * Returns the progress of work that is still in progress.
    */
-  public static Progress underWay(String reason) {
+  public static Progress inProgress(String reason) {
     return new Progress(Stage.UNDER_WAY, reason);
   }
 

@@ -22,7 +22,7 @@ import java.util.List;
  */
 final class ReloadMarkers {
   private static final String PREFIX = "reload-files-";
-  private static final int FIRST_HASH_BYTES = 8;
+  private static final int LEGACY_HASH_BYTES = 8;
 
   private final FileGroup.Context context;
   private final List<Path> markers;
@@ -35,7 +35,7 @@ final class ReloadMarkers {
     this.context = context;
     this.markers = specs.stream().map(this::marker).toList();
     for (FileSpec spec : specs) {
-      spec.reload().ifPresent(reload -> convert(reload, marker(spec)));
+      spec.reload().ifPresent(reload -> migrateLegacyMarker(reload, marker(spec)));
     }
     this.exist = markers.stream().anyMatch(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS));
   }
@@ -51,9 +51,9 @@ final class ReloadMarkers {
   /**
    * Renames a marker in the legacy format of commit 67d2ff01, which had one marker per command, named after a hash of its arguments.
    */
-  private void convert(Program reload, Path marker) {
+  private void migrateLegacyMarker(Program reload, Path marker) {
     byte[] arguments = (String.join("\0", reload.argv()) + "\0").getBytes(UTF_8);
-    String hash = HexFormat.of().formatHex(Sha256.of(arguments), 0, FIRST_HASH_BYTES);
+    String hash = HexFormat.of().formatHex(Sha256.of(arguments), 0, LEGACY_HASH_BYTES);
     try {
       Files.move(marker.resolveSibling(PREFIX + hash), marker, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {

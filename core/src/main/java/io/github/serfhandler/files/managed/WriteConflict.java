@@ -23,17 +23,17 @@ final class WriteConflict {
   /**
    * The number of overwritten edits within one day that triggers a warning.
    */
-  static final int WORTH_A_WARNING = 3;
+  static final int WARNING_THRESHOLD = 3;
 
   /**
    * The serf-handler commands that keep files up to date.
    */
-  private static final List<String> RESIDENT = List.of("agent", "render");
+  private static final List<String> DAEMON_COMMANDS = List.of("agent", "render");
 
-  private static final int FREE = 2;
+  private static final int IMMEDIATE_REWRITES = 2;
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(10);
   private static final Duration MAX_PAUSE = Duration.ofHours(1);
-  private static final Duration PEACE = Duration.ofMinutes(5);
+  private static final Duration RESET_AFTER = Duration.ofMinutes(5);
   private static final long DAY = Duration.ofDays(1).toNanos();
 
   private final Backoff pauses = new Backoff(FIRST_PAUSE, MAX_PAUSE);
@@ -68,11 +68,11 @@ final class WriteConflict {
   Duration pause(long now) {
     Long last = replacements.peekLast();
     Duration peace = pause.multipliedBy(4);
-    if (last == null || now - last >= (peace.compareTo(PEACE) < 0 ? PEACE : peace).toNanos()) {
+    if (last == null || now - last >= (peace.compareTo(RESET_AFTER) < 0 ? RESET_AFTER : peace).toNanos()) {
       count = 0;
       pauses.reset();
     }
-    pause = count < FREE ? Duration.ZERO : pauses.next();
+    pause = count < IMMEDIATE_REWRITES ? Duration.ZERO : pauses.next();
     return pause;
   }
 
@@ -82,7 +82,7 @@ final class WriteConflict {
   void replaced(long now) {
     count++;
     replacements.add(now);
-    if (replacements.size() > WORTH_A_WARNING) {
+    if (replacements.size() > WARNING_THRESHOLD) {
       replacements.remove();
     }
   }
@@ -91,7 +91,7 @@ final class WriteConflict {
    * Returns whether external edits were overwritten often enough to warrant a warning.
    */
   boolean isDisputed() {
-    return replacements.size() == WORTH_A_WARNING
+    return replacements.size() == WARNING_THRESHOLD
         && replacements.getLast() - replacements.getFirst() < DAY;
   }
 
@@ -121,7 +121,7 @@ final class WriteConflict {
             process -> {
               List<String> arguments = List.of(process.info().arguments().orElse(new String[0]));
               return arguments.contains("io.github.serfhandler.app.Main")
-                  && !Collections.disjoint(arguments, RESIDENT);
+                  && !Collections.disjoint(arguments, DAEMON_COMMANDS);
             })
         .map(ProcessHandle::pid)
         .sorted()

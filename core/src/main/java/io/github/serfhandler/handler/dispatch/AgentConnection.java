@@ -50,7 +50,7 @@ public final class AgentConnection implements AutoCloseable {
   /**
    * The maximum number of events buffered for handlers. Further events wait in the stream.
    */
-  private static final int MAX_KEPT = 512;
+  private static final int MAX_BUFFERED = 512;
 
   private final SerfClient client;
   private final Logger log;
@@ -69,7 +69,7 @@ public final class AgentConnection implements AutoCloseable {
    * The thread that closes the last stream.
    */
   @GuardedBy("this")
-  private @Nullable Thread streamEnd;
+  private @Nullable Thread streamCloser;
 
   @GuardedBy("this")
   private boolean closed;
@@ -77,7 +77,7 @@ public final class AgentConnection implements AutoCloseable {
   /**
    * Deduplicated events that are waiting for handlers. When handlers are replaced, the new ones receive the remaining events.
    */
-  private final Queue<SerfEvent> kept = new ArrayBlockingQueue<>(MAX_KEPT);
+  private final Queue<SerfEvent> buffered = new ArrayBlockingQueue<>(MAX_BUFFERED);
 
   /**
    * Creates a connection that owns the client and closes it in {@link #close}.
@@ -164,9 +164,9 @@ public final class AgentConnection implements AutoCloseable {
       Thread end = new Thread(open::close, "event-stream-end");
       end.setDaemon(true);
       end.start();
-      streamEnd = end;
+      streamCloser = end;
     }
-    return streamEnd == null || !streamEnd.isAlive();
+    return streamCloser == null || !streamCloser.isAlive();
   }
 
   /** Closes the stream, as {@link #finish} does, and the client. Idempotent. */
@@ -176,7 +176,7 @@ public final class AgentConnection implements AutoCloseable {
     synchronized (this) {
       closed = true; // The reader may still be running if the Serf agent hangs.
       boolean unused = finish();
-      end = streamEnd;
+      end = streamCloser;
     }
     try {
       if (end != null) {
@@ -196,7 +196,7 @@ public final class AgentConnection implements AutoCloseable {
     private final Duration answerDelay;
     private final WorkerThread reading = new WorkerThread();
     private final WorkerThread delivering = new WorkerThread();
-    private volatile boolean keeping;
+    private volatile boolean holding;
     private String lastReason = "";
 
     /**
@@ -223,8 +223,8 @@ public final class AgentConnection implements AutoCloseable {
     /**
      * Sets whether user events and queries are buffered for the next set of handlers instead of being delivered.
      */
-    void keepForOthers(boolean keep) {
-      keeping = keep;
+    void holdForNextHandlers(boolean keep) {
+      holding = keep;
       delivering.signal();
     }
 
@@ -239,7 +239,7 @@ public final class AgentConnection implements AutoCloseable {
      * Returns whether the event buffer is empty.
      */
     boolean hasDeliveredAll() {
-      return kept.isEmpty();
+      return buffered.isEmpty();
     }
 
     /**
@@ -265,7 +265,7 @@ public final class AgentConnection implements AutoCloseable {
           current = open;
           opened.run();
         }
-        if (kept.size() == MAX_KEPT) {
+        if (buffered.size() == MAX_BUFFERED) {
           return RETRY_NANOS;
         }
         Optional<SerfEvent> event = open.poll(CLOCK_CHECK_INTERVAL);
@@ -306,7 +306,7 @@ public final class AgentConnection implements AutoCloseable {
         if (NodeQueries.contains(event)) {
           handle(event, open);
         } else {
-          kept.add(event);
+          buffered.add(event);
           delivering.signal();
         }
       }
@@ -316,7 +316,7 @@ public final class AgentConnection implements AutoCloseable {
      * Delivers the oldest buffered event, and returns the nanoseconds until the next call.
      */
     private long deliver() {
-      SerfEvent event = keeping ? null : kept.peek();
+      SerfEvent event = holding ? null : buffered.peek();
       if (event == null) {
         return WorkerThread.NEVER;
       }
@@ -334,7 +334,7 @@ public final class AgentConnection implements AutoCloseable {
         handle(event, open);
       } finally {
         // Remove the event last, so that hasDeliveredAll() stays false until it is queued.
-        kept.remove();
+        buffered.remove();
       }
       return 0;
     }

@@ -134,7 +134,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    */
   private volatile @Nullable Delivery lastScript;
 
-  private volatile boolean agentAnswers;
+  private volatile boolean isAgentReachable;
   private long nextStatus = System.nanoTime();
   private boolean closed;
 
@@ -177,7 +177,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   @Override
   public void passed(PassResult result) {
-    agentAnswers = true;
+    isAgentReachable = true;
     update(result);
     reader.start();
   }
@@ -239,9 +239,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     for (HandlerQueue queue : queues.values()) {
       if (queue.handler() instanceof BalancedConsumerHandler handler
           && handlers.contains(handler)
-          && !queue.knows(newest)) {
+          && !queue.hasProcessed(newest)) {
         String delay = queue.delay();
-        queue.repeatFailed();
+        queue.retryFailed();
         return delay.isEmpty()
             ? "the handler " + handler.name() + " is running or has failed; see the log"
             : delay;
@@ -457,7 +457,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     List<Problem> found = new ArrayList<>();
     statuses().forEach(handler -> found.addAll(handler.problems()));
     String reason = reader.problem();
-    if (!reason.isEmpty() && agentAnswers) {
+    if (!reason.isEmpty() && isAgentReachable) {
       found.add(
           Problem.critical(ProblemCode.EVENT_STREAM_DOWN, "no user events and queries arrive")
               .because(reason));
@@ -467,7 +467,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    agentAnswers = false;
+    isAgentReachable = false;
   }
 
   /**
@@ -486,7 +486,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    * @param last whether no new handlers take over
    */
   public boolean finish(boolean last) throws InterruptedException {
-    reader.keepForOthers(!last);
+    reader.holdForNextHandlers(!last);
     // Check in this order, because an event moves from the reader to the queues.
     if (last && !ending && !(reader.hasDeliveredAll() && isIdle())) {
       return false;
@@ -530,7 +530,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       // Without a marker, the next process would not notice that the files have changed.
       if (queue.handler() instanceof ConsumerHandler handler
           && queue.isOpen()
-          && !queue.knows(newest)) {
+          && !queue.hasProcessed(newest)) {
         handler.repeatAfterRestart(node);
       }
     }

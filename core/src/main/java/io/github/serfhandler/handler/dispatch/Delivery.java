@@ -72,7 +72,7 @@ final class Delivery {
   /**
    * Waits until the queue's handler may be called. Returns false if the handler must skip the event.
    */
-  boolean prepare(HandlerQueue queue) throws InterruptedException {
+  boolean awaitPrecondition(HandlerQueue queue) throws InterruptedException {
     return before.run(this, queue);
   }
 

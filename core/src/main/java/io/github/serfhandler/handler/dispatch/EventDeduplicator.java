@@ -54,7 +54,7 @@ final class EventDeduplicator {
   private long newestEvent;
   private long newestQuery;
   private boolean clocksChecked = true;
-  private boolean shared;
+  private boolean hasSeenPeers;
   private long connectedAt;
 
   /**
@@ -109,15 +109,15 @@ final class EventDeduplicator {
       return false;
     }
     if (!NodeQueries.contains(event)
-        && cameBefore(key)
-        && !(checkClocks() && !isGossiped())
-        && cameBefore(key)) {
+        && seenOnEarlierConnection(key)
+        && !(checkClocks() && !isInGossipWindow())
+        && seenOnEarlierConnection(key)) {
       counters.duplicates.incrementAndGet();
       log.log(Level.INFO, Messages.of(event) + " is a duplicate and is ignored");
       return false;
     }
     remember(key);
-    shared |= !alone;
+    hasSeenPeers |= !alone;
     if (key.query()) {
       newestQuery = later(newestQuery, key.ltime());
       counters.queries.incrementAndGet();
@@ -143,11 +143,11 @@ final class EventDeduplicator {
   /**
    * Returns whether other nodes may still be gossiping events from before this connection.
    */
-  private boolean isGossiped() {
-    return shared && nanoTime.getAsLong() - connectedAt < GOSSIP.toNanos();
+  private boolean isInGossipWindow() {
+    return hasSeenPeers && nanoTime.getAsLong() - connectedAt < GOSSIP.toNanos();
   }
 
-  private boolean cameBefore(EventKey key) {
+  private boolean seenOnEarlierConnection(EventKey key) {
     return recent.getOrDefault(key, connection) < connection;
   }
 
@@ -195,7 +195,7 @@ final class EventDeduplicator {
       log.log(Level.INFO, "the Serf cluster was restarted: its Lamport clocks began again");
       recent.clear();
       recentBytes = 0;
-      shared = false;
+      hasSeenPeers = false;
       newestEvent = 0;
       newestQuery = 0;
     }

@@ -42,13 +42,13 @@ public final class EventRelay implements SnapshotListener {
 
   @Override
   public void read(Snapshot snapshot) {
-    next = after(snapshot.self(), snapshot.catalog().nodes());
+    next = relayTargets(snapshot.self(), snapshot.catalog().nodes());
   }
 
   /**
    * Returns the members to which the given node forwards events.
    */
-  static List<Member> after(String self, List<Node> nodes) {
+  static List<Member> relayTargets(String self, List<Node> nodes) {
     List<Member> alive =
         nodes.stream()
             .filter(node -> node.status() == MemberStatus.ALIVE || node.name().equals(self))
@@ -67,12 +67,12 @@ public final class EventRelay implements SnapshotListener {
    */
   public void received(UserEvent event) {
     // Skip coalescable events, which Serf agents hold back for seconds anyway, and digests, whose loss is harmless.
-    if (!event.coalesce() && !event.name().equals(ConfigEvent.DIGEST.wireName()) && !isTooMuch()) {
-      messages.passOn(next, event);
+    if (!event.coalesce() && !event.name().equals(ConfigEvent.DIGEST.wireName()) && !exceedsRateLimit()) {
+      messages.forward(next, event);
     }
   }
 
-  private synchronized boolean isTooMuch() {
+  private synchronized boolean exceedsRateLimit() {
     long now = nanoTime.getAsLong();
     if (events == 0 || now - second >= SECOND) {
       second = now;

@@ -43,7 +43,7 @@ final class HandlerQueue {
   /**
    * How long a call may run before {@link #delay} reports the handler as busy.
    */
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration BUSY_THRESHOLD = Duration.ofSeconds(1);
 
   /**
    * The stack size of a handler thread. Every touched page costs memory, but users' libraries need some depth.
@@ -106,7 +106,7 @@ final class HandlerQueue {
   private boolean stopped;
 
   @GuardedBy("this")
-  private boolean membersHadTurn;
+  private boolean lastWasMemberEvent;
 
   @GuardedBy("this")
   private @Nullable Call current;
@@ -152,15 +152,15 @@ final class HandlerQueue {
 
   /** Returns whether the node has the role of the handler. */
   synchronized boolean isOpen() {
-    return members.areFollowed();
+    return members.isActive();
   }
 
   /**
    * Retries the last member event if it failed. Otherwise it would be retried only with the next change.
    */
-  void repeatFailed() {
+  void retryFailed() {
     synchronized (this) {
-      if (current != null || !members.repeatFailed()) {
+      if (current != null || !members.retryFailed()) {
         return;
       }
     }
@@ -170,8 +170,8 @@ final class HandlerQueue {
   /**
    * Returns whether the handler has successfully processed the change to the given members.
    */
-  synchronized boolean knows(Map<String, Member> newest) {
-    return members.are(newest);
+  synchronized boolean hasProcessed(Map<String, Member> newest) {
+    return members.hasProcessed(newest);
   }
 
   /**
@@ -187,7 +187,7 @@ final class HandlerQueue {
   void update(Map<String, Member> newest) {
     synchronized (this) {
       // If work is pending, call start() anyway, because the thread may have failed to start earlier.
-      if (!members.follow(newest) && isIdle()) {
+      if (!members.update(newest) && isIdle()) {
         return;
       }
     }
@@ -323,7 +323,7 @@ final class HandlerQueue {
    */
   synchronized String delay() {
     Call call = current;
-    if (call == null || (!call.stuck && Instant.now().minus(PATIENCE).isBefore(call.begin))) {
+    if (call == null || (!call.stuck && Instant.now().minus(BUSY_THRESHOLD).isBefore(call.begin))) {
       return "";
     }
     return "the handler %s %s %s"
@@ -375,8 +375,8 @@ final class HandlerQueue {
       KnownMembers.Change change;
       synchronized (this) {
         change = newMembers();
-        delivery = waiting.isEmpty() || (change != null && !membersHadTurn) ? null : next();
-        membersHadTurn = delivery == null;
+        delivery = waiting.isEmpty() || (change != null && !lastWasMemberEvent) ? null : next();
+        lastWasMemberEvent = delivery == null;
       }
       if (delivery != null) {
         boolean unused = prepare(delivery) && call(delivery.event(), delivery);
@@ -390,7 +390,7 @@ final class HandlerQueue {
 
   private boolean prepare(Delivery delivery) {
     try {
-      return delivery.prepare(this);
+      return delivery.awaitPrecondition(this);
     } catch (InterruptedException e) {
       // With the interrupt flag set, the call ends immediately too.
       Thread.currentThread().interrupt();

@@ -44,7 +44,7 @@ public record HandlerStatus(
   /**
    * The number of consecutive failures that points to a broken handler and not to a single bad event.
    */
-  private static final int AGAIN_AND_AGAIN = 3;
+  private static final int FAILURE_THRESHOLD = 3;
 
   /**
    * The execution state of a handler.
@@ -79,7 +79,7 @@ public record HandlerStatus(
           Problem.critical(ProblemCode.HANDLER_STUCK, handler + " is stuck")
               .because("it ignored its interrupt, and gets no other event until it ends")
               .fix("correct it, then run: systemctl restart serf-handler"));
-    } else if (failedInRow >= AGAIN_AND_AGAIN) {
+    } else if (failedInRow >= FAILURE_THRESHOLD) {
       found.add(
           Problem.warning(ProblemCode.HANDLER_FAILING, handler + " fails again and again")
               .because(lastFailure));

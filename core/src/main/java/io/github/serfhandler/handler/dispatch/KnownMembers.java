@@ -47,7 +47,7 @@ final class KnownMembers {
   /**
    * Records that the node has the handler's role and sees the given members. Returns whether they differ from the previous call.
    */
-  boolean follow(Map<String, Member> members) {
+  boolean update(Map<String, Member> members) {
     if (newest == null && !outlastsProcess) {
       known = new HashMap<>(known);
       members.values().stream()
@@ -73,7 +73,7 @@ final class KnownMembers {
   /**
    * Returns whether the node has the handler's role.
    */
-  boolean areFollowed() {
+  boolean isActive() {
     return newest != null;
   }
 
@@ -97,7 +97,7 @@ final class KnownMembers {
   /**
    * Marks the last change as pending again if it failed, and returns whether it did.
    */
-  boolean repeatFailed() {
+  boolean retryFailed() {
     if (!hasFailed) {
       return false;
     }
@@ -109,7 +109,7 @@ final class KnownMembers {
   /**
    * Returns whether the handler has successfully processed the change to the given members.
    */
-  boolean are(Map<String, Member> members) {
+  boolean hasProcessed(Map<String, Member> members) {
     return known == members && !hasFailed;
   }
 

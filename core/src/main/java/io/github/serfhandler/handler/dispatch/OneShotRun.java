@@ -79,7 +79,7 @@ public final class OneShotRun {
     /**
      * Returns whether the process should exit with a failure status. It must not do so if there is a response, because Serf ignores the output of a failed process ({@code invokeEventScript} in {@code invoke.go}).
      */
-    public boolean endsAsFailed() {
+    public boolean shouldExitWithFailure() {
       return failed() && answer.isEmpty();
     }
 

@@ -115,7 +115,7 @@ final class AgentEndpoints {
   }
 
   private CompletionStage<ServerResponse> members(ServerRequest request) {
-    boolean wan = CatalogQuery.isYes(request, "wan");
+    boolean wan = CatalogQuery.isTrue(request, "wan");
     Predicate<Member> filter = Filter.of(request, ResponseFields.MEMBER);
     CatalogData now = present.get();
     return now.answer(

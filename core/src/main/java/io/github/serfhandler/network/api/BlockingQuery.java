@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 public record BlockingQuery(long index, Duration max, ServerRequest request) {
   private static final Duration DEFAULT = Duration.ofMinutes(5);
   private static final Duration LONGEST = Duration.ofMinutes(10);
-  private static final int RANDOM_SHARE = 16;
+  private static final int JITTER_DIVISOR = 16;
   private static final Pattern INDEX = Pattern.compile("[0-9]{0,18}");
 
   /**
@@ -46,7 +46,7 @@ public record BlockingQuery(long index, Duration max, ServerRequest request) {
     } else if (wait.compareTo(LONGEST) > 0) {
       wait = LONGEST;
     }
-    long random = ThreadLocalRandom.current().nextLong(wait.toNanos() / RANDOM_SHARE + 1);
+    long random = ThreadLocalRandom.current().nextLong(wait.toNanos() / JITTER_DIVISOR + 1);
     return new BlockingQuery(
         index.isEmpty() ? 0 : Long.parseLong(index), wait.plusNanos(random), request);
   }

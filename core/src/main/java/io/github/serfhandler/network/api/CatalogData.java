@@ -37,7 +37,7 @@ import java.util.function.Supplier;
  * A snapshot in the form of Consul's catalog, in which each product is a datacenter. Immutable, except for a cache of responses.
  */
 final class CatalogData {
-  private static final long MAX_KEPT_BYTES = 2 * 1024 * 1024;
+  private static final long MAX_CACHE_BYTES = 2 * 1024 * 1024;
   private static final long ENTRY_BYTES = 100;
   private static final int MAX_LARGE = 16;
   private static final String JOINED = "*";
@@ -96,10 +96,10 @@ final class CatalogData {
   private final String defaultName;
   private final SortedMap<String, Datacenter> datacenters = new TreeMap<>();
   private final Set<String> withoutReason = new HashSet<>();
-  private final Map<AnswerKey, ServerResponse> answers = new ConcurrentHashMap<>();
+  private final Map<AnswerKey, ServerResponse> responseCache = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
-  private long keptBytes;
+  private long cachedBytes;
 
   /**
    * Responses that do not fit into the main cache, held by soft references, oldest first.
@@ -377,15 +377,15 @@ final class CatalogData {
    * Returns a cached response, or builds it and caches it if memory permits.
    */
   ServerResponse answer(AnswerKey key, Supplier<ServerResponse> writer) {
-    ServerResponse known = answers.get(key);
-    return known != null ? known : makeAnswer(key, writer);
+    ServerResponse known = responseCache.get(key);
+    return known != null ? known : buildResponse(key, writer);
   }
 
   /**
    * Builds one response at a time, because building a response about thousands of nodes needs many megabytes.
    */
-  private synchronized ServerResponse makeAnswer(AnswerKey key, Supplier<ServerResponse> writer) {
-    ServerResponse known = answers.get(key);
+  private synchronized ServerResponse buildResponse(AnswerKey key, Supplier<ServerResponse> writer) {
+    ServerResponse known = responseCache.get(key);
     if (known == null && large.containsKey(key)) {
       known = large.get(key).get();
     }
@@ -394,9 +394,9 @@ final class CatalogData {
     }
     ServerResponse answer = writer.get();
     long size = ENTRY_BYTES + key.size() + answer.body().length;
-    if (keptBytes + size <= MAX_KEPT_BYTES) {
-      answers.put(key, answer);
-      keptBytes += size;
+    if (cachedBytes + size <= MAX_CACHE_BYTES) {
+      responseCache.put(key, answer);
+      cachedBytes += size;
     } else {
       large.put(key, new SoftReference<>(answer));
       if (large.size() > MAX_LARGE) {

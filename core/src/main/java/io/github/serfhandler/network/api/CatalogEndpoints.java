@@ -72,7 +72,7 @@ final class CatalogEndpoints {
         node(ResponseWriter::nodeWithServiceList, "{\"Node\":null,\"Services\":null}"));
     server.route("GET", "/v1/catalog/service/", instances(ResponseWriter::catalogService));
     server.route(
-        "GET", "/v1/health/service/", askingReasons(instances(ResponseWriter::healthService)));
+        "GET", "/v1/health/service/", withReasonLookup(instances(ResponseWriter::healthService)));
     server.route(
         "GET",
         "/v1/health/checks/",
@@ -105,7 +105,7 @@ final class CatalogEndpoints {
   private RequestHandler checks(
       Function<ServerRequest, String> part,
       Function<CatalogQuery, List<Datacenter.CheckEntry>> elements) {
-    return askingReasons(
+    return withReasonLookup(
         list(
             part,
             ResponseFields.CHECK,
@@ -148,7 +148,7 @@ final class CatalogEndpoints {
   /**
    * Wraps a handler so that it also asks other nodes why their instances are down. The reasons appear in a later response.
    */
-  private RequestHandler askingReasons(RequestHandler handler) {
+  private RequestHandler withReasonLookup(RequestHandler handler) {
     return request -> {
       if (!CatalogQuery.isPassing(request)) {
         reasons.request(present.get().withoutReason(), /* isUrgent= */ false);
@@ -185,7 +185,7 @@ final class CatalogEndpoints {
 
   private static void services(CatalogQuery query, Predicate<ServiceEntry> filter, Utf8Buffer out) {
     ResponseWriter.services(
-        out, query.in().tags(entry -> query.isShown(entry.node()) && filter.test(entry)));
+        out, query.in().tags(entry -> query.matchesNodeMeta(entry.node()) && filter.test(entry)));
   }
 
   /** Writes a node with its services. */

@@ -68,7 +68,7 @@ final class CatalogQuery {
   /**
    * Returns whether a parameter is present with no value or with one of Go's spellings of true.
    */
-  static boolean isYes(ServerRequest request, String parameter) {
+  static boolean isTrue(ServerRequest request, String parameter) {
     return request.parameter(parameter).filter(YES::contains).isPresent();
   }
 
@@ -153,7 +153,7 @@ final class CatalogQuery {
   /**
    * Returns whether a node matches the {@code node-meta} parameters.
    */
-  boolean isShown(NodeEntry node) {
+  boolean matchesNodeMeta(NodeEntry node) {
     return key.nodeMeta().isEmpty()
         || node.meta().entrySet().containsAll(key.nodeMeta().entrySet());
   }
@@ -164,7 +164,7 @@ final class CatalogQuery {
   }
 
   List<NodeEntry> nodes() {
-    return sorted(in.nodes().stream().filter(this::isShown).toList(), NodeEntry::name);
+    return sorted(in.nodes().stream().filter(this::matchesNodeMeta).toList(), NodeEntry::name);
   }
 
   /** Returns the instances of the service in the path. */
@@ -176,7 +176,7 @@ final class CatalogQuery {
                 entry ->
                     key.tags().isEmpty()
                         || inLowerCase(entry.metadata().labels().tags()).containsAll(key.tags()))
-            .filter(entry -> isShown(entry.node()))
+            .filter(entry -> matchesNodeMeta(entry.node()))
             .toList();
     return sorted(shown, entry -> entry.node().name());
   }
@@ -253,7 +253,7 @@ final class CatalogQuery {
     in.nodes().forEach(node -> checks.add(CheckEntry.of(node)));
     checks.addAll(ofNodes.values());
     checks.addAll(ofServices);
-    checks.removeIf(one -> !isShown(one.node()));
+    checks.removeIf(one -> !matchesNodeMeta(one.node()));
     return checks;
   }
 

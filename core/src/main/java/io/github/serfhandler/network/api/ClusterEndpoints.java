@@ -197,7 +197,7 @@ public final class ClusterEndpoints implements AutoCloseable {
   }
 
   private CompletionStage<ServerResponse> join(ServerRequest request) {
-    if (CatalogQuery.isYes(request, "wan")) {
+    if (CatalogQuery.isTrue(request, "wan")) {
       throw new HttpException(501, "Serf has one cluster and no WAN; join it without ?wan");
     }
     String address = rest(request, "/v1/agent/join/");
@@ -209,7 +209,7 @@ public final class ClusterEndpoints implements AutoCloseable {
 
   private CompletionStage<ServerResponse> forceLeave(ServerRequest request) {
     String node = rest(request, "/v1/agent/force-leave/");
-    return run(client -> client.forceLeave(node, CatalogQuery.isYes(request, "prune")));
+    return run(client -> client.forceLeave(node, CatalogQuery.isTrue(request, "prune")));
   }
 
   private static String rest(ServerRequest request, String folder) {
@@ -248,7 +248,7 @@ public final class ClusterEndpoints implements AutoCloseable {
   /**
    * Returns the coordinates of all live nodes. They are fetched again if the nodes have changed or the last fetch was more than a minute ago.
    */
-  private Map<String, Coordinate> measure(SerfClient client) {
+  private Map<String, Coordinate> fetchCoordinates(SerfClient client) {
     List<String> names = nodes("");
     long now = System.nanoTime();
     if (!names.equals(measured) || now - measuredAt > COORDINATES_NANOS) {
@@ -268,7 +268,7 @@ public final class ClusterEndpoints implements AutoCloseable {
    */
   private CompletionStage<IndexedPart<Map<String, Coordinate>>> await(ServerRequest request) {
     BlockingQuery wait = BlockingQuery.of(request);
-    return command(this::measure).thenCompose(known -> coordinates.await(ALL, wait));
+    return command(this::fetchCoordinates).thenCompose(known -> coordinates.await(ALL, wait));
   }
 
   private CompletionStage<ServerResponse> coordinates(ServerRequest request) {
@@ -313,7 +313,7 @@ public final class ClusterEndpoints implements AutoCloseable {
                         product -> {
                           out.ascii("{\"Datacenter\":").quoted(product);
                           out.ascii(",\"AreaID\":\"wan\",\"Coordinates\":");
-                          entries(out, only(nodes(product), measure(client)));
+                          entries(out, only(nodes(product), fetchCoordinates(client)));
                           out.ascii('}');
                         })));
   }

@@ -72,7 +72,7 @@ public final class ConsulApi implements AutoCloseable {
   /**
    * Starts serving a new snapshot. Does not block.
    */
-  public void show(Snapshot snapshot) {
+  public void updateSnapshot(Snapshot snapshot) {
     keyValues.cluster(snapshot.catalog().products(), snapshot.defaultProduct().orElse(""));
     keyValues.products(
         snapshot.view().products().keySet(),
@@ -80,11 +80,11 @@ public final class ConsulApi implements AutoCloseable {
         snapshot.subscription().products());
     // While a catalog is being built, only the latest snapshot is queued, because each may have thousands of nodes.
     if (next.getAndSet(snapshot) == null) {
-      executor.execute(this::showNext);
+      executor.execute(this::applyNextSnapshot);
     }
   }
 
-  private void showNext() {
+  private void applyNextSnapshot() {
     Snapshot snapshot = next.getAndSet(null);
     if (snapshot != null && !snapshot.equals(shown)) {
       shown = snapshot;
@@ -131,7 +131,7 @@ public final class ConsulApi implements AutoCloseable {
   /**
    * Sets a listener that receives the name of each service whose instances a client requests, for example {@code shop/web}.
    */
-  public void onAsked(Consumer<String> listener) {
+  public void onServiceRequested(Consumer<String> listener) {
     asked = listener;
   }
 

@@ -231,11 +231,11 @@ record Datacenter(
       List<CheckEntry> all = new ArrayList<>();
       for (Check check : registered.checks()) {
         if (check.isOfNode()) {
-          all.add(new CheckEntry(node, null, inUse(check)));
+          all.add(new CheckEntry(node, null, passingIfInRotation(check)));
         } else {
           all.add(
               new CheckEntry(
-                  node, this, lacksFailure ? check.with(Check.CRITICAL, note) : inUse(check)));
+                  node, this, lacksFailure ? check.with(Check.CRITICAL, note) : passingIfInRotation(check)));
         }
       }
       if (lacksFailure && registered.checks().stream().allMatch(Check::isOfNode)) {
@@ -246,7 +246,7 @@ record Datacenter(
       return all;
     }
 
-    private Check inUse(Check check) {
+    private Check passingIfInRotation(Check check) {
       return passing && check.isCritical() ? check.with(Check.PASSING, note) : check;
     }
   }

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class HostNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final int MAX_USERS = 8;
-  private static final long LOOK_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
 
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}");
 
@@ -42,7 +42,7 @@ final class HostNames implements AutoCloseable {
    * @param address null if the service is reached at the node's address, or if the address is unknown
    * @param isKnown false if the host name cannot be resolved at the moment
    */
-  record Place(@Nullable InetAddress address, boolean isKnown) {}
+  record ResolvedAddress(@Nullable InetAddress address, boolean isKnown) {}
 
   /** Resolves a name, which can take seconds. */
   interface Resolver {
@@ -59,7 +59,7 @@ final class HostNames implements AutoCloseable {
   private final UserQueues refreshes = new UserQueues("host-names", user -> 1, Integer.MAX_VALUE);
 
   private volatile boolean isClosed;
-  private final WorkerThread follower = new WorkerThread();
+  private final WorkerThread refreshThread = new WorkerThread();
 
   /**
    * The last address that was refused for each service, by service ID.
@@ -81,10 +81,10 @@ final class HostNames implements AutoCloseable {
    * Resolves the address with which an application registers a service.
    * @param user the user who sent the registration
    */
-  CompletionStage<Place> place(String host, Owner user) {
+  CompletionStage<ResolvedAddress> resolveAddress(String host, Owner user) {
     InetAddress literal = Addresses.parse(host);
     if (host.isEmpty() || literal != null) {
-      return CompletableFuture.completedFuture(new Place(ownToNull(literal), true));
+      return CompletableFuture.completedFuture(new ResolvedAddress(ownToNull(literal), true));
     }
     try {
       return lookups.submit(user, () -> resolve(host));
@@ -100,12 +100,12 @@ final class HostNames implements AutoCloseable {
     return user.isTrusted() ? 100 : 50;
   }
 
-  private Place resolve(String host) {
+  private ResolvedAddress resolve(String host) {
     try {
-      return new Place(ownToNull(resolver.resolve(host)), true);
+      return new ResolvedAddress(ownToNull(resolver.resolve(host)), true);
     } catch (UnknownHostException e) {
       if (HOST.matcher(host).matches()) {
-        return new Place(null, false);
+        return new ResolvedAddress(null, false);
       }
       throw new HttpException(
           400,
@@ -128,13 +128,13 @@ final class HostNames implements AutoCloseable {
   /**
    * Starts refreshing host names periodically if any service has one.
    */
-  void follow() {
+  void startRefreshing() {
     if (!services.registrar().hostNames().isEmpty()) {
-      follower.start("host-names", this::look, LOG);
+      refreshThread.start("host-names", this::refreshStep, LOG);
     }
   }
 
-  private long look() {
+  private long refreshStep() {
     CompletableFuture<Void> unused =
         refresh()
             .whenComplete(
@@ -143,7 +143,7 @@ final class HostNames implements AutoCloseable {
                     LOG.log(Level.ERROR, "internal error while refreshing host names", error);
                   }
                 });
-    return LOOK_NANOS;
+    return REFRESH_NANOS;
   }
 
   /**
@@ -207,6 +207,6 @@ final class HostNames implements AutoCloseable {
     isClosed = true;
     lookups.close();
     refreshes.close();
-    follower.close();
+    refreshThread.close();
   }
 }

@@ -53,7 +53,7 @@ final class LocalResponses {
   /** A service of this node. Immutable. */
   record Own(ShownService service, String datacenter) {
     JsonObject json() {
-      return written(out -> ResponseWriter.service(out, service))
+      return toSortedJson(out -> ResponseWriter.service(out, service))
           .without("Proxy")
           .without("Connect")
           .without("CreateIndex")
@@ -68,7 +68,7 @@ final class LocalResponses {
    */
   private record OwnCheck(ShownCheck shown, @Nullable JsonObject definition) {
     JsonObject json() {
-      JsonObject json = written(out -> ResponseWriter.check(out, shown));
+      JsonObject json = toSortedJson(out -> ResponseWriter.check(out, shown));
       return definition == null
           ? json
           : json.with("Interval", definition.required("Interval"))
@@ -157,7 +157,7 @@ final class LocalResponses {
     return service.with("ContentHash", JsonValue.of(hash));
   }
 
-  private static JsonObject written(Consumer<Utf8Buffer> writer) {
+  private static JsonObject toSortedJson(Consumer<Utf8Buffer> writer) {
     return JsonValue.parse(ResponseWriter.bytes(writer)).asObject().sorted();
   }
 

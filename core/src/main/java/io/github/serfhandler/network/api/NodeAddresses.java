@@ -31,7 +31,7 @@ final class NodeAddresses {
    * @param prefix the network prefix length in bits
    */
   record Local(String device, InetAddress address, int prefix) {
-    boolean isNeighbour(InetAddress other) {
+    boolean isInSubnet(InetAddress other) {
       byte[] own = address.getAddress();
       byte[] theirs = other.getAddress();
       if (own.length != theirs.length || prefix <= 0) {
@@ -65,14 +65,14 @@ final class NodeAddresses {
    * Returns whether an address currently belongs to this machine.
    * @param self the node's address in the cluster; null if unknown
    */
-  boolean have(InetAddress address, @Nullable InetAddress self) {
+  boolean isLocal(InetAddress address, @Nullable InetAddress self) {
     if (address.isLoopbackAddress() || address.equals(self)) {
       return true;
     }
     List<Local> all = addresses.get();
     for (Local one : all) {
       if (one.address().equals(address)
-          || (one.isNeighbour(address) && isInternal(one.device(), all, self))) {
+          || (one.isInSubnet(address) && isInternal(one.device(), all, self))) {
         return true;
       }
     }

@@ -45,7 +45,7 @@ final class OpenAccess {
     Snapshot newest = snapshot.get();
     InetAddress self =
         newest == null ? null : newest.node(newest.self()).map(Node::addr).orElse(null);
-    if (address != null && !addresses.have(address, self)) {
+    if (address != null && !addresses.isLocal(address, self)) {
       throw forbidden(
           "applications can only register addresses of this machine and its containers, not "
               + Addresses.text(address),

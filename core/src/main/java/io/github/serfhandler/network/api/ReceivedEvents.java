@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 final class ReceivedEvents implements AutoCloseable {
   private static final int MAX_EVENTS = 256;
   private static final int MAX_PAYLOAD_BYTES = 256 * 1024;
-  private static final long RETURN_SECONDS = 5;
+  private static final long ECHO_TIMEOUT_SECONDS = 5;
 
   /**
    * The name of the {@link IndexedData} part that covers all events. Each other part covers the events with one name.
@@ -102,7 +102,7 @@ final class ReceivedEvents implements AutoCloseable {
       sent.add(one);
     }
     return one.received
-        .orTimeout(RETURN_SECONDS, TimeUnit.SECONDS)
+        .orTimeout(ECHO_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .whenComplete((received, error) -> forget(one));
   }
 

@@ -56,7 +56,7 @@ public final class RegistrationApi implements AutoCloseable {
   /**
    * The interval at which a blocking query polls its service for changes.
    */
-  private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long POLL_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
    * The warnings about registrations that have already been logged.
@@ -100,7 +100,7 @@ public final class RegistrationApi implements AutoCloseable {
    */
   public void addTo(HttpServer server) {
     services.registrar().forgetOwners(server.hasSocket(), server.requiresToken());
-    names.follow();
+    names.startRefreshing();
     addChangesTo(server::route);
     server.route(
         "GET",
@@ -130,8 +130,8 @@ public final class RegistrationApi implements AutoCloseable {
   public void addChangesTo(Routes server) {
     server.route("PUT", "/v1/agent/service/register", checked(this::register));
     server.route("PUT", "/v1/agent/service/deregister/", change(this::deregister));
-    server.route("PUT", "/v1/agent/service/maintenance/", change(this::maintainService));
-    server.route("PUT", "/v1/agent/maintenance", change(this::maintainNode));
+    server.route("PUT", "/v1/agent/service/maintenance/", change(this::setServiceMaintenance));
+    server.route("PUT", "/v1/agent/maintenance", change(this::setNodeMaintenance));
     server.route("PUT", "/v1/agent/check/register", change(this::registerCheck));
     server.route("PUT", "/v1/agent/check/deregister/", change(this::removeCheck));
     server.route("PUT", "/v1/agent/check/pass/", report(HealthStatus.PASSING));
@@ -144,7 +144,7 @@ public final class RegistrationApi implements AutoCloseable {
    * Signals that the server is listening, so that services can report their health.
    */
   public void opened() {
-    services.registrar().takeReports();
+    services.registrar().startAcceptingReports();
   }
 
   /**
@@ -259,7 +259,7 @@ public final class RegistrationApi implements AutoCloseable {
     String product = request.parameter("dc").orElse("");
     boolean isReplacing = CatalogQuery.flag(request, "replace-existing-checks");
     return names
-        .place(host, by(request))
+        .resolveAddress(host, by(request))
         .thenApply(
             place ->
                 withHttpErrors(
@@ -267,7 +267,7 @@ public final class RegistrationApi implements AutoCloseable {
                       RegistrationBody body = RegistrationBody.of(request.body());
                       register(request.sender(), body, product, place, isReplacing);
                       reportUnknown(request, /* isCheck= */ false);
-                      names.follow();
+                      names.startRefreshing();
                       return done();
                     }));
   }
@@ -276,7 +276,7 @@ public final class RegistrationApi implements AutoCloseable {
       Sender sender,
       RegistrationBody body,
       String product,
-      HostNames.Place place,
+      HostNames.ResolvedAddress place,
       boolean isReplacing) {
     synchronized (openAccess) {
       LocalService registered = body.service(product, place.address());
@@ -389,13 +389,13 @@ public final class RegistrationApi implements AutoCloseable {
     report(request, body.status(), body.text("Output"));
   }
 
-  private void maintainService(ServerRequest request) {
+  private void setServiceMaintenance(ServerRequest request) {
     boolean enabled = isEnabled(request);
     String id = find(id(request, "service")).service().id();
-    services.drainer().maintain(id, enabled, request.parameter("reason").orElse(""), by(request));
+    services.drainer().setMaintenance(id, enabled, request.parameter("reason").orElse(""), by(request));
   }
 
-  private void maintainNode(ServerRequest request) {
+  private void setNodeMaintenance(ServerRequest request) {
     boolean enabled = isEnabled(request);
     if (!request.sender().allowed()) {
       openAccess.requireOnlyApplications(by(request));
@@ -454,7 +454,7 @@ public final class RegistrationApi implements AutoCloseable {
   private CompletableFuture<ServerResponse> changedService(
       ServerRequest request, String known, CompletableFuture<Boolean> wait) {
     return wait.copy()
-        .completeOnTimeout(true, LOOK_NANOS, TimeUnit.NANOSECONDS)
+        .completeOnTimeout(true, POLL_NANOS, TimeUnit.NANOSECONDS)
         .thenComposeAsync(
             unused -> {
               ServerResponse now = currentService(request);

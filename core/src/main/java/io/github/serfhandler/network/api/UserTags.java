@@ -12,7 +12,7 @@ import java.util.TreeMap;
  */
 public final class UserTags {
   /**
-   * The tags that serf-handler uses. {@link #OWN_ENDS} has the suffixes of the tags that describe services.
+   * The tags that serf-handler uses. {@link #OWN_SUFFIXES} has the suffixes of the tags that describe services.
    */
   private static final Set<String> OWN =
       Set.of(
@@ -23,7 +23,7 @@ public final class UserTags {
           Node.RECORD,
           Publisher.PEER_TAG);
 
-  private static final Set<String> OWN_ENDS =
+  private static final Set<String> OWN_SUFFIXES =
       Set.of("service_type", "service_port", "weight", "check", "addr");
 
   private UserTags() {}
@@ -36,7 +36,7 @@ public final class UserTags {
     for (Map.Entry<String, String> tag : node.tags().entrySet()) {
       int dot = tag.getKey().lastIndexOf('.');
       boolean isOwn =
-          dot < 0 ? OWN.contains(tag.getKey()) : OWN_ENDS.contains(tag.getKey().substring(dot + 1));
+          dot < 0 ? OWN.contains(tag.getKey()) : OWN_SUFFIXES.contains(tag.getKey().substring(dot + 1));
       if (!isOwn) {
         found = found == null ? new TreeMap<>() : found;
         found.put(tag.getKey(), tag.getValue());

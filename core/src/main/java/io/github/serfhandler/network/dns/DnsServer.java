@@ -91,7 +91,7 @@ public final class DnsServer implements AutoCloseable {
         server.tcp.bind(settings.listen());
         server.udp.bind(server.tcp.getLocalSocketAddress());
         server.udp.setReceiveBufferSize(RECEIVE_BUFFER);
-        startThread("dns-udp", server::answerPackets);
+        startThread("dns-udp", server::serveUdp);
         startThread("dns-tcp", server::accept);
         return server;
       } catch (IOException | RuntimeException | OutOfMemoryError e) {
@@ -127,18 +127,18 @@ public final class DnsServer implements AutoCloseable {
   /**
    * Sets a listener that receives the name of each service whose instances are queried, for example {@code shop/web}.
    */
-  public void onAsked(Consumer<String> listener) {
+  public void onServiceRequested(Consumer<String> listener) {
     asked = listener;
   }
 
   /**
    * Starts serving a new snapshot.
    */
-  public synchronized void show(Snapshot snapshot) {
+  public synchronized void updateSnapshot(Snapshot snapshot) {
     next = snapshot;
   }
 
-  private void answerPackets() {
+  private void serveUdp() {
     // Load the library's classes now, or the first client would wait for that and might time out.
     DnsZone empty = new DnsZone(Snapshot.of(View.EMPTY), settings);
     byte[] unused = DnsResponse.to(DnsResponse.sampleQuery(), empty, false, asked);

@@ -99,7 +99,7 @@ final class DnsZone {
   private final Map<Name, Data> origins = new LinkedHashMap<>();
 
   /** The SOA record for names with a tag that no instance has. */
-  private final Data withoutTag;
+  private final Data unknownTagSoa;
 
   private final Name domain;
   private final long ttl;
@@ -112,9 +112,9 @@ final class DnsZone {
     for (String origin : List.of(settings.domain(), "in-addr.arpa", "ip6.arpa")) {
       addOrigin(Name.fromConstantString(origin + "."));
     }
-    this.withoutTag = soa(domain, Math.min(ttl, NEGATIVE_TTL));
-    addBranch("node");
-    addBranch("addr");
+    this.unknownTagSoa = soa(domain, Math.min(ttl, NEGATIVE_TTL));
+    addEmptyNonTerminal("node");
+    addEmptyNonTerminal("addr");
     List<Node> nodes = new ArrayList<>(snapshot.nodes());
     // Live nodes sort first.
     nodes.sort(Comparator.comparing(node -> node.status() != MemberStatus.ALIVE));
@@ -133,8 +133,8 @@ final class DnsZone {
                 found.add(service, () -> entries(snapshot, product + "/" + service, instances));
               });
       for (String datacenter : List.of(product, product + ".dc")) {
-        addBranch("node." + datacenter);
-        addBranch("addr." + datacenter);
+        addEmptyNonTerminal("node." + datacenter);
+        addEmptyNonTerminal("addr." + datacenter);
         addServices("service." + datacenter, found);
       }
       if (product.equals(first)) {
@@ -175,7 +175,7 @@ final class DnsZone {
     ServiceNames direct = services.get(end);
     if (direct != null) {
       List<Data> found = direct.find(start);
-      return found.isEmpty() && !direct.isPart(start) ? null : found;
+      return found.isEmpty() && !direct.isEmptyNonTerminal(start) ? null : found;
     }
     // _web._tcp.PRODUCT.DOMAIN is the same as _web._tcp.service.PRODUCT.DOMAIN.
     Name full = start.startsWith("_") ? joined(SERVICE, end) : null;
@@ -225,7 +225,7 @@ final class DnsZone {
   Data soa(Name origin, Name name) {
     for (int i = 2; i <= name.labels() - domain.labels(); i++) {
       if (services.containsKey(new Name(name, i))) {
-        return withoutTag;
+        return unknownTagSoa;
       }
     }
     return Objects.requireNonNull(origins.get(origin));
@@ -352,7 +352,7 @@ final class DnsZone {
   /**
    * Adds an empty non-terminal: a name that exists but has no records.
    */
-  private void addBranch(String name) {
+  private void addEmptyNonTerminal(String name) {
     Name full = name(name);
     if (full != null) {
       add(full, List.of());

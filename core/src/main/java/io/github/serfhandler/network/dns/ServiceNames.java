@@ -188,21 +188,21 @@ final class ServiceNames {
   /**
    * Returns whether a name without records may be an empty non-terminal (RFC 8020). Resolvers that use QNAME minimisation (RFC 9156) query such names first, for example {@code _tcp}, or {@code b.web} for the tag {@code a.b}.
    */
-  boolean isPart(String name) {
+  boolean isEmptyNonTerminal(String name) {
     String lower = name.toLowerCase(Locale.ROOT);
     int last = lower.lastIndexOf('.');
     if (lower.startsWith("_", last + 1) && (last < 0 || !lower.startsWith("_"))) {
       return true;
     }
     String end = "." + lower;
-    boolean isPart = services.keySet().stream().anyMatch(service -> service.endsWith(end));
-    for (int dot = lower.indexOf('.'); dot >= 0 && !isPart; dot = lower.indexOf('.', dot + 1)) {
+    boolean isEmptyNonTerminal = services.keySet().stream().anyMatch(service -> service.endsWith(end));
+    for (int dot = lower.indexOf('.'); dot >= 0 && !isEmptyNonTerminal; dot = lower.indexOf('.', dot + 1)) {
       String tag = end.substring(0, dot + 1);
-      isPart =
+      isEmptyNonTerminal =
           of(lower.substring(dot + 1)).tagged().keySet().stream()
               .anyMatch(tags -> hasTag(tags, tag, /* whole= */ false));
     }
-    return isPart;
+    return isEmptyNonTerminal;
   }
 
   /**

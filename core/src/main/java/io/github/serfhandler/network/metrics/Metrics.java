@@ -46,7 +46,7 @@ public final class Metrics implements SnapshotListener {
   private final LongSupplier nanoTime;
   private final Map<String, Consumer<MetricSink>> sources = new ConcurrentSkipListMap<>();
   private volatile @Nullable ManagedFiles files;
-  private volatile long progressAt;
+  private volatile long heartbeatAt;
   private volatile @Nullable Last last;
   private volatile boolean reachable;
   private final AtomicLong losses = new AtomicLong();
@@ -61,13 +61,13 @@ public final class Metrics implements SnapshotListener {
     this.clock = clock;
     this.started = clock.instant();
     this.nanoTime = nanoTime;
-    this.progressAt = nanoTime.getAsLong();
+    this.heartbeatAt = nanoTime.getAsLong();
   }
 
   /**
    * Sets the managed files to report on, replacing any earlier ones.
    */
-  public void measure(ManagedFiles managed) {
+  public void setFiles(ManagedFiles managed) {
     files = managed;
   }
 
@@ -82,15 +82,15 @@ public final class Metrics implements SnapshotListener {
   /**
    * Records a heartbeat of the thread that polls the Serf agent.
    */
-  public void progress() {
-    progressAt = nanoTime.getAsLong();
+  public void heartbeat() {
+    heartbeatAt = nanoTime.getAsLong();
   }
 
   /**
    * Returns whether the thread that polls the Serf agent has sent a heartbeat within the last 5 minutes.
    */
   boolean isLive() {
-    return nanoTime.getAsLong() - progressAt < MAX_PAUSE.toNanos();
+    return nanoTime.getAsLong() - heartbeatAt < MAX_PAUSE.toNanos();
   }
 
   /**

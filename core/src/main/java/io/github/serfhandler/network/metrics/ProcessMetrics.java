@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 final class ProcessMetrics {
   private static final Path PROC = Path.of("/proc/self");
   private static final String OWN = "serf_handler_";
-  private static final String USUAL = "process_";
+  private static final String STANDARD = "process_";
 
   private ProcessMetrics() {}
 
@@ -29,7 +29,7 @@ final class ProcessMetrics {
    * @param usual whether to write the standard {@code process_} names too
    */
   static void write(Instant started, boolean usual, PrometheusText out) {
-    for (String prefix : usual ? List.of(OWN, USUAL) : List.of(OWN)) {
+    for (String prefix : usual ? List.of(OWN, STANDARD) : List.of(OWN)) {
       out.gauge(
           prefix + "start_time_seconds",
           "Start time of serf-handler since 1970.",
@@ -44,10 +44,10 @@ final class ProcessMetrics {
       number("status", "VmRSS", 1024, prefix + "resident_memory_bytes", "Used memory.", out);
     }
     if (usual) {
-      number("status", "VmSize", 1024, USUAL + "virtual_memory_bytes", "Reserved addresses.", out);
-      number("limits", "Max open files", 1, USUAL + "max_fds", "Maximum of open files.", out);
+      number("status", "VmSize", 1024, STANDARD + "virtual_memory_bytes", "Reserved addresses.", out);
+      number("limits", "Max open files", 1, STANDARD + "max_fds", "Maximum of open files.", out);
       try (Stream<Path> open = Files.list(PROC.resolve("fd"))) {
-        out.gauge(USUAL + "open_fds", "Open files and connections.", (double) open.count());
+        out.gauge(STANDARD + "open_fds", "Open files and connections.", (double) open.count());
       } catch (IOException | UncheckedIOException e) {
         return; // There is no /proc in some containers.
       }

@@ -59,7 +59,7 @@ final class ConfigKeys {
   private Map<Key, String> pairNames = Map.of();
 
   /** Returns all keys after a refresh of the index; empty if nothing has changed. */
-  Optional<Found> look(ConfigIndex index, ConfigIndex.Refreshed refreshed) {
+  Optional<Found> scan(ConfigIndex index, ConfigIndex.Refreshed refreshed) {
     Set<String> known = products;
     products = index.products();
     if (refreshed.changes().isEmpty() && products.equals(known)) {

@@ -88,15 +88,15 @@ public final class Dashboard implements AutoCloseable {
             clock,
             log);
     ConfigKeys keys = new ConfigKeys();
-    api.onConfiguration((index, news) -> keys.look(index, news).ifPresent(state::show));
+    api.onConfiguration((index, news) -> keys.scan(index, news).ifPresent(state::show));
   }
 
   /**
    * Adds the routes for the page, which needs no token, and for its data.
    */
   public void addTo(HttpServer server) {
-    server.openRoute("GET", "/", request -> files.enter(request, "start.html"));
-    server.openRoute("GET", "/ui", request -> files.enter(request, "index.html"));
+    server.openRoute("GET", "/", request -> files.redirect(request, "start.html"));
+    server.openRoute("GET", "/ui", request -> files.redirect(request, "index.html"));
     server.openRoute("GET", StaticFiles.FOLDER, files::get);
     server.route("GET", "/ui/data/state", request -> state.await(BlockingQuery.of(request)));
     server.route(
@@ -119,15 +119,15 @@ public final class Dashboard implements AutoCloseable {
     server.route(
         "GET",
         "/ui/data/config/nodes",
-        askingOthers(request -> Details.response(others.key(snapshot(), Details.key(request)))));
+        onQueryThread(request -> Details.response(others.key(snapshot(), Details.key(request)))));
     server.route(
         "GET",
         "/ui/data/turns",
-        askingOthers(request -> Details.response(others.turns(snapshot(), Details.key(request)))));
+        onQueryThread(request -> Details.response(others.rolloutPositions(snapshot(), Details.key(request)))));
     server.route(
         "GET",
         "/ui/data/map",
-        askingOthers(request -> Details.response(others.coordinates(snapshot()))));
+        onQueryThread(request -> Details.response(others.coordinates(snapshot()))));
   }
 
   /**
@@ -148,7 +148,7 @@ public final class Dashboard implements AutoCloseable {
   /**
    * Wraps a handler so that it runs on the only thread that may use {@link #others}.
    */
-  private RequestHandler askingOthers(Function<ServerRequest, ServerResponse> handler) {
+  private RequestHandler onQueryThread(Function<ServerRequest, ServerResponse> handler) {
     return request -> {
       try {
         return supplyAsync(

@@ -114,7 +114,7 @@ final class HistoryFile {
   /**
    * Sets the history that the next {@link #write} saves.
    */
-  void keep(JsonObject history) {
+  void setLatest(JsonObject history) {
     latest = history;
   }
 

@@ -120,7 +120,7 @@ final class LocalSections {
   /**
    * Returns the current sections, and adds new reloads, live updates and handler failures to the timeline.
    */
-  Map<String, Section> look(Timeline timeline, long now) {
+  Map<String, Section> collect(Timeline timeline, long now) {
     LocalStatus present = work.get();
     List<ShownFile> files = new ArrayList<>();
     Map<String, GroupStatus> found = new HashMap<>();

@@ -44,7 +44,7 @@ final class OtherNodes {
   /**
    * The query timeout per decimal digit of the member count, because gossip takes longer in a larger cluster.
    */
-  private static final Duration TURNS_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration ROLLOUT_QUERY_TIMEOUT = Duration.ofSeconds(2);
 
   private final Supplier<SerfClient> agent;
   private final LongSupplier nanoTime;
@@ -74,7 +74,7 @@ final class OtherNodes {
       answers.putAll(found.decode(type));
       Map<String, Payload> older = new TreeMap<>(found.answers());
       older.values().removeIf(answer -> !LegacyStatusFormat.isRequested(answer.text()));
-      String legacy = LegacyStatusFormat.question(key.toString());
+      String legacy = LegacyStatusFormat.query(key.toString());
       answers.putAll(nodes.only(type.request(legacy), older.keySet()).decode(type));
     }
     silent.removeAll(answers.keySet());
@@ -99,13 +99,13 @@ final class OtherNodes {
    * Queries all nodes of a product for their position in its rolling update. A product has one rolling update at a time, which may cover several keys.
    * @return {@code [NAME, TURN, POSITION]} for each node that reports its {@link Place} in time, where TURN is its batch
    */
-  JsonValue turns(Snapshot snapshot, Key key) {
+  JsonValue rolloutPositions(Snapshot snapshot, Key key) {
     List<String> all = alive(snapshot);
     // The query must run until its timeout, or Serf logs an error. The timeout is therefore short, and the page asks again for late nodes.
     QueryRequest.Builder question =
         Queries.STATUS
             .request("")
-            .timeout(TURNS_TIMEOUT.multipliedBy(String.valueOf(all.size()).length()))
+            .timeout(ROLLOUT_QUERY_TIMEOUT.multipliedBy(String.valueOf(all.size()).length()))
             .end(QueryEnd.TIMEOUT);
     List<JsonArray> rows = new ArrayList<>();
     try (SerfClient client = agent.get()) {

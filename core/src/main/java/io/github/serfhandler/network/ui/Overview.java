@@ -17,7 +17,7 @@ import java.util.function.Function;
  * <p>With thousands of nodes, a section has megabytes of JSON. It is serialized only when a page requests it, and pages that request the same sections share one response.
  */
 final class Overview {
-  private static final int MAX_ANSWERS = 2;
+  private static final int MAX_CACHED_RESPONSES = 2;
 
   /**
    * A section of the dashboard's data. Two sections are equal if their contents are. Immutable.
@@ -86,7 +86,7 @@ final class Overview {
     ServerResponse answer =
         new ServerResponse(
             200, "application/json", StaticFiles.HEADERS, out.ascii('}').toByteArray());
-    if (answers.size() >= MAX_ANSWERS) {
+    if (answers.size() >= MAX_CACHED_RESPONSES) {
       answers.remove(answers.keySet().iterator().next());
     }
     answers.put(names, answer);

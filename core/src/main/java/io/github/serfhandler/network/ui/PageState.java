@@ -42,7 +42,7 @@ final class PageState implements AutoCloseable {
   /**
    * The interval at which the history is saved.
    */
-  private static final long KEEP_MILLIS = 60_000;
+  private static final long SAVE_INTERVAL_MILLIS = 60_000;
 
   private static final long CLOSE_MILLIS = 1000;
 
@@ -68,7 +68,7 @@ final class PageState implements AutoCloseable {
    */
   private long agentLost;
 
-  private long keptAt;
+  private long savedAt;
 
   private volatile @Nullable Snapshot shown;
 
@@ -100,12 +100,12 @@ final class PageState implements AutoCloseable {
     this.clock = clock;
     this.log = log;
     this.started = clock.millis();
-    this.keptAt = started;
+    this.savedAt = started;
     this.executor = WorkerThread.executor("dashboard", Integer.MAX_VALUE);
     this.data = new IndexedData<>(new Overview(Map.of()), started, executor);
     executor.execute(() -> historyFile.read().ifPresent(this::restore));
     fleet.reasons().onChange(() -> executor.execute(this::update));
-    problems.onLook(() -> executor.execute(this::update));
+    problems.onEvaluated(() -> executor.execute(this::update));
   }
 
   /**
@@ -130,7 +130,7 @@ final class PageState implements AutoCloseable {
    * Returns the sections that changed after the query's index, waiting until there are any.
    */
   CompletionStage<ServerResponse> await(BlockingQuery wait) {
-    fleet.look(/* isUrgent= */ true);
+    fleet.requestStatus(/* isUrgent= */ true);
     long known = data.known(wait.index());
     return data.await(ALL, wait).thenApply(version -> answer(version, known));
   }
@@ -148,11 +148,11 @@ final class PageState implements AutoCloseable {
   void show(Snapshot snapshot) {
     // While a snapshot is being processed, only the latest one is queued, because each may have thousands of nodes.
     if (next.getAndSet(snapshot) == null) {
-      executor.execute(this::showNext);
+      executor.execute(this::applyNextSnapshot);
     }
   }
 
-  private void showNext() {
+  private void applyNextSnapshot() {
     Snapshot snapshot = next.getAndSet(null);
     // The Serf agent may have restarted during the outage.
     boolean mayHaveForgotten = agentLost > 0;
@@ -208,11 +208,11 @@ final class PageState implements AutoCloseable {
                 .put("started", started)
                 .put("page", page)
                 .build()));
-    timeline.follow(problems.lastOwn(), now);
+    timeline.recordProblems(problems.lastOwn(), now);
     sections.put("agentLost", Section.of(JsonValue.of(agentLost)));
     sections.put("problems", Section.of(found, Problem::json));
     sections.put("uses", ServiceSections.uses(fleet.uses()));
-    sections.putAll(local.look(timeline, now));
+    sections.putAll(local.collect(timeline, now));
     if (snapshot != null) {
       DownReasons why = fleet.reasons().reasons(snapshot.catalog());
       sections.put("reasons", new Section(why, out -> why.json(Reason::text).writeTo(out)));
@@ -220,8 +220,8 @@ final class PageState implements AutoCloseable {
           "reasonCodes", new Section(why, out -> why.json(one -> one.code().name()).writeTo(out)));
     }
     sections.put("changes", Section.of(timeline.json()));
-    if (now - keptAt >= KEEP_MILLIS) {
-      keepHistory();
+    if (now - savedAt >= SAVE_INTERVAL_MILLIS) {
+      stageHistory();
       // On another thread, because the disk may be slow.
       CompletableFuture<Void> unused = runAsync(historyFile::write);
     }
@@ -236,9 +236,9 @@ final class PageState implements AutoCloseable {
   /**
    * Hands the current history to the history file. This is done only periodically, because the history is larger than most changes.
    */
-  private void keepHistory() {
-    keptAt = clock.millis();
-    historyFile.keep(
+  private void stageHistory() {
+    savedAt = clock.millis();
+    historyFile.setLatest(
         JsonObject.builder()
             .put("changes", timeline.saved())
             .put("since", history.saved())
@@ -250,9 +250,9 @@ final class PageState implements AutoCloseable {
    */
   @Override
   public void close() {
-    problems.onLook(() -> {});
+    problems.onEvaluated(() -> {});
     data.close();
-    executor.execute(this::keepHistory);
+    executor.execute(this::stageHistory);
     executor.shutdown();
     try {
       if (executor.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS)) {

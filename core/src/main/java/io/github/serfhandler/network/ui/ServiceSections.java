@@ -53,7 +53,7 @@ final class ServiceSections {
       for (ServiceRegistration one : node.services()) {
         if (one.down()
             && node.status() == MemberStatus.ALIVE
-            && RotationCount.staysInUse(one, catalog)) {
+            && RotationCount.failsOpen(one, catalog)) {
           kept.add(List.of(node.name(), one.toString()));
         }
       }

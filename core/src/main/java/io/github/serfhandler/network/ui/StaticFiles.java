@@ -86,7 +86,7 @@ final class StaticFiles {
   /**
    * Redirects from a path above {@link #FOLDER} to the dashboard. A browser gets a page that redirects on the client, because only the browser knows the original path behind a proxy and whether it ends with a slash.
    */
-  CompletionStage<ServerResponse> enter(ServerRequest request, String page) {
+  CompletionStage<ServerResponse> redirect(ServerRequest request, String page) {
     return request.header("Accept").orElse("").startsWith("text/html,application/xhtml+xml")
         ? file(request, page)
         : new ServerResponse(302, "text/plain", Map.of("Location", "ui/"), new byte[0]).now();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Timeline {
   static final int MAX_ENTRIES = 150;
 
-  private static final long JOIN_MILLIS = Duration.ofSeconds(10).toMillis();
+  private static final long MERGE_MILLIS = Duration.ofSeconds(10).toMillis();
   private static final long REPEATED_MILLIS = Duration.ofMinutes(10).toMillis();
   private static final int MAX_NAMES = 3;
   private static final int MAX_BYTES = 64 * 1024;
@@ -157,7 +157,7 @@ final class Timeline {
     /** Returns whether the element is new. */
     boolean add(int element) {
       int value = element == 0 ? 1 : element; // 0 marks an empty slot.
-      int at = place(table, value);
+      int at = slotOf(table, value);
       if (table[at] == value) {
         return false;
       }
@@ -167,7 +167,7 @@ final class Timeline {
         int[] larger = new int[table.length * 2];
         for (int one : table) {
           if (one != 0) {
-            larger[place(larger, one)] = one;
+            larger[slotOf(larger, one)] = one;
           }
         }
         table = larger;
@@ -178,7 +178,7 @@ final class Timeline {
     /**
      * Returns the slot that holds a value, or the empty slot where it belongs.
      */
-    private static int place(int[] table, int value) {
+    private static int slotOf(int[] table, int value) {
       int at = (value * 0x9e3779b9) >>> 7 & (table.length - 1);
       while (table[at] != 0 && table[at] != value) {
         at = (at + 1) & (table.length - 1);
@@ -192,22 +192,22 @@ final class Timeline {
    */
   private final List<TimelineEntry> entries = new ArrayList<>();
 
-  /** The problems of the last call of {@link #follow}. */
+  /** The problems of the last call of {@link #recordProblems}. */
   private Set<String> problems = Set.of();
 
   /**
    * The cached result of {@link #json}; null after a change.
    */
-  private @Nullable JsonArray shown;
+  private @Nullable JsonArray cachedJson;
 
   /**
    * Adds a change, for example the subject {@code web1} with the description {@code failed} or {@code : shop/web went down}.
    */
   void add(Kind kind, String subject, String what, long now) {
-    shown = null;
+    cachedJson = null;
     for (int i = entries.size() - 1; i >= 0; i--) {
       TimelineEntry entry = entries.get(i);
-      long join = entry.isOnlyAbout(subject) ? REPEATED_MILLIS : JOIN_MILLIS;
+      long join = entry.isOnlyAbout(subject) ? REPEATED_MILLIS : MERGE_MILLIS;
       if (entry.kind == kind && entry.what.equals(what) && now - entry.last < join) {
         entry.add(subject);
         entry.last = now;
@@ -217,7 +217,7 @@ final class Timeline {
       }
     }
     for (TimelineEntry entry : entries) {
-      if (now - entry.last >= JOIN_MILLIS) {
+      if (now - entry.last >= MERGE_MILLIS) {
         entry.counted = null;
       }
     }
@@ -231,12 +231,12 @@ final class Timeline {
   /**
    * Adds entries for this node's problems that have appeared or been resolved since the last call. Problems of other nodes are omitted, because they are known only while a client is watching.
    */
-  void follow(List<Problem> found, long now) {
+  void recordProblems(List<Problem> found, long now) {
     Set<String> present = new HashSet<>();
     for (Problem problem : found) {
       if (present.add(problem.text())
           && !problems.contains(problem.text())
-          && now - problem.since() < JOIN_MILLIS) {
+          && now - problem.since() < MERGE_MILLIS) {
         add(Kind.PROBLEM, problem.text(), "", now);
       }
     }
@@ -262,7 +262,7 @@ final class Timeline {
 
   /** Adds the entries of an earlier process. */
   void restore(JsonValue saved) {
-    shown = null;
+    cachedJson = null;
     for (JsonValue entry : saved.asArray()) {
       entries.add(TimelineEntry.parse(entry));
     }
@@ -271,7 +271,7 @@ final class Timeline {
 
   /** Returns the entries, the newest first. */
   JsonArray json() {
-    JsonArray known = shown;
+    JsonArray known = cachedJson;
     if (known != null) {
       return known;
     }
@@ -280,7 +280,7 @@ final class Timeline {
       newestFirst.add(entries.get(i).json());
     }
     known = JsonArray.of(newestFirst);
-    shown = known;
+    cachedJson = known;
     return known;
   }
 }

@@ -42,10 +42,10 @@ public record CheckOptions(
    * @param method the HTTP method in upper case
    * @param header the header values by header name
    * @param body the request body; may be empty
-   * @param hasRedirects whether the check follows redirects
+   * @param followsRedirects whether the check follows redirects
    */
   public record Request(
-      String method, SortedMap<String, List<String>> header, String body, boolean hasRedirects) {
+      String method, SortedMap<String, List<String>> header, String body, boolean followsRedirects) {
     /**
      * A GET request without custom headers.
      */
@@ -84,7 +84,7 @@ public record CheckOptions(
      * Creates a request that follows redirects. The headers may be in any order.
      */
     public Request(String method, Map<String, List<String>> header, String body) {
-      this(method, new TreeMap<>(header), body, /* hasRedirects= */ true);
+      this(method, new TreeMap<>(header), body, /* followsRedirects= */ true);
     }
   }
 
@@ -113,15 +113,15 @@ public record CheckOptions(
   /**
    * Returns the TLS settings for a connection to the endpoint.
    */
-  CheckTls tlsAt(InetSocketAddress place, String protocol) {
-    return new CheckTls(serverAt(place), protocol, verifiesCertificate);
+  CheckTls tlsAt(InetSocketAddress endpoint, String protocol) {
+    return new CheckTls(tlsServerName(endpoint), protocol, verifiesCertificate);
   }
 
   /**
    * Returns the TLS server name: the configured name, or else the host of the endpoint.
    */
-  String serverAt(InetSocketAddress place) {
-    return serverName.isEmpty() ? place.getHostString() : serverName;
+  String tlsServerName(InetSocketAddress endpoint) {
+    return serverName.isEmpty() ? endpoint.getHostString() : serverName;
   }
 
   CheckOptions asSeparate() {

@@ -54,7 +54,7 @@ public final class CheckRunner implements Closeable {
   /**
    * The checks of one user may use at most the file descriptor limit divided by this number.
    */
-  private static final int FILES_SHARE = 8;
+  private static final int FILE_DESCRIPTOR_DIVISOR = 8;
 
   /**
    * Maximum time that a check waits for the connection quota. This also bounds the queue, because deregistered checks stay in it.
@@ -78,7 +78,7 @@ public final class CheckRunner implements Closeable {
   /**
    * Maximum time that {@link #close} blocks.
    */
-  public static final Duration CLOSE_TIMEOUT = ProgramRunner.END.plusSeconds(1);
+  public static final Duration CLOSE_TIMEOUT = ProgramRunner.MAX_TERMINATION_TIME.plusSeconds(1);
 
   private final Function<String, List<InetAddress>> resolver;
   private final ProgramRunner programs = new ProgramRunner();
@@ -92,8 +92,8 @@ public final class CheckRunner implements Closeable {
 
   private volatile boolean isWoken;
   private volatile @Nullable Selector selector;
-  private final Set<Traffic> open = new HashSet<>();
-  private final UserQuota<Traffic> connectionQuota;
+  private final Set<ProbeRun> open = new HashSet<>();
+  private final UserQuota<ProbeRun> connectionQuota;
   private final UserQuota<Lookup> lookupQuota = new UserQuota<>(MAX_LOOKUPS_PER_USER);
 
   /**
@@ -104,7 +104,7 @@ public final class CheckRunner implements Closeable {
   /**
    * The host names whose lookup is in progress, each with the checks that wait for it.
    */
-  private final Map<String, Set<Traffic>> lookups = new HashMap<>();
+  private final Map<String, Set<ProbeRun>> lookups = new HashMap<>();
 
   private final Map<String, List<InetAddress>> knownNames =
       new LinkedHashMap<>() {
@@ -125,7 +125,7 @@ public final class CheckRunner implements Closeable {
    * @param resolver returns the addresses of a host, or an empty list if the host is unknown; may block
    */
   CheckRunner(Function<String, List<InetAddress>> resolver) {
-    this(resolver, OpenFiles.connections(MAX_CONNECTIONS_PER_USER, FILES_SHARE));
+    this(resolver, OpenFiles.connections(MAX_CONNECTIONS_PER_USER, FILE_DESCRIPTOR_DIVISOR));
   }
 
   CheckRunner(Function<String, List<InetAddress>> resolver, int connectionsPerUser) {
@@ -161,17 +161,17 @@ public final class CheckRunner implements Closeable {
   /**
    * Starts one run of a check.
    * @param owner the user who registered the check
-   * @param announced the advertised address of the service; null if unknown. If the address belongs to this machine, a service that listens only on a loopback address fails the check.
+   * @param advertised the advertised address of the service; null if unknown. If the address belongs to this machine, a service that listens only on a loopback address fails the check.
    * @param done receives the result, on any thread
    */
   public void start(
       CheckSpec spec,
       Owner owner,
-      @Nullable InetSocketAddress announced,
+      @Nullable InetSocketAddress advertised,
       Consumer<CheckResult> done) {
     Probe probe = spec.probe();
     if (probe != null) {
-      Traffic traffic = new Traffic(spec, owner, probe, announced, done);
+      ProbeRun traffic = new ProbeRun(spec, owner, probe, advertised, done);
       open.add(traffic);
       connectionQuota.add(owner, traffic);
       startWaiting();
@@ -189,7 +189,7 @@ public final class CheckRunner implements Closeable {
    */
   private void startWaiting() {
     while (true) {
-      Traffic traffic = connectionQuota.next();
+      ProbeRun traffic = connectionQuota.next();
       Lookup lookup = traffic == null ? lookupQuota.next() : null;
       if (traffic != null) {
         traffic.start();
@@ -239,7 +239,7 @@ public final class CheckRunner implements Closeable {
     long begin = System.nanoTime();
     extend(begin - resumed); // The thread was busy with other checks since the last call.
     long wait = isWoken ? 0 : nanos;
-    for (Traffic one : open) {
+    for (ProbeRun one : open) {
       wait = Math.min(wait, one.deadline - begin);
     }
     if (wait <= 0) {
@@ -259,8 +259,8 @@ public final class CheckRunner implements Closeable {
     // Process received data before timeouts, so that a delay of this thread does not fail a check.
     List<SelectionKey> ready = List.copyOf(current.selectedKeys());
     current.selectedKeys().clear();
-    ready.forEach(key -> ((Traffic) key.attachment()).proceed());
-    for (Traffic one : List.copyOf(open)) {
+    ready.forEach(key -> ((ProbeRun) key.attachment()).proceed());
+    for (ProbeRun one : List.copyOf(open)) {
       if (one.deadline - resumed <= 0) {
         one.expire();
       }
@@ -286,19 +286,19 @@ public final class CheckRunner implements Closeable {
     return current;
   }
 
-  private static String refusal(InetSocketAddress announced) {
+  private static String refusal(InetSocketAddress advertised) {
     return "it works at %s alone, but others look for it at %s, which refuses connections; let it listen on 0.0.0.0"
         .formatted(
-            HostPort.LOCALHOST, Addresses.text(announced.getAddress()) + ":" + announced.getPort());
+            HostPort.LOCALHOST, Addresses.text(advertised.getAddress()) + ":" + advertised.getPort());
   }
 
   /**
    * The state of one run of a network check.
    */
-  private final class Traffic {
+  private final class ProbeRun {
     private final CheckSpec spec;
     private final Owner owner;
-    private final @Nullable InetSocketAddress announced;
+    private final @Nullable InetSocketAddress advertised;
     private final Consumer<CheckResult> done;
 
     /**
@@ -309,12 +309,12 @@ public final class CheckRunner implements Closeable {
     /**
      * Whether the check probes the service's advertised port on a loopback address.
      */
-    private boolean isInside;
+    private boolean isLoopbackProbe;
 
     /**
      * The result from the loopback address, held while the advertised address is probed.
      */
-    private @Nullable CheckResult inside;
+    private @Nullable CheckResult loopbackResult;
 
     private Deque<InetAddress> addresses = new ArrayDeque<>();
 
@@ -330,20 +330,20 @@ public final class CheckRunner implements Closeable {
      */
     private long deadline;
 
-    private long left;
+    private long remainingNanos;
 
-    Traffic(
+    ProbeRun(
         CheckSpec spec,
         Owner owner,
         Probe probe,
-        @Nullable InetSocketAddress announced,
+        @Nullable InetSocketAddress advertised,
         Consumer<CheckResult> done) {
       this.spec = spec;
       this.owner = owner;
       this.probe = probe;
-      this.announced = announced;
+      this.advertised = advertised;
       this.done = done;
-      this.left = spec.timeout().toNanos();
+      this.remainingNanos = spec.timeout().toNanos();
       this.deadline = System.nanoTime() + Math.min(spec.period().toNanos(), MAX_QUEUED_NANOS);
     }
 
@@ -374,7 +374,7 @@ public final class CheckRunner implements Closeable {
                     .formatted(CheckSecrets.withoutSecrets(spec.target().get(0)))));
         return;
       }
-      deadline = System.nanoTime() + left;
+      deadline = System.nanoTime() + remainingNanos;
       addresses = new ArrayDeque<>(found);
       next(new IOException("no address"));
     }
@@ -383,7 +383,7 @@ public final class CheckRunner implements Closeable {
     private void next(IOException failure) {
       close();
       InetAddress address = addresses.poll();
-      if (address == null && inside != null && failure instanceof ConnectException) {
+      if (address == null && loopbackResult != null && failure instanceof ConnectException) {
         end(CheckResult.of(HealthStatus.CRITICAL, refusal(probe.place())));
         return;
       } else if (address == null) {
@@ -406,10 +406,10 @@ public final class CheckRunner implements Closeable {
       link = opened;
       int port = probe.place().getPort();
       try {
-        if (inside != null) {
+        if (loopbackResult != null) {
           opened.bind(new InetSocketAddress(address, 0));
         }
-        isInside |= address.isLoopbackAddress() && announced != null && port == announced.getPort();
+        isLoopbackProbe |= address.isLoopbackAddress() && advertised != null && port == advertised.getPort();
         opened.connect(new InetSocketAddress(address, port), events, this);
       } catch (IOException e) {
         next(e);
@@ -449,7 +449,7 @@ public final class CheckRunner implements Closeable {
       if (redirect.isEmpty()) {
         end(verdict);
       } else {
-        left = deadline - System.nanoTime();
+        remainingNanos = deadline - System.nanoTime();
         probe = redirect.get();
         start();
       }
@@ -481,13 +481,13 @@ public final class CheckRunner implements Closeable {
     private void end(Verdict verdict) {
       CheckResult result =
           CheckResult.of(verdict.status(), CheckSecrets.hide(spec, verdict.text()));
-      if (inside != null) {
-        end(inside); // At the advertised address, only a refused connection fails the check.
-      } else if (isInside && announced != null && result.status() != HealthStatus.CRITICAL) {
-        inside = result;
-        left = Math.min(spec.timeout().toNanos(), REFUSAL_NANOS);
-        probe = probe.listening(announced);
-        connect(List.of(announced.getAddress()));
+      if (loopbackResult != null) {
+        end(loopbackResult); // At the advertised address, only a refused connection fails the check.
+      } else if (isLoopbackProbe && advertised != null && result.status() != HealthStatus.CRITICAL) {
+        loopbackResult = result;
+        remainingNanos = Math.min(spec.timeout().toNanos(), REFUSAL_NANOS);
+        probe = probe.listening(advertised);
+        connect(List.of(advertised.getAddress()));
       } else {
         end(result);
       }
@@ -513,9 +513,9 @@ public final class CheckRunner implements Closeable {
   /** A check's request for the addresses of a host. It equals only itself. */
   private static final class Lookup {
     final String host;
-    final Traffic check;
+    final ProbeRun check;
 
-    Lookup(String host, Traffic check) {
+    Lookup(String host, ProbeRun check) {
       this.host = host;
       this.check = check;
     }
@@ -525,7 +525,7 @@ public final class CheckRunner implements Closeable {
    * Attaches a check to a running lookup of the same name. Returns false if there is no such lookup.
    */
   private boolean join(Lookup lookup) {
-    Set<Traffic> waiting = lookups.get(lookup.host);
+    Set<ProbeRun> waiting = lookups.get(lookup.host);
     if (waiting != null) {
       waiting.add(lookup.check);
     }
@@ -576,7 +576,7 @@ public final class CheckRunner implements Closeable {
   public void close() {
     List<Runnable> unused = programThreads.shutdownNow();
     List<Runnable> ignored = lookupThreads.shutdownNow();
-    open.forEach(Traffic::close);
+    open.forEach(ProbeRun::close);
     open.clear();
     Selector current = selector;
     if (current != null) {

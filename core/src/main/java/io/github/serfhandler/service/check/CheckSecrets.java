@@ -40,7 +40,7 @@ public final class CheckSecrets {
   private static final Pattern PLAIN =
       Pattern.compile("[0-9.:,%]+|[./~][\\w./+-]*|localhost(?::[0-9]+)?|-.*");
 
-  private static final Pattern SMALL_LETTERS =
+  private static final Pattern LOWER_CASE =
       Pattern.compile("[a-z]+(?:[._-][a-z]+)*(?::[0-9]+)?");
 
   /**
@@ -82,7 +82,7 @@ public final class CheckSecrets {
   /**
    * Returns whether a URL contains user information, with or without a password.
    */
-  static boolean hasUser(String url) {
+  static boolean hasUserInfo(String url) {
     return USER.matcher(url).find();
   }
 
@@ -186,7 +186,7 @@ public final class CheckSecrets {
       for (String word : WORD.matcher(argument).results().map(MatchResult::group).toList()) {
         boolean isValue = OPTION.matcher(previous).matches();
         boolean isKnown =
-            SMALL_LETTERS.matcher(word).matches() || (isScript && CAPITALS.matcher(word).matches());
+            LOWER_CASE.matcher(word).matches() || (isScript && CAPITALS.matcher(word).matches());
         addWord(secrets, word, isValue || !isKnown);
         previous = word;
       }

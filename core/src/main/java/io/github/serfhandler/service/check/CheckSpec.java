@@ -155,7 +155,7 @@ public record CheckSpec(
   /**
    * Returns whether the daemon runs this check actively. TTL and alias checks are passive: their status is reported to them.
    */
-  public boolean runs() {
+  public boolean isActive() {
     return kind != CheckKind.TTL && kind != CheckKind.ALIAS;
   }
 

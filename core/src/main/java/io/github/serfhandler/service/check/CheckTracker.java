@@ -39,7 +39,7 @@ public final class CheckTracker {
   private Instant since;
   private String output = "";
   private String problem = "";
-  private int others;
+  private int oppositeResults;
 
   /**
    * When the next run or report is due, in {@link System#nanoTime} units; see {@link #dueIn}.
@@ -97,11 +97,11 @@ public final class CheckTracker {
   /**
    * Whether the current status expires at the end of the next run.
    */
-  private boolean isDoubted;
+  private boolean isStatusProvisional;
 
   private Phase phase;
 
-  private final Backoff pauses;
+  private final Backoff startupBackoff;
 
   public CheckTracker(
       CheckSpec spec, String serviceId, HealthStatus status, Instant time, long now) {
@@ -112,10 +112,10 @@ public final class CheckTracker {
     this.changed = now;
     this.resultAt = now;
     this.phase =
-        !spec.runs() || status.compareTo(HealthStatus.WARNING) <= 0
+        !spec.isActive() || status.compareTo(HealthStatus.WARNING) <= 0
             ? Phase.SETTLED
             : status == HealthStatus.PENDING ? Phase.UNKNOWN : Phase.STARTING;
-    this.pauses = new Backoff(MIN_PAUSE, spec.period());
+    this.startupBackoff = new Backoff(MIN_PAUSE, spec.period());
   }
 
   /**
@@ -124,7 +124,7 @@ public final class CheckTracker {
   public void adopt(CheckResult announced, Instant time, long now) {
     record(announced, time, now);
     passedAt = null; // A restored state does not count as a successful run.
-    if (spec.runs() && status == HealthStatus.PASSING) {
+    if (spec.isActive() && status == HealthStatus.PASSING) {
       output = ""; // Passing runs replace the output only if it is empty.
     }
     phase = Phase.SETTLED;
@@ -134,9 +134,9 @@ public final class CheckTracker {
    * Re-enters the startup phase and schedules an immediate run, because the service may have been restarted. Has no effect on a passive check.
    */
   void restart(long now) {
-    if (spec.runs()) {
+    if (spec.isActive()) {
       phase = Phase.UNKNOWN;
-      pauses.reset();
+      startupBackoff.reset();
       due = now;
     }
   }
@@ -144,8 +144,8 @@ public final class CheckTracker {
   /**
    * Restarts the check and discards its current status at the end of the next run, even if that run yields no result.
    */
-  public void doubt(long now) {
-    isDoubted = spec.runs();
+  public void invalidateStatus(long now) {
+    isStatusProvisional = spec.isActive();
     restart(now);
   }
 
@@ -160,7 +160,7 @@ public final class CheckTracker {
    * Authorizes and records a status report. Over TCP, the daemon cannot tell which user's application is reporting, even for a service defined in the settings. So while an identified user keeps reporting, other unprivileged users cannot change the status.
    * @throws NotAllowedException if the user may not change the status
    */
-  public void takeReport(Owner by, HealthStatus next, long now) {
+  public void authorizeReport(Owner by, HealthStatus next, long now) {
     if (reporter == null || by.mayChange(reporter) || now - reportedAt > spec.period().toNanos()) {
       reporter = by;
       reportedAt = now;
@@ -189,14 +189,14 @@ public final class CheckTracker {
   /**
    * Schedules the next run within the given number of nanoseconds, even if the interval is longer.
    */
-  public void hurry(long now, long within) {
+  public void runWithin(long now, long within) {
     due = due - now > within ? now + within : due;
   }
 
   /**
    * Returns whether this is a TTL check, whose status the service reports itself.
    */
-  public boolean isReport() {
+  public boolean isTtl() {
     return spec.kind() == CheckKind.TTL;
   }
 
@@ -205,7 +205,7 @@ public final class CheckTracker {
    */
   public void extend(long pause, long now) {
     changed += pause;
-    if (isReport()) {
+    if (isTtl()) {
       // The report may have been due when the pause began, and may have been waiting since then.
       due = Math.max(due + pause, now + Math.min(pause, spec.period().toNanos()));
     }
@@ -214,9 +214,9 @@ public final class CheckTracker {
   /**
    * Schedules the next run after a run has ended.
    */
-  public void plan(long now) {
+  public void scheduleNextRun(long now) {
     long next =
-        phase != Phase.SETTLED ? now + pauses.next().toNanos() : due + spec.period().toNanos();
+        phase != Phase.SETTLED ? now + startupBackoff.next().toNanos() : due + spec.period().toNanos();
     due = next - now > 0 ? next : now;
   }
 
@@ -244,7 +244,7 @@ public final class CheckTracker {
    */
   public long detectionSpread() {
     long period = spec.period().toNanos();
-    return isReport()
+    return isTtl()
         ? Math.max(2 * MIN_PAUSE.toNanos(), Math.min(period, 2 * resultGap))
         : 2 * Math.max(period, resultGap);
   }
@@ -269,8 +269,8 @@ public final class CheckTracker {
   void record(CheckResult result, Instant time, long now) {
     resultGap = now - resultAt;
     resultAt = now;
-    boolean wasDoubted = isDoubted;
-    isDoubted = false;
+    boolean wasDoubted = isStatusProvisional;
+    isStatusProvisional = false;
     problem = result.problem();
     if (!problem.isEmpty()) {
       status = wasDoubted ? HealthStatus.PENDING : status;
@@ -278,28 +278,28 @@ public final class CheckTracker {
       return;
     }
     boolean fails = result.status() == HealthStatus.CRITICAL;
-    passedAt = fails ? passedAt : (Long) (spec.runs() ? startedAt : now);
+    passedAt = fails ? passedAt : (Long) (spec.isActive() ? startedAt : now);
     if (status == HealthStatus.PENDING
-        || !spec.runs()
+        || !spec.isActive()
         || phase != Phase.SETTLED
         || fails == (status == HealthStatus.CRITICAL)
-        || ++others >= (fails ? spec.fall() : spec.rise())) {
+        || ++oppositeResults >= (fails ? spec.fall() : spec.rise())) {
       set(result.status(), result.output(), time, now);
     } else if (fails
         && status == HealthStatus.PASSING
         && spec.options().warnAfter() > 0
-        && others >= spec.options().warnAfter()) {
-      int failures = others;
+        && oppositeResults >= spec.options().warnAfter()) {
+      int failures = oppositeResults;
       set(HealthStatus.WARNING, result.output(), time, now);
-      others = failures;
+      oppositeResults = failures;
     }
   }
 
   private void set(HealthStatus next, String reason, Instant time, long now) {
-    others = 0;
+    oppositeResults = 0;
     // Keep the output while the check passes, because a program may print something different each time.
     boolean isStill = next == status && next == HealthStatus.PASSING;
-    if (!isStill || output.isEmpty() || !spec.runs()) {
+    if (!isStill || output.isEmpty() || !spec.isActive()) {
       output = reason;
     }
     if (status != next || phase == Phase.UNKNOWN) {

@@ -14,8 +14,8 @@ final class FlapDamper {
   private boolean isDown;
   private boolean hasReturned;
   private long returned;
-  private boolean works;
-  private long worksSince;
+  private boolean isHealthy;
+  private long healthySince;
   private long delay;
 
   /**
@@ -24,7 +24,7 @@ final class FlapDamper {
   void reset() {
     isDown = false;
     hasReturned = false;
-    works = false;
+    isHealthy = false;
   }
 
   /**
@@ -40,11 +40,11 @@ final class FlapDamper {
         delays.reset();
       }
     }
-    if (!fails && !works) {
-      worksSince = now;
+    if (!fails && !isHealthy) {
+      healthySince = now;
     }
-    works = !fails;
-    if (isDown && works && now - worksSince >= delay) {
+    isHealthy = !fails;
+    if (isDown && isHealthy && now - healthySince >= delay) {
       isDown = false;
       hasReturned = true;
       returned = now;
@@ -56,13 +56,13 @@ final class FlapDamper {
    * Returns whether the service is healthy but still held down.
    */
   boolean isWaiting() {
-    return isDown && works;
+    return isDown && isHealthy;
   }
 
   /**
    * Returns the nanoseconds until the hold-down ends; {@link WorkerThread#NEVER} unless the service is healthy and held down.
    */
   long remaining(long now) {
-    return isWaiting() ? Math.max(0, worksSince + delay - now) : WorkerThread.NEVER;
+    return isWaiting() ? Math.max(0, healthySince + delay - now) : WorkerThread.NEVER;
   }
 }

@@ -16,7 +16,7 @@ final class HostPort {
   /**
    * Matches a host, which may be an IPv6 address in brackets, and an optional port.
    */
-  private static final Pattern PLACE =
+  private static final Pattern HOST_AND_PORT =
       Pattern.compile("(\\[.+]|[A-Za-z0-9._-]+|(?=:[0-9]))(?::([0-9]{1,5})?)?");
 
   private HostPort() {}
@@ -29,9 +29,9 @@ final class HostPort {
   static InetSocketAddress parse(String target) {
     try {
       URI uri = URI.create("tcp://" + target);
-      InetSocketAddress place = of(uri, 0);
-      if (place.getPort() > 0 && target.equals(uri.getRawAuthority())) {
-        return place;
+      InetSocketAddress endpoint = of(uri, 0);
+      if (endpoint.getPort() > 0 && target.equals(uri.getRawAuthority())) {
+        return endpoint;
       }
     } catch (IllegalArgumentException e) {
       // Reported below.
@@ -46,12 +46,12 @@ final class HostPort {
    * @throws IllegalArgumentException if the URL has no valid host
    */
   static InetSocketAddress of(URI url, int defaultPort) {
-    Matcher place = PLACE.matcher(Objects.requireNonNullElse(url.getRawAuthority(), ""));
-    if (!place.matches()) {
+    Matcher endpoint = HOST_AND_PORT.matcher(Objects.requireNonNullElse(url.getRawAuthority(), ""));
+    if (!endpoint.matches()) {
       throw new IllegalArgumentException("no host in " + url);
     }
-    int port = place.group(2) == null ? 0 : Integer.parseInt(place.group(2));
-    String host = place.group(1).isEmpty() ? LOCALHOST : place.group(1);
+    int port = endpoint.group(2) == null ? 0 : Integer.parseInt(endpoint.group(2));
+    String host = endpoint.group(1).isEmpty() ? LOCALHOST : endpoint.group(1);
     return InetSocketAddress.createUnresolved(host, port > 0 ? port : defaultPort);
   }
 }

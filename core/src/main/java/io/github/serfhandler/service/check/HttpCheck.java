@@ -37,20 +37,20 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
   /**
    * Connection and framing headers, which the user cannot override.
    */
-  private static final List<String> OWN_HEADERS =
+  private static final List<String> RESERVED_HEADERS =
       List.of("Connection", "Content-Length", "Transfer-Encoding");
 
   /**
    * An HTTP response, which may still be incomplete.
    */
-  private record Answer(String head, String body, boolean hasHead) {
-    static Answer of(String text) {
+  private record Response(String head, String body, boolean hasHead) {
+    static Response of(String text) {
       int end = text.indexOf(END_OF_HEAD);
       if (end < 0) {
-        return new Answer(text, "", false);
+        return new Response(text, "", false);
       }
-      Answer answer =
-          new Answer(text.substring(0, end), text.substring(end + END_OF_HEAD.length()), true);
+      Response answer =
+          new Response(text.substring(0, end), text.substring(end + END_OF_HEAD.length()), true);
       boolean isInterim = answer.status() == 100 || answer.status() == EARLY_HINTS;
       return isInterim ? of(answer.body) : answer;
     }
@@ -140,7 +140,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
       }
       json.put("Header", header.build());
     }
-    if (!details.hasRedirects()) {
+    if (!details.followsRedirects()) {
       json.put("DisableRedirects", true);
     }
     if (!details.body().isEmpty()) {
@@ -154,7 +154,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
    * @throws IllegalArgumentException if it is invalid
    */
   static URI parse(String url) {
-    if (CheckSecrets.hasUser(url)) {
+    if (CheckSecrets.hasUserInfo(url)) {
       throw new IllegalArgumentException(
           SafeText.quote(CheckSecrets.withoutSecrets(url))
               + ": the URL of a check has no user and password; send the header Authorization with"
@@ -214,7 +214,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     header.put("User-Agent", List.of("serf-handler"));
     header.put("Accept", List.of("*/*"));
     header.putAll(details.header());
-    OWN_HEADERS.forEach(header::remove);
+    RESERVED_HEADERS.forEach(header::remove);
     header.put("Connection", List.of("close"));
     if (body.length > 0 || !details.method().matches("GET|HEAD")) {
       header.put("Content-Length", List.of(String.valueOf(body.length)));
@@ -235,7 +235,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
    * Returns whether a response is complete, without relying on the connection being closed.
    */
   boolean isComplete(String answer) {
-    return Answer.of(answer).isComplete(details.method());
+    return Response.of(answer).isComplete(details.method());
   }
 
   @Override
@@ -248,9 +248,9 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
    * @throws IllegalArgumentException if the location is invalid or there are too many redirects; the message says which
    */
   Optional<HttpCheck> redirect(String text) {
-    Answer answer = Answer.of(text);
+    Response answer = Response.of(text);
     String location = answer.header("location");
-    if (answer.status() / 100 != 3 || location.isEmpty() || !details.hasRedirects()) {
+    if (answer.status() / 100 != 3 || location.isEmpty() || !details.followsRedirects()) {
       return Optional.empty();
     } else if (redirects == MAX_REDIRECTS) {
       throw new IllegalArgumentException("more than " + MAX_REDIRECTS + " redirects");
@@ -276,7 +276,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
    * Maps a final response, after all redirects, to a health status.
    */
   static HealthStatus status(String text) {
-    int status = Answer.of(text).status();
+    int status = Response.of(text).status();
     return status / 100 == 2
         ? HealthStatus.PASSING
         : status == TOO_MANY_REQUESTS ? HealthStatus.WARNING : HealthStatus.CRITICAL;
@@ -286,7 +286,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
    * Returns the status line of a response, followed by the body if the status is not 2xx.
    */
   static String reason(String text) {
-    Answer answer = Answer.of(text);
+    Response answer = Response.of(text);
     String first = answer.head.lines().findFirst().orElse("");
     if (answer.status() == 0) {
       return "the answer is not HTTP: " + first;

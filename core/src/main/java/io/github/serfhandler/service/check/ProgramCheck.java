@@ -24,7 +24,7 @@ final class ProgramCheck {
    */
   static CheckResult run(CheckSpec spec, ProgramRunner programs) throws InterruptedException {
     ProgramResult result =
-        programs.run(Program.of(spec.target(), spec.timeout()), ProgramRunner.NOTHING);
+        programs.run(Program.of(spec.target(), spec.timeout()), ProgramRunner.NO_INPUT);
     if (result.end() == ProgramResult.End.NOT_STARTED) {
       return CheckResult.problem(result.problem());
     }

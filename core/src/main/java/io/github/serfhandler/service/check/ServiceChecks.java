@@ -17,7 +17,7 @@ public final class ServiceChecks {
   /**
    * Startup grace period after a drain, in nanoseconds. Until it ends, a failing service is reported as pending.
    */
-  private static final long START_LIMIT = Duration.ofMinutes(1).toNanos();
+  private static final long STARTUP_GRACE_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
    * When the service was registered.
@@ -81,9 +81,9 @@ public final class ServiceChecks {
    * Returns the worst status of the checks, or pending while the service is starting after a drain.
    */
   public HealthStatus status(long now) {
-    boolean isLate = drainEnd != null && now - drainEnd > START_LIMIT;
+    boolean isLate = drainEnd != null && now - drainEnd > STARTUP_GRACE_NANOS;
     HealthStatus worst = worst();
-    return isAwaited() && !(isLate && worst == HealthStatus.CRITICAL)
+    return isStartingAfterDrain() && !(isLate && worst == HealthStatus.CRITICAL)
         ? HealthStatus.PENDING
         : worst;
   }
@@ -91,7 +91,7 @@ public final class ServiceChecks {
   /**
    * Ends a drain. The service stays out of rotation until its checks succeed again.
    */
-  public void await(long now) {
+  public void endDrain(long now) {
     restart(now);
     drainEnd = now;
     settle();
@@ -124,12 +124,12 @@ public final class ServiceChecks {
   /**
    * Returns whether the service was drained and has not been healthy since.
    */
-  public boolean isAwaited() {
+  public boolean isStartingAfterDrain() {
     return drainEnd != null && checks.values().stream().anyMatch(CheckTracker::isStarting);
   }
 
   private void settle() {
-    drainEnd = isAwaited() ? drainEnd : null;
+    drainEnd = isStartingAfterDrain() ? drainEnd : null;
   }
 
   public boolean isRestarting() {
@@ -149,7 +149,7 @@ public final class ServiceChecks {
    */
   public boolean record(CheckTracker check, CheckResult result, Instant time, long now) {
     CheckState old = check.state();
-    boolean wasAwaited = isAwaited();
+    boolean wasAwaited = isStartingAfterDrain();
     check.record(result, time, now);
     settle();
     return wasAwaited || !check.state().equals(old);
@@ -159,7 +159,7 @@ public final class ServiceChecks {
    * Updates flap damping with the current state, and returns whether the service is healthy but held down because it has failed too often.
    * @param isOut whether the service is out of rotation for another reason, such as a restart
    */
-  public boolean holdsBack(boolean isOut, boolean fails, long now) {
+  public boolean updateHoldDown(boolean isOut, boolean fails, long now) {
     if (isOut) {
       expectRestart();
     }
@@ -170,8 +170,8 @@ public final class ServiceChecks {
     return isDamped && damper.update(fails, now) && !fails;
   }
 
-  /** Returns the nanoseconds until {@link #holdsBack} may change without a new result. */
-  public long returnIn(long now) {
+  /** Returns the nanoseconds until {@link #updateHoldDown} may change without a new result. */
+  public long holdDownRemaining(long now) {
     return damper.remaining(now);
   }
 

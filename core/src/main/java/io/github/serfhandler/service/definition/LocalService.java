@@ -57,7 +57,7 @@ public record LocalService(
   /**
    * ID prefix of the pseudo-services that hold the node checks of other users. The user name follows; it is empty for anonymous local users.
    */
-  private static final String NODE_OF = "_node@";
+  private static final String USER_NODE_PREFIX = "_node@";
 
   public static final int MAX_ID = 255;
   private static final int MAX_CHECKS = 16;
@@ -133,7 +133,7 @@ public record LocalService(
   public static LocalService node(List<CheckSpec> checks, Owner owner) {
     boolean configured = owner.equals(Owner.OPERATOR);
     return new LocalService(
-        configured ? CONFIGURED_NODE : owner.equals(Owner.TRUSTED) ? NODE : NODE_OF + owner.user(),
+        configured ? CONFIGURED_NODE : owner.equals(Owner.TRUSTED) ? NODE : USER_NODE_PREFIX + owner.user(),
         "",
         "node",
         0,
@@ -155,7 +155,7 @@ public record LocalService(
    * Returns whether an ID is reserved for the pseudo-services created by {@link #node}.
    */
   public static boolean isNode(String id) {
-    return id.equals(NODE) || id.equals(CONFIGURED_NODE) || id.startsWith(NODE_OF);
+    return id.equals(NODE) || id.equals(CONFIGURED_NODE) || id.startsWith(USER_NODE_PREFIX);
   }
 
   /**
@@ -236,7 +236,7 @@ public record LocalService(
   /**
    * Returns whether the service has a TTL check with this ID.
    */
-  public boolean takesReports(String checkId) {
+  public boolean hasTtlCheck(String checkId) {
     return checks.stream()
         .anyMatch(check -> check.kind() == CheckKind.TTL && check.id().equals(checkId));
   }

@@ -53,18 +53,18 @@ public final class RegistrationBody {
   private final Map<String, JsonValue> members = new HashMap<>();
 
   /** Whether checks may run programs. */
-  private final boolean hasPrograms;
+  private final boolean allowsPrograms;
 
   public RegistrationBody(JsonObject object) {
-    this(object, /* hasPrograms= */ false);
+    this(object, /* allowsPrograms= */ false);
   }
 
   /**
    * Wraps a JSON object and rejects unsupported fields.
-   * @param hasPrograms whether checks may run programs; true only for definitions written by root
+   * @param allowsPrograms whether checks may run programs; true only for definitions written by root
    */
-  RegistrationBody(JsonObject object, boolean hasPrograms) {
-    this.hasPrograms = hasPrograms;
+  RegistrationBody(JsonObject object, boolean allowsPrograms) {
+    this.allowsPrograms = allowsPrograms;
     object
         .members()
         .forEach(
@@ -74,7 +74,7 @@ public final class RegistrationBody {
               }
             });
     for (String name : PROGRAMS) {
-      if (isSet(name) && !hasPrograms) {
+      if (isSet(name) && !allowsPrograms) {
         throw new IllegalArgumentException(
             name
                 + ": a check that runs a program cannot be registered over HTTP; add the service to"
@@ -236,10 +236,10 @@ public final class RegistrationBody {
     object("TaggedAddresses")
         .forEach(
             (network, value) -> {
-              RegistrationBody place = new RegistrationBody(value.asObject());
+              RegistrationBody endpoint = new RegistrationBody(value.asObject());
               LocalService.requireText("the name of a tagged address", network, 1);
-              LocalService.requireText("a tagged address", place.text("Address"), 0);
-              addresses.put(network, new TaggedAddress(place.text("Address"), place.port()));
+              LocalService.requireText("a tagged address", endpoint.text("Address"), 0);
+              addresses.put(network, new TaggedAddress(endpoint.text("Address"), endpoint.port()));
             });
     if (addresses.size() > MAX_ADDRESSES) {
       throw new IllegalArgumentException(
@@ -317,7 +317,7 @@ public final class RegistrationBody {
       String suffix = all.size() == 1 ? "" : ":" + (checks.size() + 1);
       try {
         checks.add(
-            new RegistrationBody(check.asObject(), hasPrograms)
+            new RegistrationBody(check.asObject(), allowsPrograms)
                 .check(defaultId + suffix, defaultName));
       } catch (JsonException e) {
         throw new IllegalArgumentException("Check: " + e.getMessage());
@@ -343,7 +343,7 @@ public final class RegistrationBody {
     if (isSet("AliasService")) {
       kinds.put(CheckKind.ALIAS, List.of(text("AliasService")));
     }
-    if (hasPrograms && PROGRAMS.stream().anyMatch(this::isSet)) {
+    if (allowsPrograms && PROGRAMS.stream().anyMatch(this::isSet)) {
       kinds.put(CheckKind.RUN, program());
     }
     if (kinds.size() != 1) {

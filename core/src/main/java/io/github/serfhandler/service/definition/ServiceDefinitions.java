@@ -165,8 +165,8 @@ public final class ServiceDefinitions {
     int number = 0;
     for (JsonValue one : all(members, kind)) {
       number++;
-      String place = kind + " " + number;
-      attempt(file, () -> named(kind, place, one, step));
+      String fallbackLabel = kind + " " + number;
+      attempt(file, () -> named(kind, fallbackLabel, one, step));
     }
   }
 
@@ -242,15 +242,15 @@ public final class ServiceDefinitions {
 
   /**
    * Runs a step on a definition, and adds the name of the service or check to an error message that lacks it.
-   * @param place the label to use if the definition has no name
+   * @param fallbackLabel the label to use if the definition has no name
    */
   private static void named(
-      String kind, String place, JsonValue definition, Consumer<JsonObject> step) {
+      String kind, String fallbackLabel, JsonValue definition, Consumer<JsonObject> step) {
     try {
       step.accept(definition.asObject());
     } catch (IllegalArgumentException | JsonException e) {
       String message = String.valueOf(e.getMessage());
-      String name = place;
+      String name = fallbackLabel;
       if (definition instanceof JsonObject object) {
         for (Map.Entry<String, JsonValue> one : object.members().entrySet()) {
           if (isSame("name", one.getKey()) && one.getValue() instanceof JsonText text) {

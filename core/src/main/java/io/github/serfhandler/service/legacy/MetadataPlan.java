@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration updates that this node must publish so that other nodes see the registered tags and metadata of its instances of one service. Plans are computed by pure functions. Immutable.
- * <p>An instance has the metadata in its node's key if there is an entry for it, and otherwise the metadata in the service's shared key. A thousand identical instances therefore need one key, and a primary with replicas needs two: <ol> <li>The first instance of a service writes the shared key. <li>If the published metadata of an instance differs from its registration, its node writes an override immediately ({@link #now}). This never affects other instances. <li>Redundant keys are removed later ({@link #later}): the metadata of the majority becomes the shared value once every other instance has an override. </ol>
+ * <p>An instance has the metadata in its node's key if there is an entry for it, and otherwise the metadata in the service's shared key. A thousand identical instances therefore need one key, and a primary with replicas needs two: <ol> <li>The first instance of a service writes the shared key. <li>If the published metadata of an instance differs from its registration, its node writes an override immediately ({@link #now}). This never affects other instances. <li>Redundant keys are removed later ({@link #cleanup}): the metadata of the majority becomes the shared value once every other instance has an override. </ol>
  * @param shared the new shared metadata; empty to leave it unchanged
  * @param own the new overrides of this node, by endpoint; empty to leave them unchanged
  */
@@ -40,7 +40,7 @@ record MetadataPlan(
     /**
      * Returns whether an instance has no metadata of its own and inherits shared metadata written by a user or an older release.
      */
-    private boolean follows(InstanceMetadata instance) {
+    private boolean inheritsShared(InstanceMetadata instance) {
       return instance.isEmpty() && shared.isPresent() && !shared.get().isRegistered();
     }
   }
@@ -58,11 +58,11 @@ record MetadataPlan(
   static MetadataPlan now(State state, boolean others) {
     SortedMap<String, InstanceMetadata> own = new TreeMap<>(state.own);
     state.registered.forEach(
-        (place, instance) -> {
-          if (state.follows(instance)) {
-            own.remove(place);
-          } else if (own.containsKey(place) || !instance.equals(state.common())) {
-            own.put(place, instance);
+        (endpoint, instance) -> {
+          if (state.inheritsShared(instance)) {
+            own.remove(endpoint);
+          } else if (own.containsKey(endpoint) || !instance.equals(state.common())) {
+            own.put(endpoint, instance);
           }
         });
     if (own.equals(state.own)) {
@@ -82,13 +82,13 @@ record MetadataPlan(
   /**
    * Returns a copy that keeps only the overrides for the given endpoints.
    */
-  MetadataPlan only(Set<String> places) {
+  MetadataPlan only(Set<String> endpoints) {
     return new MetadataPlan(
         shared,
         own.map(
             instances -> {
               SortedMap<String, InstanceMetadata> kept = new TreeMap<>(instances);
-              kept.keySet().retainAll(places);
+              kept.keySet().retainAll(endpoints);
               return kept;
             }));
   }
@@ -102,30 +102,30 @@ record MetadataPlan(
    * @param gone the endpoints of instances that have been removed from this node
    * @param canShare whether the service can have a shared key
    */
-  static MetadataPlan later(State state, List<String> gone, List<Other> others, boolean canShare) {
+  static MetadataPlan cleanup(State state, List<String> gone, List<Other> others, boolean canShare) {
     SortedMap<String, InstanceMetadata> own = new TreeMap<>(state.own);
     own.keySet().removeAll(gone);
-    InstanceMetadata most = canShare ? most(state, others) : null;
-    if (most != null && most.equals(state.common())) {
-      own.values().removeIf(most::equals);
+    InstanceMetadata majority = canShare ? majority(state, others) : null;
+    if (majority != null && majority.equals(state.common())) {
+      own.values().removeIf(majority::equals);
       if (own.equals(state.own)
           && state.shared.isPresent()
           && !state.shared.get().isRegistered()
-          && state.registered.containsValue(most)) {
-        return share(most); // An older release wrote the shared key.
+          && state.registered.containsValue(majority)) {
+        return share(majority); // An older release wrote the shared key.
       }
-    } else if (most != null) {
+    } else if (majority != null) {
       state.registered.forEach(
-          (place, instance) -> {
-            if (!state.follows(instance)) {
-              own.putIfAbsent(place, instance);
+          (endpoint, instance) -> {
+            if (!state.inheritsShared(instance)) {
+              own.putIfAbsent(endpoint, instance);
             }
           });
       boolean isUnused =
           others.stream().noneMatch(Other::isShared)
               && state.own.keySet().containsAll(state.registered.keySet());
-      if (isUnused && state.registered.containsValue(most)) {
-        return share(most);
+      if (isUnused && state.registered.containsValue(majority)) {
+        return share(majority);
       }
     }
     return own.equals(state.own) ? NOTHING : new MetadataPlan(Optional.empty(), Optional.of(own));
@@ -134,9 +134,9 @@ record MetadataPlan(
   /**
    * Returns the metadata that more than half of all instances have, or null if there is no such majority.
    */
-  private static @Nullable InstanceMetadata most(State state, List<Other> others) {
+  private static @Nullable InstanceMetadata majority(State state, List<Other> others) {
     List<InstanceMetadata> all = new ArrayList<>();
-    state.registered.values().forEach(one -> all.add(state.follows(one) ? state.common() : one));
+    state.registered.values().forEach(one -> all.add(state.inheritsShared(one) ? state.common() : one));
     others.forEach(other -> all.add(other.metadata()));
     Map<InstanceMetadata, Integer> numbers = new HashMap<>();
     for (InstanceMetadata one : all) {

@@ -59,17 +59,17 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /**
    * Minimum interval between changes to a key once its burst is used up. This throttles an application that keeps registering different values.
    */
-  private static final long PAUSE_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long MIN_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   /**
    * Minimum time before redundant metadata is removed, because the application may only be restarting.
    */
-  private static final long CLEANING_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long CLEANUP_DELAY_NANOS = Duration.ofSeconds(30).toNanos();
 
   /**
    * Maximum random delay per cluster node, so that nodes do not all publish at the same time.
    */
-  private static final long CLEANING_NANOS_PER_NODE = Duration.ofMillis(500).toNanos();
+  private static final long JITTER_NANOS_PER_NODE = Duration.ofMillis(500).toNanos();
 
   /**
    * Time after which an orphaned key is deleted. Serf also removes a node one day after it has gone.
@@ -79,7 +79,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /**
    * Time allowed for new metadata to reach other nodes, where it must arrive no later than the service.
    */
-  private static final long ARRIVAL_NANOS = Duration.ofMillis(300).toNanos();
+  private static final long PROPAGATION_NANOS = Duration.ofMillis(300).toNanos();
 
   private static final int MAX_LOGGED_ONCE = 1000;
 
@@ -101,7 +101,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
   // The following fields are confined to the worker thread.
 
-  private final Map<Service, Memory> memories = new HashMap<>();
+  private final Map<Service, PublishState> serviceStates = new HashMap<>();
 
   /**
    * Whether this node signs its configuration updates.
@@ -168,11 +168,11 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /**
    * The state of one service that is kept between publishing rounds.
    */
-  private static final class Memory {
+  private static final class PublishState {
     /**
      * When to check for redundant keys next.
      */
-    long cleaning;
+    long nextCleanup;
 
     /**
      * Whether the last check found redundant keys. They are removed if the next check still finds some.
@@ -181,8 +181,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
     @Nullable Failure failure;
 
-    Memory(long now) {
-      cleaning = now + CLEANING_NANOS;
+    PublishState(long now) {
+      nextCleanup = now + CLEANUP_DELAY_NANOS;
     }
   }
 
@@ -298,13 +298,13 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
               registered.putIfAbsent(new Service(product, node.service()), Registered.NONE);
             }
           });
-      memories.keySet().retainAll(registered.keySet());
+      serviceStates.keySet().retainAll(registered.keySet());
       limits.values().removeIf(limit -> limit.isFull(now));
       for (Map.Entry<Service, Registered> one : registered.entrySet()) {
-        Memory memory = memories.computeIfAbsent(one.getKey(), name -> new Memory(now));
+        PublishState memory = serviceStates.computeIfAbsent(one.getKey(), name -> new PublishState(now));
         Work work = new Work(round, one.getKey(), one.getValue(), memory);
         next = Math.min(next, work.run());
-        delays.put(one.getKey(), work.isChanging ? ARRIVAL_NANOS : 0);
+        delays.put(one.getKey(), work.isChanging ? PROPAGATION_NANOS : 0);
         if (!work.problem().isEmpty()) {
           problems.put(one.getKey(), work.problem());
         }
@@ -352,9 +352,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /**
    * Returns a random delay, scaled by cluster size, for work that every node could or must do.
    */
-  private long spread() {
+  private long jitter() {
     double nodes = random.getAsDouble() * snapshot.catalog().nodes().size();
-    return (long) (nodes * CLEANING_NANOS_PER_NODE);
+    return (long) (nodes * JITTER_NANOS_PER_NODE);
   }
 
   /**
@@ -366,7 +366,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     unused.keySet().retainAll(found);
     long next = WorkerThread.NEVER;
     for (Key key : found) {
-      long due = unused.computeIfAbsent(key, name -> now + UNUSED_NANOS + spread());
+      long due = unused.computeIfAbsent(key, name -> now + UNUSED_NANOS + jitter());
       if (due - now > 0) {
         next = Math.min(next, due - now);
         continue;
@@ -412,12 +412,12 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       }
       Registered instances =
           all.computeIfAbsent(name, unseen -> new Registered(new TreeMap<>(), new TreeMap<>()));
-      String place = NodeMetadata.place(service.addr(), service.port());
-      instances.all().merge(place, metadata, Announcer::both);
+      String place = NodeMetadata.instanceId(service.addr(), service.port());
+      instances.all().merge(place, metadata, Announcer::mergeMetadata);
       instances
           .signable()
           .merge(
-              place, source.isWithoutToken() ? InstanceMetadata.NONE : metadata, Announcer::both);
+              place, source.isWithoutToken() ? InstanceMetadata.NONE : metadata, Announcer::mergeMetadata);
     }
     return all;
   }
@@ -429,12 +429,12 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     private final Round round;
     private final Service service;
     private final Registered registered;
-    private final Memory memory;
+    private final PublishState memory;
 
     /** Whether other nodes do not see the metadata yet. */
     private boolean isChanging;
 
-    Work(Round round, Service service, Registered registered, Memory memory) {
+    Work(Round round, Service service, Registered registered, PublishState memory) {
       this.round = round;
       this.service = service;
       this.registered = registered;
@@ -465,14 +465,14 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       if (isChanging) {
         // The local replica may hold updates that the published view does not reflect yet.
         return publish(plan(newest()));
-      } else if (memory.cleaning - now > 0) {
-        return memory.cleaning - now;
+      } else if (memory.nextCleanup - now > 0) {
+        return memory.nextCleanup - now;
       }
       boolean wasSuperfluous = memory.isSuperfluous;
       boolean isSuperfluous = !clean(state).equals(MetadataPlan.NOTHING);
       memory.isSuperfluous = isSuperfluous && !wasSuperfluous;
-      long wait = CLEANING_NANOS + (memory.isSuperfluous ? spread() : 0);
-      memory.cleaning = now + wait;
+      long wait = CLEANUP_DELAY_NANOS + (memory.isSuperfluous ? jitter() : 0);
+      memory.nextCleanup = now + wait;
       return isSuperfluous && wasSuperfluous ? Math.min(wait, publish(clean(newest()))) : wait;
     }
 
@@ -522,10 +522,10 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       gone.removeAll(state.registered().keySet());
       for (Instance one : instances()) {
         if (one.node().equals(round.seen().self())) {
-          gone.remove(NodeMetadata.place(one.source().addr(), one.port()));
+          gone.remove(NodeMetadata.instanceId(one.source().addr(), one.port()));
         }
       }
-      return MetadataPlan.later(state, gone, others(), service.sharedKey().isPresent());
+      return MetadataPlan.cleanup(state, gone, others(), service.sharedKey().isPresent());
     }
 
     private List<Other> others() {
@@ -562,12 +562,12 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       long now = round.now();
       Key key = plan.shared().isPresent() ? service.sharedKey().orElseThrow() : ownKey();
       RateLimiter limit =
-          limits.computeIfAbsent(key, first -> RateLimiter.every(PAUSE_NANOS, BURST, 0, now));
+          limits.computeIfAbsent(key, first -> RateLimiter.every(MIN_INTERVAL_NANOS, BURST, 0, now));
       long wait = limit.waitAt(now);
       if (wait > 0) {
         warnOnce(
             "%s changes its tags or metadata again and again; other nodes see only one change in %d s"
-                .formatted(service, Duration.ofNanos(PAUSE_NANOS).toSeconds()));
+                .formatted(service, Duration.ofNanos(MIN_INTERVAL_NANOS).toSeconds()));
         return wait;
       }
       try {
@@ -586,7 +586,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
         log.log(Level.INFO, "published the tags and metadata of %s: %s".formatted(service, next));
       } catch (RejectedException | TooLongException e) {
         if (!isChanging) { // Only a cleanup failed; the published metadata is correct.
-          memory.cleaning = now + UNUSED_NANOS;
+          memory.nextCleanup = now + UNUSED_NANOS;
           return UNUSED_NANOS;
         }
         boolean isTooLong = e instanceof TooLongException && memory.failure == null;

@@ -142,10 +142,10 @@ final class AnnouncedTags {
 
   /**
    * Records the node's current tags. If they have lost the products, the last known products are used.
-   * @param keeps whether this process owns the state file and may update it
+   * @param ownsFile whether this process owns the state file and may update it
    */
-  void read(ServiceTags present, boolean keeps) {
-    if (keeps) {
+  void read(ServiceTags present, boolean ownsFile) {
+    if (ownsFile) {
       keep(own.withProducts(present));
     }
     Node node = own.restoreProducts(present).node();
@@ -192,7 +192,7 @@ final class AnnouncedTags {
    * Returns whether the tags contain a service, regardless of who added it.
    */
   boolean have(Registration service) {
-    return own.services().contains(service.place()) || find(service).isPresent();
+    return own.services().contains(service.endpoint()) || find(service).isPresent();
   }
 
   /**
@@ -200,7 +200,7 @@ final class AnnouncedTags {
    */
   Optional<ServiceRegistration> find(Registration service) {
     return known.stream()
-        .filter(one -> ManagedTags.entries(one).contains(service.place()))
+        .filter(one -> ManagedTags.entries(one).contains(service.endpoint()))
         .findFirst();
   }
 
@@ -235,21 +235,21 @@ final class AnnouncedTags {
   Predicate<Registration> shadowed() {
     Map<String, List<Registration>> byName =
         registrations.all().stream().collect(Collectors.groupingBy(Registration::name));
-    List<ServiceRegistration> ofAgent = ofAgent().toList();
+    List<ServiceRegistration> unmanaged = unmanaged().toList();
     return service ->
         service.isWithoutToken()
             && !service.isNode
             && Stream.concat(
-                    before(service, byName.getOrDefault(service.name(), List.of())),
-                    ofAgent.stream()
+                    takingPrecedence(service, byName.getOrDefault(service.name(), List.of())),
+                    unmanaged.stream()
                         .filter(one -> service.name().equals(one.product() + "/" + one.service())))
-                .anyMatch(service::isAtPlaceOf);
+                .anyMatch(service::overlaps);
   }
 
   /**
    * Returns the registrations that take precedence over a service because its owner may not change them. Between two local users, the earlier registration wins; otherwise each could disable the other's checks by registering a duplicate.
    */
-  private static Stream<ServiceRegistration> before(Registration service, List<Registration> all) {
+  private static Stream<ServiceRegistration> takingPrecedence(Registration service, List<Registration> all) {
     Owner owner = service.owner();
     int place = all.indexOf(service);
     return IntStream.range(0, all.size())
@@ -262,11 +262,11 @@ final class AnnouncedTags {
   /**
    * Returns the shadowed services that have checks. Those checks are ignored.
    */
-  List<String> withoutCountingChecks() {
+  List<String> shadowedWithChecks() {
     Predicate<Registration> isShadowed = shadowed();
-    return registrations.counted().stream()
+    return registrations.effective().stream()
         .filter(one -> !one.service.checks().isEmpty() && isShadowed.test(one))
-        .map(Registration::place)
+        .map(Registration::endpoint)
         .toList();
   }
 
@@ -275,7 +275,7 @@ final class AnnouncedTags {
    */
   Optional<Registration> announced(String id) {
     Predicate<Registration> isShadowed = shadowed();
-    return registrations.counted().stream()
+    return registrations.effective().stream()
         .filter(one -> one.id().equals(id) && !isShadowed.test(one))
         .findFirst();
   }
@@ -291,16 +291,16 @@ final class AnnouncedTags {
         registrations.all().stream()
             .filter(one -> !by.mayChange(one.owner()))
             .map(Registration::inCatalog),
-        ofAgent());
+        unmanaged());
   }
 
   /** Returns the entries of the tag {@code svc} that serf-handler has not added. */
-  List<String> placesOfAgent() {
-    return ofAgent().map(ServiceRegistration::toString).toList();
+  List<String> unmanagedEntries() {
+    return unmanaged().map(ServiceRegistration::toString).toList();
   }
 
   /** Returns the services in the tags that serf-handler has not added. */
-  private Stream<ServiceRegistration> ofAgent() {
+  private Stream<ServiceRegistration> unmanaged() {
     Set<String> added = own.services();
     return services().stream()
         .filter(one -> ManagedTags.entries(one).stream().noneMatch(added::contains));

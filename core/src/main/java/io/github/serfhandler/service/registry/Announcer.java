@@ -52,7 +52,7 @@ public final class Announcer {
   /**
    * How long a computed service record stays valid, so that the thread that sets the tags can reuse the result of the thread that sends the record.
    */
-  private static final long RECORD_NANOS = Duration.ofMillis(5).toNanos();
+  private static final long RECORD_CACHE_NANOS = Duration.ofMillis(5).toNanos();
 
   /**
    * Bytes that services leave free in the tags while all nodes read service records. The space is for the peer port tag and for tags set by operators.
@@ -85,12 +85,12 @@ public final class Announcer {
   /**
    * The hash of the last service record.
    */
-  private String told = "";
+  private String recordHash = "";
 
   /**
-   * Whether the service record has changed since the last call of {@link #hasNews}.
+   * Whether the service record has changed since the last call of {@link #hasRecordChanged}.
    */
-  private boolean hasNews;
+  private boolean hasRecordChanged;
 
   /**
    * Whether the settings were replaced, so that a product used only by a removed service may be dropped from the tags.
@@ -121,7 +121,7 @@ public final class Announcer {
   private Map<Registration, TagPlan.State> states(StateReport report) {
     Map<Registration, TagPlan.State> states = new LinkedHashMap<>();
     Predicate<Registration> isShadowed = tags.shadowed();
-    for (Registration one : registrations.counted()) {
+    for (Registration one : registrations.effective()) {
       if (!one.isUnresolved()) {
         states.put(one, stateOf(one, report, isShadowed));
       }
@@ -130,7 +130,7 @@ public final class Announcer {
   }
 
   private Map<String, SharedAddress> addresses(Map<Registration, TagPlan.State> states) {
-    return SharedAddress.byPlace(states, registrations.guests(), drains::isInMaintenance);
+    return SharedAddress.byEndpoint(states, registrations.guests(), drains::isInMaintenance);
   }
 
   /**
@@ -156,7 +156,7 @@ public final class Announcer {
     }
     boolean fails = status == HealthStatus.CRITICAL;
     boolean isOut = isOut(one, report);
-    boolean isFlapping = one.checks.holdsBack(isOut, fails, report.now());
+    boolean isFlapping = one.checks.updateHoldDown(isOut, fails, report.now());
     if (!fails && !isOut && !isFlapping) {
       return TagPlan.State.WORKS;
     } else if (isShadowed.test(one)) {
@@ -171,7 +171,7 @@ public final class Announcer {
    */
   private boolean isOut(Registration one, StateReport report) {
     return drains.of(one).isPresent()
-        || one.checks.isAwaited()
+        || one.checks.isStartingAfterDrain()
         || report.nodeFailure(one.owner()).isPresent();
   }
 
@@ -193,7 +193,7 @@ public final class Announcer {
   private Set<String> excluded(Map<Registration, TagPlan.State> states) {
     Set<Registration> guests = registrations.guests();
     Set<String> places = new HashSet<>();
-    SharedAddress.byPlace(states, guests, drains::isInMaintenance)
+    SharedAddress.byEndpoint(states, guests, drains::isInMaintenance)
         .forEach(
             (place, address) -> {
               Registration last = address.representative();
@@ -289,8 +289,8 @@ public final class Announcer {
     }
     StateReport report = report();
     List<String> found = present.entries(ServiceTags.SVC);
-    return registrations.counted().stream()
-        .filter(one -> tags.own().services().contains(one.place()) && !found.contains(one.place()))
+    return registrations.effective().stream()
+        .filter(one -> tags.own().services().contains(one.endpoint()) && !found.contains(one.endpoint()))
         .filter(one -> one.checks.worst() != HealthStatus.CRITICAL && !one.checks.isDelayed())
         .filter(one -> !isOut(one, report))
         .map(Registration::inCatalog)
@@ -332,24 +332,24 @@ public final class Announcer {
     // Until the first plan, the services that others have put in the tags are unknown.
     boolean isPlanned = !plan.tags().all().isEmpty();
     long now = nanoTime.getAsLong();
-    boolean isCurrent = recordedAt != null && now - recordedAt < RECORD_NANOS;
+    boolean isCurrent = recordedAt != null && now - recordedAt < RECORD_CACHE_NANOS;
     if (exchange == null || !exchange.exists() || !isPlanned || isCurrent) {
       return;
     }
     recordedAt = now;
     StateReport report = report();
     String hash = exchange.update(recorded(report, plan, states(report), exchange));
-    hasNews |= !hash.equals(told);
-    told = hash;
+    hasRecordChanged |= !hash.equals(recordHash);
+    recordHash = hash;
   }
 
   /**
    * Returns whether the service record has changed since the last call.
    */
-  boolean hasNews(@Nullable RecordExchange exchange) {
+  boolean hasRecordChanged(@Nullable RecordExchange exchange) {
     record(exchange); // The passage of time alone may have changed a state.
-    boolean had = hasNews;
-    hasNews = false;
+    boolean had = hasRecordChanged;
+    hasRecordChanged = false;
     return had;
   }
 
@@ -363,7 +363,7 @@ public final class Announcer {
     Map<String, SharedAddress> addresses = addresses(states);
     states.forEach(
         (one, own) -> {
-          SharedAddress address = addresses.get(one.place());
+          SharedAddress address = addresses.get(one.endpoint());
           TagPlan.State state =
               address != null && address.isShared() && address.all().contains(one)
                   ? address.state()
@@ -429,26 +429,26 @@ public final class Announcer {
   long planIn() {
     long now = nanoTime.getAsLong();
     long next = WorkerThread.NEVER;
-    for (Registration one : registrations.counted()) {
+    for (Registration one : registrations.effective()) {
       long wait = announcedIn(one);
-      next = Math.min(next, Math.min(one.checks.returnIn(now), wait > 0 ? wait : next));
+      next = Math.min(next, Math.min(one.checks.holdDownRemaining(now), wait > 0 ? wait : next));
     }
     return next;
   }
 
   /**
    * Builds the entries of this node's service record, for all services whether or not they are in the tags.
-   * @param named the latest tag plan, which the Serf agent may not have yet
+   * @param tagPlan the latest tag plan, which the Serf agent may not have yet
    * @param states the states of the registered services; a pending service is not added until it has a result
    * @param exchange provides the previous record
    */
   private SortedMap<String, RecordedService> recorded(
       StateReport report,
-      TagPlan named,
+      TagPlan tagPlan,
       Map<Registration, TagPlan.State> states,
       RecordExchange exchange) {
     Map<String, ServiceRegistration> inTags = new HashMap<>();
-    List<ServiceRegistration> announced = named.tags().node().services();
+    List<ServiceRegistration> announced = tagPlan.tags().node().services();
     for (ServiceRegistration one : announced) {
       ManagedTags.entries(one).forEach(entry -> inTags.putIfAbsent(entry, one));
     }
@@ -462,18 +462,18 @@ public final class Announcer {
           if (guests.contains(service) && service.service.port() > 0) {
             return;
           }
-          ServiceRegistration found = inTags.get(service.place());
+          ServiceRegistration found = inTags.get(service.endpoint());
           boolean hasProduct = !service.resolved().product().isEmpty();
           if (found != null || (hasProduct && state != TagPlan.State.PENDING)) {
             registered
                 .computeIfAbsent(
-                    found == null ? service.place() : found.toString(), place -> new ArrayList<>())
+                    found == null ? service.endpoint() : found.toString(), place -> new ArrayList<>())
                 .add(service);
           }
         });
     SortedMap<String, RecordedService> services = new TreeMap<>();
     Set<String> own = tags.ownOrWithdrawn();
-    own.addAll(named.own().services());
+    own.addAll(tagPlan.own().services());
     for (ServiceRegistration one : announced) {
       boolean isRemoved = ManagedTags.entries(one).stream().anyMatch(own::contains);
       if (!registered.containsKey(one.toString()) && !isRemoved) {
@@ -485,26 +485,26 @@ public final class Announcer {
         (place, all) -> {
           SharedAddress shared = SharedAddress.of(all, states, drains::isInMaintenance);
           Registration worst = shared.representative();
-          ServiceRegistration found = inTags.get(worst.place());
+          ServiceRegistration found = inTags.get(worst.endpoint());
           boolean isPending = shared.state() == TagPlan.State.PENDING;
-          boolean isNew = worst.checks.isUnreported() || (isPending && worst.followsEnded);
+          boolean isNew = worst.checks.isUnreported() || (isPending && worst.hasStaleTagEntry);
           boolean isDown =
               isPending ? isNew || (found != null && found.down()) : shared.state().isDown();
           InstanceMetadata metadata =
               shared.described().stream()
                   .filter(one -> !guests.contains(one) && registrations.mayDescribe(one))
                   .map(one -> one.metadata(address))
-                  .reduce(Announcer::both)
+                  .reduce(Announcer::mergeMetadata)
                   .orElse(InstanceMetadata.NONE);
           boolean hasNotWorked =
-              found == null || found.starting() || named.own().starting().contains(worst.place());
+              found == null || found.starting() || tagPlan.own().starting().contains(worst.endpoint());
           boolean isDrainedAndHealthy =
               drains.of(worst).isPresent()
                   && worst.checks.worst().compareTo(HealthStatus.WARNING) <= 0;
           boolean isStarting =
               (exchange.isStarting(place) && hasNotWorked && !isDrainedAndHealthy)
                   || isNew
-                  || excluded.contains(worst.place());
+                  || excluded.contains(worst.endpoint());
           List<Registration> listed =
               all.stream().filter(one -> !guests.contains(one) && !isShadowed.test(one)).toList();
           boolean isInMaintenance =
@@ -593,7 +593,7 @@ public final class Announcer {
    */
   private Listing.Entry entry(StateReport report, Registration one, boolean hasLabels) {
     List<Listing.Check> checks = new ArrayList<>();
-    drains.nodeCheck(/* withApplications= */ one.isOpen()).ifPresent(checks::add);
+    drains.nodeCheck(/* withApplications= */ one.isAnonymous()).ifPresent(checks::add);
     for (Registration node : report.nodes()) {
       if (node.owner().mayChange(one.owner())) {
         node.checks.states().forEach(check -> checks.add(listed(check)));
@@ -644,7 +644,7 @@ public final class Announcer {
   }
 
   /** Returns the combined metadata of two services that share an address. */
-  public static InstanceMetadata both(InstanceMetadata one, InstanceMetadata other) {
+  public static InstanceMetadata mergeMetadata(InstanceMetadata one, InstanceMetadata other) {
     List<String> tags = new ArrayList<>(one.labels().tags());
     tags.addAll(other.labels().tags());
     Map<String, String> meta = new HashMap<>(one.labels().meta());

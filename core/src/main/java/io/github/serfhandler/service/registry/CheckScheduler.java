@@ -36,17 +36,17 @@ final class CheckScheduler {
   /**
    * Stagger between the first runs of two checks.
    */
-  private static final long START_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long STAGGER_NANOS = Duration.ofMillis(100).toNanos();
 
   /**
    * Maximum interval between runs while a health gate is evaluating a change.
    */
-  private static final long PROOF_NANOS = Duration.ofSeconds(3).toNanos();
+  private static final long GATE_INTERVAL_NANOS = Duration.ofSeconds(3).toNanos();
 
   /**
    * Time allowed for the daemon to start accepting TTL reports, in nanoseconds.
    */
-  private static final long START_LIMIT = Duration.ofMinutes(1).toNanos();
+  private static final long STARTUP_GRACE_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
    * If {@link #start} is late by at least this much, TTL reports are assumed to have been delayed too.
@@ -60,7 +60,7 @@ final class CheckScheduler {
   /**
    * When each service and check entered its status, as saved by the previous process.
    */
-  private Map<String, Instant> earlier = new HashMap<>();
+  private Map<String, Instant> savedTimes = new HashMap<>();
 
   private boolean isMonitored;
   private long nextStart;
@@ -84,22 +84,22 @@ final class CheckScheduler {
   /**
    * Sets the status timestamps saved by the previous process, keyed by {@link SavedStates#key}.
    */
-  void setEarlier(Map<String, Instant> times) {
-    earlier = new HashMap<>(times);
+  void setSavedTimes(Map<String, Instant> times) {
+    savedTimes = new HashMap<>(times);
   }
 
   /**
    * Returns whether any saved timestamps have not been claimed by a service or check yet.
    */
-  boolean hasEarlier() {
-    return !earlier.isEmpty();
+  boolean hasSavedTimes() {
+    return !savedTimes.isEmpty();
   }
 
   /**
    * Returns the timestamp for a status that a service or check is entering: the saved one if there is one, and otherwise the current time.
    */
   private Instant since(String id, HealthStatus status) {
-    Instant time = earlier.remove(SavedStates.key(id, status.word()));
+    Instant time = savedTimes.remove(SavedStates.key(id, status.word()));
     return time == null ? clock.instant() : time;
   }
 
@@ -127,7 +127,7 @@ final class CheckScheduler {
         CheckTracker next = create(spec, service.id(), isRestored);
         next.isAdded = works;
         next.isNew = isNew;
-        if (next.isReport()
+        if (next.isTtl()
             && next.status() == HealthStatus.PENDING
             && !isRestored
             && !service.configured()
@@ -146,7 +146,7 @@ final class CheckScheduler {
    * Sets the initial status of a ttl check as Consul does: it inherits the status of the check with the same ID that it replaces, or else is critical until the first report. This does not apply to a check added to a healthy service, which stays pending.
    */
   private void begin(CheckTracker check, @Nullable CheckTracker old) {
-    CheckState before = old == null || !old.isReport() ? null : old.state();
+    CheckState before = old == null || !old.isTtl() ? null : old.state();
     if (before == null || before.status() != HealthStatus.PENDING) {
       check.isUnreported = before == null || (old != null && old.isUnreported);
       check.adopt(
@@ -163,13 +163,13 @@ final class CheckScheduler {
     HealthStatus first = isRestored ? HealthStatus.PENDING : spec.first();
     CheckTracker check = new CheckTracker(spec, serviceId, first, clock.instant(), now);
     long interval = spec.period().toNanos();
-    if (spec.runs()) { // Stagger the first runs, which also staggers the later ones.
+    if (spec.isActive()) { // Stagger the first runs, which also staggers the later ones.
       long delay = Math.max(0, nextStart - now);
       check.due = now + delay % interval;
-      nextStart = now + delay + START_NANOS;
+      nextStart = now + delay + STAGGER_NANOS;
     } else {
-      // The extra time applies until takeReports() is called.
-      check.due = now + interval + (isRestored ? START_LIMIT : 0);
+      // The extra time applies until restartTtls() is called.
+      check.due = now + interval + (isRestored ? STARTUP_GRACE_NANOS : 0);
     }
     return check;
   }
@@ -192,18 +192,18 @@ final class CheckScheduler {
    */
   void restore(Registration service, SavedStates last, boolean isAnnounced) {
     long now = nanoTime.getAsLong();
-    Duration away = Duration.between(last.stopped(), clock.instant());
+    Duration downtime = Duration.between(last.stopped(), clock.instant());
     for (CheckTracker check : service.checks.all()) {
       CheckResult result = last.of(service.id()).get(check.spec.id());
       if (result == null || check.status() != HealthStatus.PENDING) {
         continue;
       }
       boolean fails = result.status() == HealthStatus.CRITICAL;
-      if (isAnnounced || (check.isReport() && (fails || away.compareTo(check.spec.period()) < 0))) {
+      if (isAnnounced || (check.isTtl() && (fails || downtime.compareTo(check.spec.period()) < 0))) {
         check.adopt(result, since(check.spec.id(), result.status()), now);
         // A failed node check keeps all services out of rotation, and may have been fixed since.
         if (service.isNode && fails) {
-          check.doubt(now);
+          check.invalidateStatus(now);
         }
       }
     }
@@ -233,8 +233,8 @@ final class CheckScheduler {
       // The target of an alias is evaluated separately.
       if (!except.contains(name(check)) && check.spec.kind() != CheckKind.ALIAS) {
         boolean hasPassed = check.hasPassedSince(time);
-        if (check.spec.runs()) {
-          check.hurry(nanoTime.getAsLong(), PROOF_NANOS);
+        if (check.spec.isActive()) {
+          check.runWithin(nanoTime.getAsLong(), GATE_INTERVAL_NANOS);
         }
         if (check.status() == HealthStatus.CRITICAL) {
           String output = check.state().output();
@@ -261,13 +261,13 @@ final class CheckScheduler {
     CheckTracker check = service.checks.find(checkId);
     if (check == null) {
       return false;
-    } else if (!check.isReport()) {
+    } else if (!check.isTtl()) {
       throw new IllegalArgumentException(
           "CheckID %s does not have associated TTL, so it takes no reports"
               .formatted(SafeText.quote(checkId)));
     }
     long now = nanoTime.getAsLong();
-    check.takeReport(by, result.status(), now);
+    check.authorizeReport(by, result.status(), now);
     check.due = now + check.spec.period().toNanos();
     boolean isFirst = check.isUnreported;
     check.isUnreported = false;
@@ -277,10 +277,10 @@ final class CheckScheduler {
   /**
    * Restarts all TTLs when the API starts accepting reports, so that services get their full TTL.
    */
-  void takeReports() {
+  void restartTtls() {
     long now = nanoTime.getAsLong();
     all()
-        .filter(CheckTracker::isReport)
+        .filter(CheckTracker::isTtl)
         .forEach(check -> check.due = now + check.spec.period().toNanos());
   }
 
@@ -308,8 +308,8 @@ final class CheckScheduler {
     for (CheckTracker check : service.checks.all()) {
       boolean isDue = check.dueIn(now) == 0;
       if (check.spec.kind() == CheckKind.ALIAS) {
-        isChanged |= follow(service, check, drained);
-      } else if (isDue && check.isReport()) {
+        isChanged |= updateAlias(service, check, drained);
+      } else if (isDue && check.isTtl()) {
         Duration interval = check.spec.period();
         check.due = now + interval.toNanos();
         String reason = "no report for " + interval.toSeconds() + "s";
@@ -326,20 +326,20 @@ final class CheckScheduler {
     return isChanged;
   }
 
-  private boolean follow(Registration service, CheckTracker alias, Set<String> drained) {
+  private boolean updateAlias(Registration service, CheckTracker alias, Set<String> drained) {
     String id = alias.spec.target().get(0);
     Registration other = services.find(id);
     if (drained.contains(id) || (other != null && other.checks.isRestarting())) {
       service.checks.expectRestart();
     }
-    CheckResult result = followed(alias, drained, new HashSet<>(Set.of(service.id())));
+    CheckResult result = aliasedResult(alias, drained, new HashSet<>(Set.of(service.id())));
     return result.status() != HealthStatus.PENDING && record(alias, result, service);
   }
 
   /**
    * Returns the worst check result of the aliased service. Each service is visited only once.
    */
-  private CheckResult followed(CheckTracker alias, Set<String> drained, Set<String> seen) {
+  private CheckResult aliasedResult(CheckTracker alias, Set<String> drained, Set<String> seen) {
     String id = alias.spec.target().get(0);
     Registration other = services.find(id);
     if (other == null) {
@@ -348,14 +348,14 @@ final class CheckScheduler {
       return CheckResult.of(HealthStatus.CRITICAL, id + " is drained");
     }
     CheckResult worst =
-        other.checks.isAwaited()
+        other.checks.isStartingAfterDrain()
                 && other.checks.status(nanoTime.getAsLong()) == HealthStatus.PENDING
             ? CheckResult.of(HealthStatus.PENDING, "")
             : CheckResult.of(HealthStatus.PASSING, id + " works");
     for (CheckTracker check : seen.add(id) ? other.checks.all() : List.<CheckTracker>of()) {
       CheckResult next =
           check.spec.kind() == CheckKind.ALIAS
-              ? followed(check, drained, seen)
+              ? aliasedResult(check, drained, seen)
               : CheckResult.of(check.status(), id + ": " + check.state().unmaskedOutput());
       worst = next.status().compareTo(worst.status()) > 0 ? next : worst;
     }
@@ -371,7 +371,7 @@ final class CheckScheduler {
     long now = nanoTime.getAsLong();
     check.isRunning = false;
     if (result == null) {
-      check.due = now + START_NANOS;
+      check.due = now + STAGGER_NANOS;
       return false;
     }
     Registration service = services.find(check.serviceId);
@@ -379,7 +379,7 @@ final class CheckScheduler {
         service != null
             && service.checks.find(check.spec.id()) == check
             && record(check, result, service);
-    check.plan(now);
+    check.scheduleNextRun(now);
     return isChanged;
   }
 

@@ -49,14 +49,14 @@ public final class Drainer {
    * Executes a request of the command {@code drain} or {@code undrain}.
    * @throws IllegalArgumentException if the node does not have the service
    */
-  public Outcome apply(DrainRequest order) {
+  public Outcome apply(DrainRequest request) {
     synchronized (services) {
       boolean unused = drains.refresh(); // Another command may have changed the file a moment ago.
       drains.expectRestarts();
       services.changed();
-      String typed = order.typed();
-      boolean inUse = order.inUse();
-      String service = typed == null ? LocalServices.ALL : find(typed, order.mustExist());
+      String typed = request.typed();
+      boolean inUse = request.inUse();
+      String service = typed == null ? LocalServices.ALL : find(typed, request.mustExist());
       boolean isAll = service.equals(LocalServices.ALL);
       if (inUse && !isAll && isNodeDrained()) {
         return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "");
@@ -65,7 +65,7 @@ public final class Drainer {
       String unsaved = "";
       try {
         if (!inUse) {
-          drain(service, order.reason());
+          drain(service, request.reason());
         } else if (isAll) {
           undrainAll();
         } else {
@@ -82,7 +82,7 @@ public final class Drainer {
           service,
           /* isNodeDrained= */ false,
           List.copyOf(changed),
-          byHand.stream().filter(one -> isAll || ServiceTags.isMeant(one, service)).toList(),
+          byHand.stream().filter(one -> isAll || ServiceTags.matches(one, service)).toList(),
           unsaved);
     }
   }
@@ -99,7 +99,7 @@ public final class Drainer {
             ? legal
             : registrations.full(name);
     tags.services().forEach(one -> known.add(one.toString()));
-    if (mustExist && known.stream().noneMatch(one -> ServiceTags.isMeant(one, service))) {
+    if (mustExist && known.stream().noneMatch(one -> ServiceTags.matches(one, service))) {
       throw new IllegalArgumentException(
           "this node has no service %s; it has %s"
               .formatted(
@@ -152,15 +152,15 @@ public final class Drainer {
    * @throws IllegalArgumentException if the ID is unknown
    * @throws NotAllowedException if the sender may not change the service
    */
-  public void maintain(String id, boolean isEnabled, String reason, Owner by) {
+  public void setMaintenance(String id, boolean isEnabled, String reason, Owner by) {
     synchronized (services) {
       Registration found = registrations.find(id);
       if (found == null) {
         throw new IllegalArgumentException("unknown service " + SafeText.quote(id));
       }
       if (isEnabled) {
-        requireMayChange(found.place(), by);
-        String entry = registrations.sharesAddress(found) ? Drains.entryOf(found) : found.place();
+        requireMayChange(found.endpoint(), by);
+        String entry = registrations.sharesAddress(found) ? Drains.entryOf(found) : found.endpoint();
         drains.add(List.of(entry), reason, announcer.report().known(), by);
       } else {
         requireMayChange(found.name(), by); // This also ends drains that cover all ports.
@@ -177,7 +177,7 @@ public final class Drainer {
     synchronized (services) {
       requireMayChange(LocalServices.ALL, by);
       List<String> entries = new ArrayList<>();
-      registrations.counted().forEach(one -> entries.add(one.place()));
+      registrations.effective().forEach(one -> entries.add(one.endpoint()));
       if (by.equals(Owner.ANYBODY)) {
         entries.add(LocalServices.APPLICATIONS);
       }

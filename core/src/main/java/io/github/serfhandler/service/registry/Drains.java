@@ -35,10 +35,10 @@ final class Drains {
   /**
    * Maximum number of drains kept for services that are gone but may return.
    */
-  private static final int MAX_ENDED = 256;
+  private static final int MAX_STALE = 256;
 
   /** Precedes the service ID in the entry of a drain that applies to that ID alone. */
-  private static final String OF_ID = "#";
+  private static final String ID_PREFIX = "#";
 
   private final Registrations registrations;
   private final Clock clock;
@@ -80,7 +80,7 @@ final class Drains {
         }
       }
       if (!drained.equals(found)) {
-        keep(next, "drained services may return after a restart: ", Level.WARNING);
+        overwrite(next, "drained services may return after a restart: ", Level.WARNING);
       }
     }
     file = next;
@@ -90,7 +90,7 @@ final class Drains {
   /**
    * Overwrites the file with the state of this process, and returns whether that succeeded.
    */
-  private boolean keep(DrainFile to, String otherwise, Level level) {
+  private boolean overwrite(DrainFile to, String otherwise, Level level) {
     DrainedServices known = drained;
     try {
       drained = to.change(known, present -> known);
@@ -110,21 +110,21 @@ final class Drains {
    */
   Optional<Drain> of(Registration service) {
     Optional<Drain> own = of(service.inCatalog(), service.owner()).or(() -> ofId(service));
-    return own.isPresent() || !service.isOpen()
+    return own.isPresent() || !service.isAnonymous()
         ? own
         : Optional.ofNullable(drained.drains().get(LocalServices.APPLICATIONS));
   }
 
   /** Returns the entry that drains one ID, but not the others at its address. */
   static String entryOf(Registration service) {
-    return OF_ID + service.id();
+    return ID_PREFIX + service.id();
   }
 
   /**
    * Returns whether an entry was created by {@link #entryOf}.
    */
   static boolean isOfId(String entry) {
-    return entry.startsWith(OF_ID);
+    return entry.startsWith(ID_PREFIX);
   }
 
   private Optional<Drain> ofId(Registration service) {
@@ -137,7 +137,7 @@ final class Drains {
   /** Returns the service whose ID an entry names; empty for other entries and for unknown IDs. */
   private Optional<Registration> named(String entry) {
     return isOfId(entry)
-        ? Optional.ofNullable(registrations.find(entry.substring(OF_ID.length())))
+        ? Optional.ofNullable(registrations.find(entry.substring(ID_PREFIX.length())))
         : Optional.empty();
   }
 
@@ -220,7 +220,7 @@ final class Drains {
       if (registrations.checks.isMonitored()
           && before.contains(one.id())
           && !after.contains(one.id())) {
-        one.checks.await(nanoTime.getAsLong());
+        one.checks.endDrain(nanoTime.getAsLong());
       }
     }
   }
@@ -245,7 +245,7 @@ final class Drains {
    */
   boolean refresh() {
     if (file == null
-        || (file.isLost() && !keep(file, "drained services are not saved: ", Level.DEBUG))) {
+        || (file.isLost() && !overwrite(file, "drained services are not saved: ", Level.DEBUG))) {
       return false;
     }
     Optional<DrainedServices> found = file.changed();
@@ -297,7 +297,7 @@ final class Drains {
 
   /** Ends the drains of one ID and of its address. Other IDs keep their own drains. */
   void remove(Registration service, Owner by) {
-    remove(List.of(service.place(), entryOf(service)), /* withIds= */ false, by);
+    remove(List.of(service.endpoint(), entryOf(service)), /* withIds= */ false, by);
   }
 
   private void remove(List<String> services, boolean withIds, Owner by) {
@@ -310,7 +310,7 @@ final class Drains {
           if (isOfId(old) && !withIds) {
             return services.contains(old);
           }
-          String full = registrations.full(named(old).map(Registration::place).orElse(old));
+          String full = registrations.full(named(old).map(Registration::endpoint).orElse(old));
           return byName.getOrDefault(ServiceTags.withoutPort(full), List.of()).stream()
               .anyMatch(one -> isSame(full, one));
         };
@@ -329,7 +329,7 @@ final class Drains {
               // Older releases did not store the owner.
               boolean isKnown = !drain.owner().equals(Owner.TRUSTED);
               if (filter.test(entry) && isKnown && !by.mayChange(drain.owner())) {
-                String name = named(entry).map(Registration::place).orElse(entry);
+                String name = named(entry).map(Registration::endpoint).orElse(entry);
                 throw new NotAllowedException(
                     "somebody else has drained %s; as root, run: serf-handler undrain %s"
                         .formatted(name, name.startsWith(LocalServices.ALL) ? "" : name)
@@ -342,10 +342,10 @@ final class Drains {
   void move(String before, Registration after) {
     Drain drain = drained.drains().get(before);
     if (drain == null || registrations.at(before).isEmpty()) {
-      move(before, after.place());
+      move(before, after.endpoint());
     // The IDs that remain at the old endpoint stay drained.
-    } else if (!before.equals(after.place())) {
-      change(present -> present.with(after.place(), drain));
+    } else if (!before.equals(after.endpoint())) {
+      change(present -> present.with(after.endpoint(), drain));
     }
   }
 
@@ -379,14 +379,14 @@ final class Drains {
       String name = ServiceTags.withoutPort(entry);
       if (!entry.equals(name)
           && announced.contains(entry)
-          && all.stream().noneMatch(one -> one.place().equals(entry))) {
+          && all.stream().noneMatch(one -> one.endpoint().equals(entry))) {
         List<Registration> next =
             all.stream()
                 .filter(one -> one.service.configured() && one.name().equals(name))
-                .filter(one -> !announced.contains(one.place()))
+                .filter(one -> !announced.contains(one.endpoint()))
                 .toList();
         if (next.size() == 1) {
-          move(entry, next.get(0).place());
+          move(entry, next.get(0).endpoint());
         }
       }
     }
@@ -397,14 +397,14 @@ final class Drains {
    */
   private DrainedServices withoutOldest(
       DrainedServices present, List<ServiceRegistration> known, Owner by) {
-    if (present.entries().size() < MAX_ENDED) {
+    if (present.entries().size() < MAX_STALE) {
       return present;
     }
     List<String> ended =
         present.ended(known, registrations.products(), by).stream()
             .filter(entry -> named(entry).isEmpty())
             .toList();
-    int surplus = Math.max(0, ended.size() + 1 - MAX_ENDED);
+    int surplus = Math.max(0, ended.size() + 1 - MAX_STALE);
     return present.without(Set.copyOf(ended.subList(0, surplus))::contains);
   }
 

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decides which unhealthy instances of this node are excluded from fail-open. Used under the lock
- * of {@link LocalServices}, except for {@link #see}.
+ * of {@link LocalServices}, except for {@link #updateCluster}.
  *
  * <p>When all instances of a service fail, those that failed together stay in rotation. An instance
  * has failed alone if another one is still healthy when a shared cause would have been detected
@@ -91,7 +91,7 @@ final class FailOpenPolicy {
    * @param catalog empty while the Serf agent is unavailable
    * @return whether {@link #update} has to be called
    */
-  boolean see(String self, Catalog catalog) {
+  boolean updateCluster(String self, Catalog catalog) {
     cluster = new Cluster(self, catalog);
     return isUndecided;
   }
@@ -114,7 +114,7 @@ final class FailOpenPolicy {
     failedAlone.retainAll(ids);
     failedOpen.retainAll(ids);
     recoveredAt.keySet().retainAll(ids);
-    // Set this before reading the cluster, because see() may run concurrently.
+    // Set this before reading the cluster, because updateCluster() may run concurrently.
     isUndecided = failedAlone.size() < ids.size();
     hasDeadline = false;
     boolean isChanged = false;
@@ -193,7 +193,7 @@ final class FailOpenPolicy {
     int ownSeconds = CheckProfiles.detectionSeconds(own.checks());
     long least = -1;
     for (Instance peer : current.catalog.healthy(own.product(), own.name())) {
-      if (peer.node().equals(current.self) && service.isAtPlaceOf(peer.source())) {
+      if (peer.node().equals(current.self) && service.overlaps(peer.source())) {
         continue;
       }
       int seconds = peer.source().metadata().checks().detectionSeconds();

@@ -43,13 +43,13 @@ public final class HealthGate {
    * Starts the evaluation once the change or its rollback has taken effect. All checks are rerun shortly, and only the new results apply.
    */
   public synchronized void begin() {
-    since = Optional.of(services.checkAgain());
+    since = Optional.of(services.rerunChecks());
   }
 
   /**
    * Returns the result of the checks since {@link #begin}. While this method is polled, all checks run every few seconds.
    */
   public synchronized Result result() {
-    return since.isEmpty() ? Result.WORKS : services.since(since.get(), brokenBefore);
+    return since.isEmpty() ? Result.WORKS : services.gateResult(since.get(), brokenBefore);
   }
 }

@@ -138,7 +138,7 @@ public final class LocalServices {
     directory = confDir;
     if (old == null) {
       last = SavedStates.read(store, confDir);
-      registrations.checks.setEarlier(last.times());
+      registrations.checks.setSavedTimes(last.times());
     }
     registrations.open(store, confDir);
     drains.open(store, confDir);
@@ -164,10 +164,10 @@ public final class LocalServices {
   /**
    * Sets the exchange that replicates this node's service record, or null to announce services only through the tags.
    */
-  public void tell(@Nullable RecordExchange exchange) {
+  public void setRecordExchange(@Nullable RecordExchange exchange) {
     records = exchange;
     if (exchange != null) {
-      exchange.follow(this::record);
+      exchange.setSource(this::record);
     }
   }
 
@@ -268,7 +268,7 @@ public final class LocalServices {
         && drains.now().entries().isEmpty()
         && tags.own().services().isEmpty()
         && tags.own().down().isEmpty()
-        && !registrations.checks.hasEarlier();
+        && !registrations.checks.hasSavedTimes();
   }
 
   /**
@@ -312,7 +312,7 @@ public final class LocalServices {
     Set<Registration> undescribed = announcer.undescribed();
     StateReport report = report();
     List<MetadataPublisher.Source> sources = new ArrayList<>();
-    for (Registration one : registrations.counted()) {
+    for (Registration one : registrations.effective()) {
       boolean warns = report.state(one).status() == HealthStatus.WARNING;
       boolean isShown = !guests.contains(one) && !undescribed.contains(one) && !one.isUnresolved();
       sources.add(
@@ -355,16 +355,16 @@ public final class LocalServices {
     return due;
   }
 
-  /** See {@link FailOpenPolicy#see}; returns whether {@link #start} has to be called. */
-  boolean see(String self, Catalog catalog) {
-    return failOpen.see(self, catalog);
+  /** See {@link FailOpenPolicy#updateCluster}; returns whether {@link #start} has to be called. */
+  boolean updateCluster(String self, Catalog catalog) {
+    return failOpen.updateCluster(self, catalog);
   }
 
   /**
    * Returns the advertised address and port of a check's service; null if the service has no port or no address other than loopback.
    * @param node the address of this node; null while it is unknown
    */
-  synchronized @Nullable InetSocketAddress placeOf(CheckTracker check, @Nullable InetAddress node) {
+  synchronized @Nullable InetSocketAddress advertisedEndpoint(CheckTracker check, @Nullable InetAddress node) {
     Registration one = registrations.find(check.serviceId);
     InetAddress address = one == null || one.service.addr() == null ? node : one.service.addr();
     return one == null || one.service.port() == 0 || address == null || address.isLoopbackAddress()
@@ -418,8 +418,8 @@ public final class LocalServices {
   /**
    * Returns whether the service record has changed since the last call.
    */
-  synchronized boolean hasNews() {
-    return announcer.hasNews(records);
+  synchronized boolean hasRecordChanged() {
+    return announcer.hasRecordChanged(records);
   }
 
   /**
@@ -492,7 +492,7 @@ public final class LocalServices {
    * Returns the services whose checks are ignored because another owner announces the same endpoint.
    */
   synchronized List<String> shadowed() {
-    return tags.withoutCountingChecks();
+    return tags.shadowedWithChecks();
   }
 
   /**
@@ -508,8 +508,8 @@ public final class LocalServices {
   /**
    * Returns the services whose checks are ignored because the settings define the same service without checks.
    */
-  synchronized List<String> withoutTheirChecks() {
-    return registrations.withoutTheirChecks();
+  synchronized List<String> withIgnoredChecks() {
+    return registrations.withIgnoredChecks();
   }
 
   /**
@@ -518,7 +518,7 @@ public final class LocalServices {
   public synchronized Optional<ServiceState> service(String id) {
     return Optional.ofNullable(registrations.find(id))
         .filter(one -> !one.service.isNode())
-        .map(one -> report().state(registrations.counting(one)));
+        .map(one -> report().state(registrations.effectiveFor(one)));
   }
 
   /** Returns the number of services. */
@@ -548,21 +548,21 @@ public final class LocalServices {
   /**
    * Creates a health gate for a change that is about to be applied.
    */
-  public synchronized HealthGate proof() {
+  public synchronized HealthGate newHealthGate() {
     return new HealthGate(this, registrations.checks.failing());
   }
 
   /**
    * Resumes a health gate after a restart of the daemon; see {@link HealthGate#brokenBefore}.
    */
-  public HealthGate proof(Set<String> brokenBefore) {
+  public HealthGate newHealthGate(Set<String> brokenBefore) {
     return new HealthGate(this, brokenBefore);
   }
 
   /**
    * Reruns all checks as after a restart of the services, and returns the current {@link System#nanoTime} value.
    */
-  synchronized long checkAgain() {
+  synchronized long rerunChecks() {
     long now = nanoTime.getAsLong();
     registrations.checked().forEach(one -> one.checks.restart(now));
     changed();
@@ -570,7 +570,7 @@ public final class LocalServices {
   }
 
   /** See {@link HealthGate#result}. */
-  synchronized HealthGate.Result since(long time, Set<String> except) {
+  synchronized HealthGate.Result gateResult(long time, Set<String> except) {
     StateReport report = report();
     for (Registration one : registrations.checked()) {
       boolean hasFailedOver = announcer.isStandby(one, report) && failOpen.hasHealthyPeer(one);
@@ -593,7 +593,7 @@ public final class LocalServices {
   /** Returns the checks of all services, and those of the node. */
   public synchronized List<CheckState> checks() {
     List<CheckState> states = new ArrayList<>(nodeChecks());
-    registrations.counted().forEach(one -> states.addAll(one.checks.states()));
+    registrations.effective().forEach(one -> states.addAll(one.checks.states()));
     return states;
   }
 }

@@ -32,7 +32,7 @@ final class RecordAdmission {
    * @throws IllegalArgumentException if the service does not fit even then
    */
   List<Registration> admit(LocalService service, Owner by) {
-    List<String> inTags = tags.placesOfAgent();
+    List<String> inTags = tags.unmanagedEntries();
     RecordUsage before = RecordUsage.of(registrations.checked(), inTags);
     List<Registration> others = new ArrayList<>(registrations.checked());
     others.removeAll(registrations.replacedBy(service, by));
@@ -42,7 +42,7 @@ final class RecordAdmission {
     RecordUsage next = asked;
     while (next.excess(before).isPresent()) {
       Optional<Registration> newest =
-          Registrations.newestOfMost(others, by, RecordAdmission::bytes, bytes(List.of(added)));
+          Registrations.newestOfHeaviestUser(others, by, RecordAdmission::bytes, bytes(List.of(added)));
       if (newest.isEmpty() || !next.isTooLarge(before)) {
         String name = service.isNode() ? "a check of the node" : SafeText.quote(service.id());
         throw new IllegalArgumentException(
@@ -62,7 +62,7 @@ final class RecordAdmission {
     next.removeIf(one -> one.service.configured() || ids.contains(one.id()));
     long registered = next.stream().filter(one -> !one.isNode).count();
     configured.forEach(service -> next.add(candidate(service, Owner.OPERATOR)));
-    List<String> inTags = tags.placesOfAgent();
+    List<String> inTags = tags.unmanagedEntries();
     String sources =
         registered == 0
             ? ""

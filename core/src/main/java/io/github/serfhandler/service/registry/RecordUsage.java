@@ -73,13 +73,13 @@ record RecordUsage(int instances, int mostIds, long bytes) {
    */
   static RecordUsage of(List<Registration> all, Collection<String> inTags) {
     List<Registration> nodes = all.stream().filter(one -> one.isNode).toList();
-    List<Registration> services = Registrations.counted(all);
+    List<Registration> services = Registrations.effective(all);
     Map<String, Integer> ids = new HashMap<>();
-    services.forEach(one -> ids.merge(one.place(), 1, Integer::sum));
+    services.forEach(one -> ids.merge(one.endpoint(), 1, Integer::sum));
     long bytes = 0;
     for (Registration one : services) {
-      boolean isShared = ids.getOrDefault(one.place(), 0) > 1;
-      bytes += one.place().length() + RESERVE;
+      boolean isShared = ids.getOrDefault(one.endpoint(), 0) > 1;
+      bytes += one.endpoint().length() + RESERVE;
       bytes += isShared ? one.size().shared() : one.size().alone();
       for (Registration node : nodes) {
         boolean isListed = !one.service.hasDerivedId() && node.owner().mayChange(one.owner());

@@ -73,22 +73,22 @@ public final class Registrar {
       if (registrations.isFullFor(service, by)
           && registrations.isExactlyFull()
           && leaving.isEmpty()) {
-        makePlace(service, by);
+        evictForCount(service, by);
       }
-      registrations.requirePlace(service, by, leaving.size());
-      leaving.forEach(one -> giveWay(one.id(), service, "its owner uses the most space"));
-      makeSpace(service, by);
+      registrations.requireFreeSlot(service, by, leaving.size());
+      leaving.forEach(one -> evict(one.id(), service, "its owner uses the most space"));
+      evictForSize(service, by);
       Optional<Registration> old = tags.announced(service.id());
       boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
       String place = registrations.resolved(service).toString();
       // The tags may still show the state of a deregistered service, or of another user's.
       boolean isLeftOver =
           tags.own().services().contains(place)
-              && (registrations.all().stream().noneMatch(one -> one.place().equals(place))
+              && (registrations.all().stream().noneMatch(one -> one.endpoint().equals(place))
                   || registrations.isTakeover(service, by));
       List<Registration> replaced = registrations.replacedBy(service, by);
       Registration added = registrations.register(service, by, isUnverified);
-      added.followsEnded = isLeftOver;
+      added.hasStaleTagEntry = isLeftOver;
       if (!isLeftOver) {
         announcer.adopt(added);
       }
@@ -98,7 +98,7 @@ public final class Registrar {
             "the checks of %s do not count: it registered without a token, and the configuration of the Serf agent announces it already; remove it from the tag svc there, add it to services in the settings, or set api.token"
                 .formatted(added));
       }
-      old.ifPresent(before -> drains.move(before.place(), added));
+      old.ifPresent(before -> drains.move(before.endpoint(), added));
       replaced.forEach(before -> drains.rename(before, added));
       services.changed();
       registrations.reports.save(added);
@@ -124,9 +124,9 @@ public final class Registrar {
   /**
    * Evicts one registration when the number of services is at its limit. An application that keeps crashing may leave a registration at a new port each time.
    */
-  private void makePlace(LocalService added, Owner by) {
+  private void evictForCount(LocalService added, Owner by) {
     Optional<ServiceState> failed = announcer.report().longestFailed(by);
-    Optional<Registration> newest = registrations.newestOfMost(by);
+    Optional<Registration> newest = registrations.newestOfHeaviestUser(by);
     String reason;
     if (failed.isPresent()) {
       reason =
@@ -138,21 +138,21 @@ public final class Registrar {
       return;
     }
     String id = failed.map(one -> one.service().id()).orElseGet(() -> newest.orElseThrow().id());
-    giveWay(id, added, reason);
+    evict(id, added, reason);
   }
 
   /**
    * Evicts registrations until the new one fits the total size limit, so that no local user can use up the space with large registrations.
    */
-  private void makeSpace(LocalService added, Owner by) {
-    Optional<Registration> leaving = registrations.givingSpaceTo(added, by);
+  private void evictForSize(LocalService added, Owner by) {
+    Optional<Registration> leaving = registrations.evictionCandidate(added, by);
     while (leaving.isPresent()) {
-      giveWay(leaving.get().id(), added, "nobody has registered more text");
-      leaving = registrations.givingSpaceTo(added, by);
+      evict(leaving.get().id(), added, "nobody has registered more text");
+      leaving = registrations.evictionCandidate(added, by);
     }
   }
 
-  private void giveWay(String id, LocalService added, String reason) {
+  private void evict(String id, LocalService added, String reason) {
     LOG.log(
         Level.WARNING,
         Incident.loss(
@@ -254,7 +254,7 @@ public final class Registrar {
           old.isUnresolved()
               ? "%s has the address of its host name now".formatted(moved)
               : "%s moves to %s, as its host name does".formatted(old, moved));
-      drains.move(old.place(), moved);
+      drains.move(old.endpoint(), moved);
       services.changed();
     }
   }
@@ -293,7 +293,7 @@ public final class Registrar {
       if (removed == null) {
         return false;
       }
-      String place = removed.place();
+      String place = removed.endpoint();
       drains.forget(removed);
       boolean isLast =
           registrations.at(place).stream().noneMatch(one -> one.owner().mayChange(removed.owner()));
@@ -355,9 +355,9 @@ public final class Registrar {
   /**
    * Signals that the API has started to pass status reports to {@link #report}, which restarts all TTLs.
    */
-  public void takeReports() {
+  public void startAcceptingReports() {
     synchronized (services) {
-      registrations.checks.takeReports();
+      registrations.checks.restartTtls();
       services.changed();
     }
   }
@@ -385,7 +385,7 @@ public final class Registrar {
       }
       // Another service may have a check of another kind with this ID.
       List<Registration> reporting =
-          owners.stream().filter(one -> one.service.takesReports(checkId)).toList();
+          owners.stream().filter(one -> one.service.hasTtlCheck(checkId)).toList();
       for (Registration one : reporting.isEmpty() ? owners : reporting) {
         isChanged |=
             registrations.checks.report(one, checkId, CheckResult.reported(status, output), by);

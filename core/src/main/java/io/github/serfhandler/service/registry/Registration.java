@@ -38,7 +38,7 @@ final class Registration {
    */
   private LocalService resolved;
 
-  private String place;
+  private String endpoint;
   private @Nullable String text;
   private RecordUsage.@Nullable Size size;
 
@@ -52,7 +52,7 @@ final class Registration {
   /**
    * Whether the tags still listed a previous service at this endpoint when this one registered.
    */
-  boolean followsEnded;
+  boolean hasStaleTagEntry;
 
   /** The state that its {@link SharedAddress} keeps until one of the IDs has a check result. */
   TagPlan.State earlierState = TagPlan.State.PENDING;
@@ -68,7 +68,7 @@ final class Registration {
     this.checks = checks;
     this.isNode = service.isNode();
     this.resolved = resolved;
-    this.place = resolved.toString();
+    this.endpoint = resolved.toString();
   }
 
   /**
@@ -89,7 +89,7 @@ final class Registration {
    */
   void resolve(LocalService inProduct) {
     resolved = inProduct;
-    place = inProduct.toString();
+    endpoint = inProduct.toString();
   }
 
   LocalService resolved() {
@@ -99,15 +99,15 @@ final class Registration {
   /**
    * Returns the service and its endpoint in the format of the tag {@code svc}.
    */
-  String place() {
-    return place;
+  String endpoint() {
+    return endpoint;
   }
 
   /**
    * Returns the product and service name, without a port.
    */
   String name() {
-    return ServiceTags.withoutPort(place);
+    return ServiceTags.withoutPort(endpoint);
   }
 
   /**
@@ -173,7 +173,7 @@ final class Registration {
   /**
    * Returns whether the service was registered anonymously, so that any local user can change it.
    */
-  boolean isOpen() {
+  boolean isAnonymous() {
     return owner().equals(Owner.ANYBODY);
   }
 
@@ -187,7 +187,7 @@ final class Registration {
   /**
    * Returns whether marking this service as down would also take the other instance out of rotation. That is the case if product and name are equal, the ports are equal or this service has no port, and the addresses are equal or either one is missing.
    */
-  boolean isAtPlaceOf(ServiceRegistration other) {
+  boolean overlaps(ServiceRegistration other) {
     ServiceRegistration own = inCatalog();
     return (own.port() == 0 || own.port() == other.port())
         && own.service().equals(other.service())
@@ -197,6 +197,6 @@ final class Registration {
 
   @Override
   public String toString() {
-    return place;
+    return endpoint;
   }
 }

@@ -53,7 +53,7 @@ final class RegistrationFile {
   /**
    * The kinds of check allowed in the field {@code Checks}. Never add a new kind here.
    */
-  private static final Set<CheckKind> EARLIER_KINDS =
+  private static final Set<CheckKind> LEGACY_KINDS =
       Set.of(CheckKind.HTTP, CheckKind.TCP, CheckKind.GRPC, CheckKind.TTL);
 
   /**
@@ -121,9 +121,9 @@ final class RegistrationFile {
 
   private static JsonObject json(Entry one) {
     LocalService service = one.service();
-    Map<String, List<CheckSpec>> byMember =
+    Map<String, List<CheckSpec>> byField =
         service.checks().stream().collect(Collectors.groupingBy(RegistrationFile::member));
-    List<CheckSpec> others = byMember.getOrDefault(CHECKS, List.of());
+    List<CheckSpec> others = byField.getOrDefault(CHECKS, List.of());
     JsonObject all = ServiceJson.service(service).with(CHECKS, checks(others));
     JsonObject entry =
         all.with(PRODUCT, JsonValue.of(service.product()))
@@ -136,8 +136,8 @@ final class RegistrationFile {
       entry = entry.with(UNRESOLVED, JsonValue.of(true));
     }
     for (String member : List.of(ALIASES, NEWER)) {
-      if (byMember.containsKey(member)) {
-        entry = entry.with(member, checks(byMember.get(member)));
+      if (byField.containsKey(member)) {
+        entry = entry.with(member, checks(byField.get(member)));
       }
     }
     // Older releases know only one ID for node checks, and read the first entry.
@@ -163,7 +163,7 @@ final class RegistrationFile {
                     service.tags().stream().filter(tag -> tag.length() <= MAX_ENTRY).toList()))
             .with("Name", JsonValue.of(service.name()))
             .with("Meta", meta.build())
-            .with(CHECKS, JsonArray.of(others.stream().map(RegistrationFile::earlier).toList()));
+            .with(CHECKS, JsonArray.of(others.stream().map(RegistrationFile::legacyCheck).toList()));
     return read(known).equals(one) ? known : known.with(ALL, all);
   }
 
@@ -171,7 +171,7 @@ final class RegistrationFile {
    * Returns the JSON field in which a check is stored.
    */
   private static String member(CheckSpec check) {
-    return EARLIER_KINDS.contains(check.kind())
+    return LEGACY_KINDS.contains(check.kind())
         ? CHECKS
         : check.kind() == CheckKind.ALIAS ? ALIASES : NEWER;
   }
@@ -185,7 +185,7 @@ final class RegistrationFile {
   /**
    * Returns the closest equivalent of a check that older releases support, with durations in nanoseconds.
    */
-  private static JsonObject earlier(CheckSpec check) {
+  private static JsonObject legacyCheck(CheckSpec check) {
     CheckOptions.Request request = check.options().request();
     String target = check.target().isEmpty() ? "" : HttpCheck.escaped(check.target().get(0));
     CheckKind kind = check.kind();

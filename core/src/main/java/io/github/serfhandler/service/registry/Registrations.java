@@ -52,9 +52,9 @@ final class Registrations {
   private static final int NEARLY_FULL = 900;
 
   /**
-   * Size at which {@link #homes} is pruned; a node cannot have more service names than this.
+   * Size at which {@link #assignedProducts} is pruned; a node cannot have more service names than this.
    */
-  private static final int MAX_HOMES = 1000;
+  private static final int MAX_ASSIGNED_PRODUCTS = 1000;
 
   /**
    * Maximum total size of the saved registrations, in characters. Several copies of that much text fit into the memory of a small node.
@@ -81,7 +81,7 @@ final class Registrations {
   /**
    * The product assigned to each service that was registered without one, by service name.
    */
-  private final Map<String, String> homes = new HashMap<>();
+  private final Map<String, String> assignedProducts = new HashMap<>();
 
   private @Nullable StateFile file;
 
@@ -148,7 +148,7 @@ final class Registrations {
    * @throws StoreException if the file cannot be written
    */
   void requireSaved() {
-    save(StateFile::keep);
+    save(StateFile::writeOrThrow);
   }
 
   /**
@@ -158,13 +158,13 @@ final class Registrations {
   void setProducts(List<String> names, Set<String> announced) {
     boolean isNew = !products.isEmpty() && !products.get(0).equals(names.get(0));
     products = List.copyOf(names);
-    if (homes.size() >= MAX_HOMES) {
-      homes.keySet().retainAll(all().stream().map(one -> one.service.name()).toList());
+    if (assignedProducts.size() >= MAX_ASSIGNED_PRODUCTS) {
+      assignedProducts.keySet().retainAll(all().stream().map(one -> one.service.name()).toList());
     }
     for (Registration one : services.values()) {
       if (one.service.product().isEmpty()) {
-        if (!products.contains(homes.getOrDefault(one.service.name(), ""))) {
-          homes.put(one.service.name(), home(one.service, announced));
+        if (!products.contains(assignedProducts.getOrDefault(one.service.name(), ""))) {
+          assignedProducts.put(one.service.name(), assignedProduct(one.service, announced));
         }
         one.resolve(resolved(one.service));
       }
@@ -172,7 +172,7 @@ final class Registrations {
     List<String> elsewhere =
         all().stream()
             .filter(one -> one.service.product().isEmpty())
-            .map(Registration::place)
+            .map(Registration::endpoint)
             .filter(place -> !place.startsWith(names.get(0) + "/"))
             .toList();
     if (isNew && !elsewhere.isEmpty()) {
@@ -183,7 +183,7 @@ final class Registrations {
     }
   }
 
-  private String home(LocalService service, Set<String> announced) {
+  private String assignedProduct(LocalService service, Set<String> announced) {
     return products.stream()
         .filter(product -> announced.contains(service.in(product).toString()))
         .findFirst()
@@ -207,14 +207,14 @@ final class Registrations {
   /** Returns a service with its product, if that is known. */
   LocalService resolved(LocalService service) {
     return service.product().isEmpty() && !products.isEmpty()
-        ? service.in(home(service.name()))
+        ? service.in(assignedProduct(service.name()))
         : service;
   }
 
   /** Returns the product of a service that was registered without one. */
-  private String home(String entry) {
-    String home = homes.getOrDefault(ServiceTags.withoutPort(entry), "");
-    return products.contains(home) ? home : products.get(0);
+  private String assignedProduct(String entry) {
+    String assignedProduct = assignedProducts.getOrDefault(ServiceTags.withoutPort(entry), "");
+    return products.contains(assignedProduct) ? assignedProduct : products.get(0);
   }
 
   /**
@@ -223,7 +223,7 @@ final class Registrations {
   String full(String entry) {
     boolean isFull =
         entry.indexOf('/') >= 0 || entry.startsWith(LocalServices.ALL) || Drains.isOfId(entry);
-    return isFull || products.isEmpty() ? entry : home(entry) + "/" + entry;
+    return isFull || products.isEmpty() ? entry : assignedProduct(entry) + "/" + entry;
   }
 
   /**
@@ -248,19 +248,19 @@ final class Registrations {
   /**
    * Returns the effective services, which are those that no configured service hides.
    */
-  List<Registration> counted() {
-    return counted(services.values());
+  List<Registration> effective() {
+    return effective(services.values());
   }
 
   /** Returns the services among some registrations that no configured service hides. */
-  static List<Registration> counted(Collection<Registration> all) {
+  static List<Registration> effective(Collection<Registration> all) {
     Map<String, List<Registration>> configured =
         all.stream()
             .filter(one -> one.service.configured())
-            .collect(Collectors.groupingBy(Registration::place));
+            .collect(Collectors.groupingBy(Registration::endpoint));
     return all.stream()
         .filter(
-            one -> !one.isNode && !isHidden(one, configured.getOrDefault(one.place(), List.of())))
+            one -> !one.isNode && !isHidden(one, configured.getOrDefault(one.endpoint(), List.of())))
         .toList();
   }
 
@@ -280,7 +280,7 @@ final class Registrations {
    * Returns whether another registration that is not hidden has the same name, address and port.
    */
   boolean sharesAddress(Registration one) {
-    List<Registration> same = at(one.place());
+    List<Registration> same = at(one.endpoint());
     if (same.size() < 2) {
       return false;
     }
@@ -297,7 +297,7 @@ final class Registrations {
   /** Returns the services at an entry of the tag {@code svc}. */
   List<Registration> at(String place) {
     return services.values().stream()
-        .filter(one -> !one.isNode && !one.isUnresolved() && one.place().equals(place))
+        .filter(one -> !one.isNode && !one.isUnresolved() && one.endpoint().equals(place))
         .toList();
   }
 
@@ -308,35 +308,35 @@ final class Registrations {
     Map<String, Owner> hosts = new HashMap<>();
     List<Registration> all = all().stream().filter(one -> !one.isUnresolved()).toList();
     for (Registration one : all) {
-      hosts.merge(one.place(), one.owner(), (first, next) -> next.mayChange(first) ? next : first);
+      hosts.merge(one.endpoint(), one.owner(), (first, next) -> next.mayChange(first) ? next : first);
     }
     return all.stream()
-        .filter(one -> !one.owner().mayChange(hosts.getOrDefault(one.place(), Owner.ANYBODY)))
+        .filter(one -> !one.owner().mayChange(hosts.getOrDefault(one.endpoint(), Owner.ANYBODY)))
         .collect(Collectors.toSet());
   }
 
   /**
    * Returns the configured service that hides a registration, or else the registration itself.
    */
-  Registration counting(Registration one) {
+  Registration effectiveFor(Registration one) {
     List<Registration> configured =
-        at(one.place()).stream().filter(other -> other.service.configured()).toList();
+        at(one.endpoint()).stream().filter(other -> other.service.configured()).toList();
     return isHidden(one, configured) ? configured.get(0) : one;
   }
 
   /**
    * Returns the services whose checks are ignored because the settings define the same service without checks.
    */
-  List<String> withoutTheirChecks() {
+  List<String> withIgnoredChecks() {
     Set<String> unchecked =
         services.values().stream()
             .filter(one -> one.service.configured() && one.service.checks().isEmpty())
-            .map(Registration::place)
+            .map(Registration::endpoint)
             .collect(Collectors.toSet());
     return all().stream()
-        .filter(one -> !one.service.checks().isEmpty() && unchecked.contains(one.place()))
-        .filter(one -> !counting(one).equals(one))
-        .map(Registration::place)
+        .filter(one -> !one.service.checks().isEmpty() && unchecked.contains(one.endpoint()))
+        .filter(one -> !effectiveFor(one).equals(one))
+        .map(Registration::endpoint)
         .distinct()
         .toList();
   }
@@ -446,7 +446,7 @@ final class Registrations {
     gone.forEach(one -> reports.delete(one.id()));
     return gone.stream()
         .filter(one -> names.contains(one.name()))
-        .map(Registration::place)
+        .map(Registration::endpoint)
         .toList();
   }
 
@@ -471,7 +471,7 @@ final class Registrations {
    */
   Registration register(LocalService service, Owner by, boolean isUnverified) {
     requireChangeable(service.id(), "change");
-    requirePlace(service, by, 0);
+    requireFreeSlot(service, by, 0);
     List<Registration> replaced = replacedBy(service, by);
     Entry entry = new Entry(service, by, isUnverified);
     Registration old = services.get(service.id());
@@ -483,7 +483,7 @@ final class Registrations {
     next.put(service.id(), added);
     next.values().removeAll(replaced);
     requireSpace(next);
-    save(next, service.isNode(), StateFile::keep);
+    save(next, service.isNode(), StateFile::writeOrThrow);
     services = next;
     replaced.stream()
         .filter(one -> !one.id().equals(service.id()))
@@ -515,7 +515,7 @@ final class Registrations {
   /**
    * Returns the next service to evict if a new registration would exceed the total size limit.
    */
-  Optional<Registration> givingSpaceTo(LocalService service, Owner by) {
+  Optional<Registration> evictionCandidate(LocalService service, Owner by) {
     long present = length(services.values());
     if (present < MAX_LENGTH / 2) {
       return Optional.empty(); // Fast path for the usual case.
@@ -523,7 +523,7 @@ final class Registrations {
     long added =
         RegistrationFile.text(new Entry(service, by)).length() - length(replacedBy(service, by));
     return isTooLong(present + added)
-        ? newestOfMost(all(), by, Registrations::length, added)
+        ? newestOfHeaviestUser(all(), by, Registrations::length, added)
         : Optional.empty();
   }
 
@@ -538,13 +538,13 @@ final class Registrations {
   List<Registration> replacedBy(LocalService service, Owner by) {
     String place = resolved(service).toString();
     Registration known = services.get(service.id());
-    boolean isUpdate = known != null && known.place().equals(place);
+    boolean isUpdate = known != null && known.endpoint().equals(place);
     List<Registration> replaced = new ArrayList<>();
     for (Registration other : services.values()) {
       boolean isAtSameAddress =
           !other.service.configured()
               && !other.isNode
-              && other.place().equals(place)
+              && other.endpoint().equals(place)
               && unresolvedHost(other.service).equals(unresolvedHost(service))
               && other.service.isUdp() == service.isUdp();
       if (other.id().equals(service.id())
@@ -587,7 +587,7 @@ final class Registrations {
    *
    * @param leaving how many services are removed first
    */
-  void requirePlace(LocalService service, Owner by, int leaving) {
+  void requireFreeSlot(LocalService service, Owner by, int leaving) {
     if (isFullFor(service, by) && all().size() - leaving >= MAX_SERVICES) {
       throw new IllegalArgumentException(
           "cannot register %s: this node has %d services, and the API adds services only up to %d; deregister some of them"
@@ -603,14 +603,14 @@ final class Registrations {
   /**
    * Returns the newest service of the local user with the most registrations, if the client would still have fewer than that user. This keeps one user from taking all slots. The settings and token holders always take precedence.
    */
-  Optional<Registration> newestOfMost(Owner by) {
-    return newestOfMost(all(), by, List::size, 1);
+  Optional<Registration> newestOfHeaviestUser(Owner by) {
+    return newestOfHeaviestUser(all(), by, List::size, 1);
   }
 
   /**
    * Returns the newest service of the local user with the largest usage, as measured by {@code amount}, if the client's usage including {@code added} would still be smaller.
    */
-  static Optional<Registration> newestOfMost(
+  static Optional<Registration> newestOfHeaviestUser(
       List<Registration> all, Owner by, ToLongFunction<List<Registration>> amount, long added) {
     Map<Owner, List<Registration>> shares =
         all.stream()

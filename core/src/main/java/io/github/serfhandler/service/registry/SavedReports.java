@@ -133,7 +133,7 @@ final class SavedReports {
     Duration age = Duration.between(reported, clock.instant()).minus(PRECISION);
     for (CheckTracker check : service.checks.all()) {
       JsonValue json = file.required(CHECKS).member(check.spec.id()).orElse(null);
-      if (json == null || !check.isReport()) {
+      if (json == null || !check.isTtl()) {
         continue;
       }
       HealthStatus status =
@@ -260,7 +260,7 @@ final class SavedReports {
 
   private static List<Report> reports(Registration service) {
     return service.checks.all().stream()
-        .filter(CheckTracker::isReport)
+        .filter(CheckTracker::isTtl)
         .map(check -> new Report(check.state(), check.isUnreported, check.isAdded))
         .toList();
   }

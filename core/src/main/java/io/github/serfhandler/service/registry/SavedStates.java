@@ -39,7 +39,7 @@ record SavedStates(
     for (JsonValue service : file.required("services").asArray()) {
       addTime(times, service);
       Map<String, CheckResult> ofService =
-          results.computeIfAbsent(place(service.required("id").asText()), id -> new HashMap<>());
+          results.computeIfAbsent(normalizedId(service.required("id").asText()), id -> new HashMap<>());
       for (JsonValue check : service.required("checks").asArray()) {
         addTime(times, check);
         for (HealthStatus status : HealthStatus.values()) {
@@ -78,7 +78,7 @@ record SavedStates(
   /**
    * Maps all node pseudo-services to one ID, because the file does not record the owner of a node check.
    */
-  private static String place(String serviceId) {
+  private static String normalizedId(String serviceId) {
     return LocalService.isNode(serviceId) ? LocalService.NODE : serviceId;
   }
 
@@ -86,7 +86,7 @@ record SavedStates(
    * Returns the results of a service's checks, or of all node checks, by check ID.
    */
   Map<String, CheckResult> of(String serviceId) {
-    return results.getOrDefault(place(serviceId), Map.of());
+    return results.getOrDefault(normalizedId(serviceId), Map.of());
   }
 
   /** Returns whether a check of this service or of the node failed. */

@@ -57,7 +57,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /**
    * Minimum average interval between tag updates, because each update is gossiped to all nodes.
    */
-  private static final long CHANGE_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long TAG_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
   /**
    * Number of tag updates allowed without delay, because applications often start together.
@@ -75,21 +75,21 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private static final long URGENT_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
-   * How long the first tag update after startup waits for the first check results of previously announced services. Announced one at a time, each service would wait for {@link #CHANGE_NANOS}.
+   * How long the first tag update after startup waits for the first check results of previously announced services. Announced one at a time, each service would wait for {@link #TAG_INTERVAL_NANOS}.
    */
   private static final long START_NANOS = Duration.ofSeconds(2).toNanos();
 
   /**
    * Number of services from which computing a tag plan takes milliseconds, so that planning is throttled.
    */
-  private static final int MANY = 100;
+  private static final int THROTTLE_THRESHOLD = 100;
 
   private static final long PLAN_NANOS_PER_SERVICE = Duration.ofNanos(500_000).toNanos();
 
   /**
    * Delay before updating the Serf tags and status file, so that direct messages about the same change go out first.
    */
-  private static final long TOLD_NANOS = Duration.ofMillis(25).toNanos();
+  private static final long TAG_UPDATE_DELAY_NANOS = Duration.ofMillis(25).toNanos();
 
   private static final long STATUS_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -106,7 +106,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    */
   private final Set<CheckTracker> running = ConcurrentHashMap.newKeySet();
 
-  private volatile boolean agentAnswers;
+  private volatile boolean isAgentAvailable;
 
   /** Why the tags cannot be set; empty if they can. */
   private volatile String failure = "";
@@ -142,7 +142,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.privateFile =
         new StateFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
     this.begin = now;
-    this.changes = RateLimiter.every(CHANGE_NANOS, BURST, /* maxDebt= */ 0, now);
+    this.changes = RateLimiter.every(TAG_INTERVAL_NANOS, BURST, /* maxDebt= */ 0, now);
     this.nextUrgent = now;
     this.nextTry = now;
     this.nextStatus = now;
@@ -151,14 +151,14 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    agentAnswers = false;
-    boolean unused = services.see("", Catalog.EMPTY); // The states of other nodes become stale.
+    isAgentAvailable = false;
+    boolean unused = services.updateCluster("", Catalog.EMPTY); // The states of other nodes become stale.
   }
 
   @Override
   public void read(Snapshot snapshot) {
-    agentAnswers = true;
-    if (services.see(snapshot.self(), snapshot.catalog())) {
+    isAgentAvailable = true;
+    if (services.updateCluster(snapshot.self(), snapshot.catalog())) {
       runner.wakeup();
     }
     Optional<Node> self = snapshot.node(snapshot.self());
@@ -193,7 +193,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       runner.start(
           check.spec,
           services.registrar().ownerOf(check.serviceId),
-          services.placeOf(check, address),
+          services.advertisedEndpoint(check, address),
           result -> finish(check, result));
     }
     try {
@@ -221,26 +221,26 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     if (tags == null) {
       return WorkerThread.NEVER;
     }
-    boolean isTold = services.hasNews();
+    boolean isRecordUpdated = services.hasRecordChanged();
     int size = services.size();
-    if (isTold && size < MANY) {
+    if (isRecordUpdated && size < THROTTLE_THRESHOLD) {
       // Write the reason to the status file before a command can start and read it.
       nextStatus = now;
     }
-    if (isTold && !hasYielded && nextPlan - now < TOLD_NANOS) {
+    if (isRecordUpdated && !hasYielded && nextPlan - now < TAG_UPDATE_DELAY_NANOS) {
       hasYielded = true;
-      nextPlan = now + TOLD_NANOS;
+      nextPlan = now + TAG_UPDATE_DELAY_NANOS;
     }
     if (nextPlan - now > 0) {
       return nextPlan - now;
     }
     hasYielded = false;
     ServiceTags planned = services.plan(tags).tags();
-    nextPlan = size < MANY ? now : now + size * PLAN_NANOS_PER_SERVICE;
+    nextPlan = size < THROTTLE_THRESHOLD ? now : now + size * PLAN_NANOS_PER_SERVICE;
     boolean isCurrent = planned.equals(tags);
     failure = isCurrent ? "" : failure;
     long pause =
-        services.hasLostTags(tags) || !planned.inUse().containsAll(tags.inUse())
+        services.hasLostTags(tags) || !planned.inRotation().containsAll(tags.inRotation())
             ? nextUrgent - now
             : changes.waitAt(now);
     long wait = Math.max(nextTry - now, pause);
@@ -304,7 +304,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                   "other nodes do not see all services of this one")
               .because(missing));
     }
-    if (!failure.isEmpty() && agentAnswers) {
+    if (!failure.isEmpty() && isAgentAvailable) {
       found.add(
           Problem.critical(
                   ProblemCode.ANNOUNCE_FAILED, "the states of services cannot be announced")
@@ -329,7 +329,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                   "registered without a token, and announced by the configuration of the Serf agent")
               .fix("remove it from the tag svc there, or set api.token"));
     }
-    List<String> unchecked = services.withoutTheirChecks();
+    List<String> unchecked = services.withIgnoredChecks();
     if (!unchecked.isEmpty()) {
       found.add(
           Problem.warning(

@@ -43,14 +43,14 @@ record SharedAddress(
    * @param guests registrations that must not affect the instance of another owner; only workers
    *     without a port are kept
    */
-  static Map<String, SharedAddress> byPlace(
+  static Map<String, SharedAddress> byEndpoint(
       Map<Registration, TagPlan.State> states,
       Set<Registration> guests,
       Predicate<Registration> isInMaintenance) {
     Map<String, List<Registration>> groups = new LinkedHashMap<>();
     for (Registration one : states.keySet()) {
       if (one.service.port() == 0 || !guests.contains(one)) {
-        groups.computeIfAbsent(one.place(), place -> new ArrayList<>(1)).add(one);
+        groups.computeIfAbsent(one.endpoint(), place -> new ArrayList<>(1)).add(one);
       }
     }
     Map<String, SharedAddress> addresses = new LinkedHashMap<>();
@@ -120,7 +120,7 @@ record SharedAddress(
    */
   private static boolean failsTogether(LocalService one, LocalService other) {
     return one.hasSameChecks(other)
-        && one.checks().stream().allMatch(check -> check.runs() && !check.options().separate());
+        && one.checks().stream().allMatch(check -> check.isActive() && !check.options().separate());
   }
 
   /** Returns whether more than one registration uses the address. */

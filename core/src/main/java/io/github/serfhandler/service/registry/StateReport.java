@@ -67,16 +67,16 @@ record StateReport(
    * Returns whether a previously announced service has no check result yet.
    */
   boolean isStarting() {
-    return registrations.counted().stream()
+    return registrations.effective().stream()
         .anyMatch(
             service ->
-                tags.own().services().contains(service.place())
+                tags.own().services().contains(service.endpoint())
                     && service.checks.worst() == HealthStatus.PENDING);
   }
 
   /** Returns the services in the order of their registration. */
   List<ServiceState> services() {
-    return registrations.counted().stream().map(this::state).toList();
+    return registrations.effective().stream().map(this::state).toList();
   }
 
   ServiceState state(Registration registered) {
@@ -117,7 +117,7 @@ record StateReport(
     } else if (status != HealthStatus.CRITICAL && missing.contains(service.toString())) {
       reason = "not announced: no space is left in the tags of this node";
     }
-    boolean isAwaited = checks.isAwaited() && status != HealthStatus.CRITICAL;
+    boolean isAwaited = checks.isStartingAfterDrain() && status != HealthStatus.CRITICAL;
     Reason why = isAwaited ? Reason.of(Code.AWAITING_CHECK) : Reason.other(reason);
     return new ServiceState(service, status, why, since, /* drained= */ false);
   }
@@ -146,8 +146,8 @@ record StateReport(
         reasons.put(DownReasons.key(service), downReason(service));
       }
     }
-    registrations.counted().stream()
-        .filter(one -> !known.contains(one.place()) && !one.resolved().product().isEmpty())
+    registrations.effective().stream()
+        .filter(one -> !known.contains(one.endpoint()) && !one.resolved().product().isEmpty())
         .limit(MAX_UNANNOUNCED)
         .forEach(
             one -> {
@@ -184,8 +184,8 @@ record StateReport(
   /** Returns the registered service that an entry of the tags describes; null if there is none. */
   private @Nullable ServiceState registered(ServiceRegistration service) {
     List<String> places = ManagedTags.entries(service);
-    return registrations.counted().stream()
-        .filter(one -> places.contains(one.place()))
+    return registrations.effective().stream()
+        .filter(one -> places.contains(one.endpoint()))
         .findFirst()
         .map(this::state)
         .orElse(null);
@@ -206,7 +206,7 @@ record StateReport(
    */
   Map<String, String> drainedWithoutChecks() {
     Set<String> known = new HashSet<>();
-    registrations.all().forEach(one -> known.add(one.place()));
+    registrations.all().forEach(one -> known.add(one.endpoint()));
     Map<String, String> found = new LinkedHashMap<>();
     for (ServiceRegistration service : tags.services()) {
       if (ManagedTags.entries(service).stream().noneMatch(known::contains)) {

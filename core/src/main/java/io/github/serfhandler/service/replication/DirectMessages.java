@@ -77,7 +77,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /**
    * How long self-tests must fail, counted from the first failure, before {@link #hasFailed} returns true.
    */
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration FAILURE_GRACE_PERIOD = Duration.ofMinutes(5);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
@@ -105,7 +105,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /**
    * How long the Serf agent's Lamport time is cached. Members accept messages that are up to 512 ticks behind.
    */
-  private static final Duration TIME_AGE = Duration.ofSeconds(1);
+  private static final Duration LAMPORT_CACHE_TIME = Duration.ofSeconds(1);
 
   /**
    * Maximum lag of a message's Lamport time. It is half of the 512 ticks that members accept, because they may have seen queries that the local agent has not.
@@ -260,7 +260,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   @Override
   public boolean hasFailed() {
     Long since = failingSince;
-    return !works() && since != null && failureClock.getAsLong() - since > PATIENCE.toNanos();
+    return !works() && since != null && failureClock.getAsLong() - since > FAILURE_GRACE_PERIOD.toNanos();
   }
 
   @Override
@@ -385,7 +385,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /**
    * Forwards a user event to members. Their Serf agents drop it if they have already received it.
    */
-  public void passOn(Collection<Member> members, UserEvent event) {
+  public void forward(Collection<Member> members, UserEvent event) {
     if (works() && !members.isEmpty()) {
       transmit(addresses(members), SerfMessage.userEvent(event), /* overTcp= */ false);
     }
@@ -422,7 +422,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     } catch (IOException e) {
       log.log(Level.DEBUG, "cannot confirm Serf's primary key: " + e.getMessage());
     }
-    if (key.isEmpty() && change(false)) {
+    if (key.isEmpty() && setEnabled(false)) {
       testSoon();
     }
     return key;
@@ -434,7 +434,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private long lamportTime() {
     synchronized (this) {
       long now = System.nanoTime();
-      if (time >= 0 && now - timeRead < TIME_AGE.toNanos()) {
+      if (time >= 0 && now - timeRead < LAMPORT_CACHE_TIME.toNanos()) {
         return time;
       }
       timeRead = now; // Other threads use the cached time instead of waiting for a hanging agent.
@@ -517,7 +517,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     if (outcome == Outcome.PASSED) {
       reset();
       hasPassed = true;
-      change(true);
+      setEnabled(true);
       return Duration.ZERO;
     }
     long now = System.nanoTime();
@@ -532,7 +532,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     }
     boolean isBusy = outcome == Outcome.BUSY || outcome == Outcome.RUNNING_SCRIPT;
     if (failures.incrementAndGet() >= MAX_FAILURES || isBusy) {
-      change(isBusy);
+      setEnabled(isBusy);
     }
     long next = pause.next().toNanos();
     for (ClusterQueryTimer query : List.of(keyQuery, clockQuery)) {
@@ -561,7 +561,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       // Every node counts the messages, so scale the threshold by the cluster size.
       int all = (int) members * MESSAGES_PER_QUERY;
       untilQuery.set(all / 2 + ThreadLocalRandom.current().nextInt(all));
-      moveClocks(agent.agentName());
+      advanceClocks(agent.agentName());
     }
     InetSocketAddress port = localAddress(agent.agentName()).orElse(null);
     if (port == null) {
@@ -575,15 +575,15 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         serfKey.offer(List.of());
       } else if (!findKey(port, members)) {
         reason = "the Serf agent does not list its primary key";
-        change(false);
+        setEnabled(false);
         return keyQuery.isDelayingFirst() ? Outcome.WAITING_FOR_KEY : Outcome.FAILED;
       }
       keyQuery.reset();
       isKeyUrgent.set(false);
       if (hasPassed || isRunningScript) {
-        change(true); // A new key needs no test before it is used.
+        setEnabled(true); // A new key needs no test before it is used.
       }
-      if (isReturned(port) || (moveClocksIfDue(agent, members) && isReturned(port))) {
+      if (selfTestArrives(port) || (advanceClocksIfDue(agent, members) && selfTestArrives(port))) {
         return Outcome.PASSED;
       }
       if (!agent.encrypted()) { // Otherwise, findKey has pinged the agent.
@@ -614,7 +614,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * Enables or suspends sending, and returns whether the state changed.
    */
   @CanIgnoreReturnValue
-  private boolean change(boolean now) {
+  private boolean setEnabled(boolean now) {
     if (works.getAndSet(now) == now) {
       return false;
     }
@@ -645,18 +645,18 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /**
    * Advances the Lamport clocks if that is due, and returns whether it did. A Serf agent that has started from a snapshot ignores messages that are not newer than the snapshot, until some node sends an ordinary query.
    */
-  private boolean moveClocksIfDue(AgentStats agent, long members) {
+  private boolean advanceClocksIfDue(AgentStats agent, long members) {
     if (!clockQuery.tryStart(System.nanoTime(), CLOCK_DELAY_PER_MEMBER.multipliedBy(members))) {
       return false;
     }
-    moveClocks(agent.agentName());
+    advanceClocks(agent.agentName());
     return true;
   }
 
   /**
    * Advances the Lamport clocks of all members by sending an ordinary query that is filtered to this node.
    */
-  private void moveClocks(String self) {
+  private void advanceClocks(String self) {
     QueryOutcome unused =
         client.query(
             QueryRequest.builder(NAME)
@@ -678,7 +678,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /**
    * Sends a self-test to the local Serf agent, and returns whether it or an earlier one arrived on the event stream.
    */
-  private boolean isReturned(InetSocketAddress port) throws InterruptedException {
+  private boolean selfTestArrives(InetSocketAddress port) throws InterruptedException {
     long sent = System.nanoTime();
     long first = firstTestAt == null ? sent : firstTestAt;
     firstTestAt = first;

@@ -49,7 +49,7 @@ final class MemberPorts implements AutoCloseable {
   private static final int MAX_WAITING = 8 << 20;
 
   private final Logger log;
-  private final Semaphore room = new Semaphore(MAX_WAITING);
+  private final Semaphore queueCapacity = new Semaphore(MAX_WAITING);
   private final ThreadPoolExecutor connections =
       new ThreadPoolExecutor(
           CONNECTIONS,
@@ -143,7 +143,7 @@ final class MemberPorts implements AutoCloseable {
    */
   void stream(InetSocketAddress to, byte[] bytes, Supplier<Optional<byte[]>> key) {
     long begin = System.nanoTime();
-    if (!room.tryAcquire(bytes.length)) {
+    if (!queueCapacity.tryAcquire(bytes.length)) {
       log.log(Level.DEBUG, "too many long messages wait; one to " + to + " is dropped");
       return;
     }
@@ -161,7 +161,7 @@ final class MemberPorts implements AutoCloseable {
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           } finally {
-            room.release(bytes.length);
+            queueCapacity.release(bytes.length);
           }
         });
   }

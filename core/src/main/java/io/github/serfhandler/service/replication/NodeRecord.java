@@ -41,7 +41,7 @@ final class NodeRecord {
   /**
    * Maximum length of a service key, which consists of product, service, address and port.
    */
-  private static final int MAX_PLACE = 200;
+  private static final int MAX_SERVICE_KEY = 200;
 
   /**
    * The length of a record hash, in characters.
@@ -56,7 +56,7 @@ final class NodeRecord {
 
   /**
    * Creates a record.
-   * @param next the {@link #proof} of the secret that the next change will reveal
+   * @param next the {@link #secretHash} of the secret that the next change will reveal
    * @param services the JSON object of each service, keyed as in the tag {@code svc}
    */
   NodeRecord(String node, String next, SortedMap<String, String> services) {
@@ -88,7 +88,7 @@ final class NodeRecord {
   /**
    * Returns the hash of a secret. A record contains this hash, and the next change reveals the secret.
    */
-  static String proof(String secret) {
+  static String secretHash(String secret) {
     return text(Sha256.of(secret.getBytes(UTF_8))).substring(0, 2 * HASH_CHARACTERS);
   }
 
@@ -156,7 +156,7 @@ final class NodeRecord {
         .forEach(
             (place, service) -> {
               // Otherwise one key could expand to thousands of services.
-              if (place.length() > MAX_PLACE
+              if (place.length() > MAX_SERVICE_KEY
                   || place.indexOf(',') >= 0
                   || place.indexOf('/') != place.lastIndexOf('/')) {
                 throw new IllegalArgumentException("a record with a service of no single place");
@@ -201,7 +201,7 @@ final class NodeRecord {
   boolean isFollowedBy(JsonObject change) {
     return change.member("from").equals(Optional.of(JsonValue.of(hash)))
         && MessageDigest.isEqual(
-            proof(change.required("secret").asText()).getBytes(UTF_8), next.getBytes(UTF_8));
+            secretHash(change.required("secret").asText()).getBytes(UTF_8), next.getBytes(UTF_8));
   }
 
   /**

@@ -36,7 +36,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   /**
    * Grace period during which a node's tag may lag behind its record or be missing.
    */
-  private static final long LATE_NANOS = Duration.ofSeconds(20).toNanos();
+  private static final long GRACE_NANOS = Duration.ofSeconds(20).toNanos();
 
   /**
    * Maximum age at which a record file is assumed to come from a running daemon, and so to be newer than a tag that does not match it.
@@ -156,7 +156,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    * When the cached result expires; null if it does not.
    */
   @GuardedBy("this")
-  private @Nullable Long resultEnd;
+  private @Nullable Long resultExpiry;
 
   @GuardedBy("this")
   private boolean isChanged;
@@ -201,7 +201,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   /**
    * Returns whether this process maintains the copies and requests missing records.
    */
-  private boolean isKept() {
+  private boolean maintainsCopies() {
     return reader == null;
   }
 
@@ -253,7 +253,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     synchronized (this) {
       long now = nanoTime.getAsLong();
       Copy old = copies.get(record.node());
-      if (old != null && isLate(old.replaced.get(record.hash()), now)) {
+      if (old != null && isWithinGrace(old.replaced.get(record.hash()), now)) {
         return true;
       }
       Copy copy = new Copy(record, Instant.MIN);
@@ -314,7 +314,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   synchronized void restore(NodeRecord record, Instant writtenAt) {
     Copy copy = new Copy(record, writtenAt);
     Copy old = copies.get(record.node());
-    if (old != null && !isKept()) {
+    if (old != null && !maintainsCopies()) {
       copy.isConfirmed = old.isConfirmed;
       copy.lostAt = old.lostAt;
     }
@@ -353,7 +353,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   private void drop(String node) {
     size -= size(copies.remove(node));
     // Skip the grace period, so that the tags apply immediately.
-    awaited.put(node, nanoTime.getAsLong() - LATE_NANOS - 1);
+    awaited.put(node, nanoTime.getAsLong() - GRACE_NANOS - 1);
     isChanged = true;
   }
 
@@ -396,13 +396,13 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    */
   @GuardedBy("this")
   private boolean isNewer(Copy copy, Node node, long now) {
-    return node.name().equals(own) || isLate(lateSince(copy, node), now);
+    return node.name().equals(own) || isWithinGrace(tagStaleSince(copy, node), now);
   }
 
   /**
    * Returns since when a node's tags have lacked the hash of its copy; null if that is unknown.
    */
-  private static @Nullable Long lateSince(Copy copy, Node node) {
+  private static @Nullable Long tagStaleSince(Copy copy, Node node) {
     String hash = node.tags().get(Node.RECORD);
     return hash == null ? copy.lostAt : copy.replaced.get(hash);
   }
@@ -411,12 +411,12 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    * Returns whether the grace period that began at the given time is still running. If so, the cached result expires no later than that period.
    */
   @GuardedBy("this")
-  private boolean isLate(@Nullable Long since, long now) {
-    if (since == null || now - since > LATE_NANOS) {
+  private boolean isWithinGrace(@Nullable Long since, long now) {
+    if (since == null || now - since > GRACE_NANOS) {
       return false;
     }
-    long end = since + LATE_NANOS + 1;
-    resultEnd = resultEnd == null || end - resultEnd < 0 ? (Long) end : resultEnd;
+    long end = since + GRACE_NANOS + 1;
+    resultExpiry = resultExpiry == null || end - resultExpiry < 0 ? (Long) end : resultExpiry;
     return true;
   }
 
@@ -429,12 +429,12 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     long now = nanoTime.getAsLong();
     if (reader != null) {
       reader.run();
-    } else if (catalog == ofTags && !isChanged && (resultEnd == null || now - resultEnd < 0)) {
+    } else if (catalog == ofTags && !isChanged && (resultExpiry == null || now - resultExpiry < 0)) {
       return result;
     }
     awaited.keySet().removeIf(name -> catalog.node(name).isEmpty());
     refusals.keySet().removeIf(name -> catalog.node(name).isEmpty());
-    resultEnd = null;
+    resultExpiry = null;
     ofTags = catalog;
     isChanged = false;
     result = complete(catalog, now);
@@ -453,10 +453,10 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     List<Node> changed = new ArrayList<>();
     for (Node node : catalog.nodes()) {
       Copy copy = copies.get(node.name());
-      if (copy != null && counts(copy, node, now)) {
+      if (copy != null && applies(copy, node, now)) {
         changed.add(merged(copy, node, now));
-      } else if (copy == null && isKept() && isMissing(node)) {
-        if (isLate(awaited.computeIfAbsent(node.name(), name -> now), now)) {
+      } else if (copy == null && maintainsCopies() && isMissing(node)) {
+        if (isWithinGrace(awaited.computeIfAbsent(node.name(), name -> now), now)) {
           result.node(node.name()).ifPresent(last -> changed.add(node.with(last.services())));
         }
       }
@@ -465,7 +465,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   @GuardedBy("this")
-  private boolean counts(Copy copy, Node node, long now) {
+  private boolean applies(Copy copy, Node node, long now) {
     boolean isAlive = node.status() == MemberStatus.ALIVE;
     boolean hasTag = node.name().equals(own) || node.tags().containsKey(Node.RECORD);
     copy.isConfirmed = isAlive && (copy.isConfirmed || hasTag);
@@ -478,9 +478,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     } else if (copy.isConfirmed && copy.lostAt == null) {
       copy.lostAt = now;
     }
-    return isLate(lateSince(copy, node), now)
+    return isWithinGrace(tagStaleSince(copy, node), now)
         || (hasTag
-            && (isKept()
+            && (maintainsCopies()
                 || copy.record.hash().equals(node.tags().get(Node.RECORD))
                 || copy.isRecent()));
   }
@@ -490,7 +490,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   private Node merged(Copy copy, Node node, long now) {
     // For a command, a running daemon's copy is newer than tags that do not match it.
     boolean isNewer =
-        isKept()
+        maintainsCopies()
             ? isNewer(copy, node, now)
             : !copy.record.hash().equals(node.tags().get(Node.RECORD));
     Node known = copy.to;

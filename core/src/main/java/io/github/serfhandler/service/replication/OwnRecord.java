@@ -124,7 +124,7 @@ final class OwnRecord {
       String secret = secret(random);
       last =
           new State(
-              new NodeRecord(node, NodeRecord.proof(secret), texts(services)), secret, services);
+              new NodeRecord(node, NodeRecord.secretHash(secret), texts(services)), secret, services);
       present = last;
     }
     return Optional.of(last.record);
@@ -218,7 +218,7 @@ final class OwnRecord {
             .allMatch(
                 one -> {
                   RecordedService other = others.get(one.getKey());
-                  return other != null && one.getValue().isLike(other);
+                  return other != null && one.getValue().equalsIgnoringReason(other);
                 });
   }
 
@@ -241,7 +241,7 @@ final class OwnRecord {
   /**
    * Returns the change that has not been sent to the readers yet, and marks it as sent.
    */
-  synchronized Optional<JsonObject> change() {
+  synchronized Optional<JsonObject> takeUnsentChange() {
     State from = sent;
     State to = present;
     sent = to;
@@ -267,7 +267,7 @@ final class OwnRecord {
   /**
    * Removes readers that have left the cluster, once the list is large and more than twice the size of the cluster.
    */
-  synchronized void keepReaders(Set<String> present) {
+  synchronized void pruneReaders(Set<String> present) {
     if (readers.size() > MIN_READERS && readers.size() > 2 * present.size()) {
       readers.retainAll(present);
     }

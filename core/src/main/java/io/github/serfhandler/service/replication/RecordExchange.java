@@ -80,17 +80,17 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /**
    * Maximum random delay of a request, per cluster node, so that nodes do not all request a record at the same moment.
    */
-  private static final long ASK_NANOS_PER_NODE = Duration.ofMillis(1).toNanos();
+  private static final long REQUEST_JITTER_NANOS_PER_NODE = Duration.ofMillis(1).toNanos();
 
   /**
    * Maximum random delay, per cluster node, of a request that only verifies an existing copy.
    */
-  private static final long CHECK_NANOS_PER_NODE = Duration.ofMillis(50).toNanos();
+  private static final long VERIFY_JITTER_NANOS_PER_NODE = Duration.ofMillis(50).toNanos();
 
   /**
    * Time after which all nodes have noticed that a node has started.
    */
-  private static final long TELL_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long STARTUP_ANNOUNCE_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
    * Delay after the first attempt of a request. Each further delay is longer by this amount.
@@ -100,12 +100,12 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /**
    * Number of requests to a record's owner before other nodes are asked too, because the owner may not be running serf-handler.
    */
-  private static final int QUESTIONS_TO_OWNER = 3;
+  private static final int REQUESTS_TO_OWNER = 3;
 
   /**
    * Number of unanswered requests, about 15 seconds, after which a restarted node is assumed to have no service record.
    */
-  private static final int CHECKS = 8;
+  private static final int MAX_VERIFY_ATTEMPTS = 8;
 
   /**
    * Interval at which a restarted node announces its record while it cannot receive requests.
@@ -134,19 +134,19 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
    */
   private static final int SENT_BYTES_PER_SECOND = 1 << 20;
 
-  private static final Duration SENT_AT_ONCE = Duration.ofSeconds(8);
+  private static final Duration SEND_BURST = Duration.ofSeconds(8);
 
   /**
    * Average rate for processing received messages. The burst below covers the records of 1,000 nodes.
    */
   private static final int READ_BYTES_PER_SECOND = 8 << 20;
 
-  private static final Duration READ_AT_ONCE = Duration.ofSeconds(4);
+  private static final Duration READ_BURST = Duration.ofSeconds(4);
 
   /**
    * Fixed cost of a message for rate limiting, in bytes, in addition to its length.
    */
-  private static final int MESSAGE = 200;
+  private static final int MESSAGE_OVERHEAD = 200;
 
   /**
    * Compressing this many bytes takes as long as sending one byte.
@@ -200,7 +200,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /**
    * An outstanding request for a record. It is kept until shortly after the copy arrives. Guarded by the lock of the exchange.
    */
-  private static final class Question {
+  private static final class OutgoingRequest {
     /**
      * The request ID. All attempts use the same ID, because a slow node's responses would otherwise always be too late.
      */
@@ -209,7 +209,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     /**
      * Whether the request verifies an existing copy, which only the record's owner can confirm.
      */
-    final boolean isCheck;
+    final boolean isVerification;
 
     /**
      * The hash in the node's tags when the request was last sent. The response is at least as new.
@@ -224,16 +224,16 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
      */
     long due;
 
-    Question(String id, boolean isCheck) {
+    OutgoingRequest(String id, boolean isVerification) {
       this.id = id;
-      this.isCheck = isCheck;
+      this.isVerification = isVerification;
     }
   }
 
   /**
    * A request from another node that awaits its response, with the hash of the requester's copy.
    */
-  private record Asked(String node, String by, String id, String have, boolean needsTcp) {}
+  private record IncomingRequest(String node, String by, String id, String have, boolean needsTcp) {}
 
   private final Sender sender;
   private final NodeRecords records;
@@ -251,21 +251,21 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /**
    * For each alive node that has not requested this node's record, since when it could have done so.
    */
-  private final Map<String, Long> unread = new ConcurrentHashMap<>();
+  private final Map<String, Long> unsubscribedSince = new ConcurrentHashMap<>();
 
   /**
-   * When the first node in {@link #unread} is assumed to run an older release; null if there is none.
+   * When the first node in {@link #unsubscribedSince} is assumed to run an older release; null if there is none.
    */
   private volatile @Nullable Long olderAt;
 
   @GuardedBy("this")
-  private final Map<String, Question> questions = new HashMap<>();
+  private final Map<String, OutgoingRequest> pendingRequests = new HashMap<>();
 
   /**
    * The latest unanswered request from each node.
    */
   @GuardedBy("this")
-  private final Map<String, Asked> asked = new LinkedHashMap<>();
+  private final Map<String, IncomingRequest> asked = new LinkedHashMap<>();
 
   /**
    * Whether the source may have changes. Polling the source takes time for each service, so it is done only when this is set.
@@ -315,8 +315,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     long now = nanoTime.getAsLong();
     this.savedAt = now;
     this.announceAt = now;
-    this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_AT_ONCE, now);
-    this.sending = RateLimiter.perSecond(SENT_BYTES_PER_SECOND, SENT_AT_ONCE, now);
+    this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_BURST, now);
+    this.sending = RateLimiter.perSecond(SENT_BYTES_PER_SECOND, SEND_BURST, now);
     this.own = files.own(random);
     this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
     files.read(records);
@@ -332,7 +332,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /**
    * Sets the source callback, which calls {@link #update} if the services have changed. It runs on the sending thread after each {@link #wake}.
    */
-  public void follow(Runnable action) {
+  public void setSource(Runnable action) {
     source = action;
     wake();
   }
@@ -431,14 +431,14 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   @Override
   public void read(Snapshot snapshot) {
-    see(snapshot.self(), snapshot.catalog());
+    updateMembers(snapshot.self(), snapshot.catalog());
     worker.start("records", this::work, LOG);
   }
 
   /**
    * Updates the member list, and requests the records that are missing.
    */
-  void see(String node, Catalog members) {
+  void updateMembers(String node, Catalog members) {
     self = node;
     catalog = members;
     Set<String> readers = own.readers();
@@ -454,15 +454,15 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       }
       if (hasRecord && one.status() == MemberStatus.ALIVE && !readers.contains(one.name())) {
         awaited.add(one.name());
-        long waited = now - unread.computeIfAbsent(one.name(), first -> now);
+        long waited = now - unsubscribedSince.computeIfAbsent(one.name(), first -> now);
         boolean hasTag = one.tags().containsKey(Node.RECORD);
         wait = Math.min(wait, (hasTag ? MAX_SETTLE_NANOS : settle) - waited);
       }
       if (records.isMissing(one)) {
-        ask(one.name(), one.tags().getOrDefault(Node.RECORD, ""), /* isCheck= */ false);
+        ask(one.name(), one.tags().getOrDefault(Node.RECORD, ""), /* isVerification= */ false);
       }
     }
-    unread.keySet().retainAll(awaited);
+    unsubscribedSince.keySet().retainAll(awaited);
     olderAt = awaited.isEmpty() ? null : now + wait;
   }
 
@@ -484,7 +484,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
    */
   public void started(String node) {
     if (!tag(node).isEmpty()) {
-      ask(node, /* hash= */ "", /* isCheck= */ true);
+      ask(node, /* hash= */ "", /* isVerification= */ true);
     }
   }
 
@@ -492,22 +492,22 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
    * Schedules a request for a node's record, unless one is due soon or was already sent for the same hash. At most two requests per second are sent, because any member can send changes that do not follow the copy.
    * @param hash the hash of the record; empty if only its node knows it
    */
-  private void ask(String node, String hash, boolean isCheck) {
+  private void ask(String node, String hash, boolean isVerification) {
     synchronized (this) {
       long now = nanoTime.getAsLong();
-      Question last = questions.get(node);
+      OutgoingRequest last = pendingRequests.get(node);
       boolean isOpen = last != null && !last.isAnswered;
-      Question next = last;
-      if (next == null || !isOpen || (next.isCheck && !isCheck && !next.seen.equals(hash))) {
-        next = new Question(OwnRecord.secret(random), isCheck);
-        questions.put(node, next);
+      OutgoingRequest next = last;
+      if (next == null || !isOpen || (next.isVerification && !isVerification && !next.seen.equals(hash))) {
+        next = new OutgoingRequest(OwnRecord.secret(random), isVerification);
+        pendingRequests.put(node, next);
       } else if (next.due - now <= PAUSE_NANOS || next.seen.equals(hash)) {
         return;
       }
-      long spread = catalog.nodes().size() * (isCheck ? CHECK_NANOS_PER_NODE : ASK_NANOS_PER_NODE);
+      long spread = catalog.nodes().size() * (isVerification ? VERIFY_JITTER_NANOS_PER_NODE : REQUEST_JITTER_NANOS_PER_NODE);
       long wait = random.nextLong(spread + 1);
       next.attempts = 0;
-      next.due = now + (node.equals(self) ? TELL_NANOS : isCheck ? 2 * TELL_NANOS + wait : wait);
+      next.due = now + (node.equals(self) ? STARTUP_ANNOUNCE_NANOS : isVerification ? 2 * STARTUP_ANNOUNCE_NANOS + wait : wait);
       if (last != null && last.isAnswered && last.due - next.due > 0) {
         next.due = last.due;
       }
@@ -525,7 +525,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       if (message.member("ask").isPresent()) {
         asked(message);
       } else if (message.member("id").isPresent()) {
-        answered(message, /* overTcp= */ payload.length > sender.maxPacket());
+        onResponse(message, /* overTcp= */ payload.length > sender.maxPacket());
       } else if (message.member("hash").isPresent()) {
         changed(message);
       }
@@ -543,7 +543,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       return new byte[0];
     }
     byte[] text = RecordMessage.text(payload);
-    reading.add(text.length + MESSAGE, now);
+    reading.add(text.length + MESSAGE_OVERHEAD, now);
     return text;
   }
 
@@ -560,7 +560,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     String id = question.required("id").asText();
     boolean needsTcp = tcp.requestReceived(by, id, nanoTime.getAsLong());
     synchronized (this) {
-      asked.put(by, new Asked(node, by, id, have, needsTcp));
+      asked.put(by, new IncomingRequest(node, by, id, have, needsTcp));
     }
     if (node.equals(self) && own.addReader(by)) {
       isUnsaved = true;
@@ -572,10 +572,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return catalog.node(node).map(Node::status).equals(Optional.of(MemberStatus.ALIVE));
   }
 
-  private void answered(JsonObject answer, boolean overTcp) {
+  private void onResponse(JsonObject answer, boolean overTcp) {
     String node = answer.required("node").asText();
     String id = answer.required("id").asText();
-    Question question = question(node);
+    OutgoingRequest question = question(node);
     if (tcp.probeAnswered(node, id) || question == null || !TcpFallback.matches(id, question.id)) {
       return;
     }
@@ -586,7 +586,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             .or(() -> records.get(node))
             .orElse(null);
     // A record from a third party must match the hash in its owner's tags.
-    boolean isFromOwner = question.isCheck || question.attempts <= QUESTIONS_TO_OWNER;
+    boolean isFromOwner = question.isVerification || question.attempts <= REQUESTS_TO_OWNER;
     if (record != null
         && record.node().equals(node)
         && (isFromOwner || record.hash().equals(tag(node)))
@@ -608,11 +608,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
   }
 
-  private synchronized @Nullable Question question(String node) {
-    return questions.get(node);
+  private synchronized @Nullable OutgoingRequest question(String node) {
+    return pendingRequests.get(node);
   }
 
-  private synchronized void end(Question question) {
+  private synchronized void end(OutgoingRequest question) {
     question.isAnswered = true;
     question.due = nanoTime.getAsLong() + PAUSE_NANOS;
   }
@@ -629,15 +629,15 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (node.equals(self) || !isAlive(node)) {
       return;
     } else if (copy != null && copy.hash().equals(hash)) {
-      Question question = question(node);
-      if (question != null && question.isCheck) {
+      OutgoingRequest question = question(node);
+      if (question != null && question.isVerification) {
         end(question);
       }
     } else if (copy != null && copy.isFollowedBy(change)) {
       reading.add(copy.size(), nanoTime.getAsLong());
       records.put(copy.after(change));
     } else {
-      ask(node, /* hash= */ "", /* isCheck= */ false);
+      ask(node, /* hash= */ "", /* isVerification= */ false);
     }
   }
 
@@ -655,8 +655,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     long next = WorkerThread.NEVER;
     if (sending.waitAt(now) == 0) {
       sendChange(now);
-      next = Math.min(repeat(now), sendQuestions(now));
-      sendAnswers(now);
+      next = Math.min(repeat(now), sendRequests(now));
+      sendResponses(now);
       next = Math.min(next, Math.min(sendProbes(now), announce(now)));
     }
     long wait = sending.waitAt(now);
@@ -730,11 +730,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   private void count(List<Member> members, byte[] message, long now) {
-    sending.add((long) members.size() * (message.length + MESSAGE), now);
+    sending.add((long) members.size() * (message.length + MESSAGE_OVERHEAD), now);
   }
 
   private void sendChange(long now) {
-    Optional<JsonObject> change = own.change();
+    Optional<JsonObject> change = own.takeUnsentChange();
     if (change.isEmpty()) {
       return;
     }
@@ -742,7 +742,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (message.length > sender.maxPacket()) {
       message = RecordMessage.write(hash(change.get().required("hash").asText()));
     }
-    tell(message, now);
+    publishToReaders(message, now);
     // Save now, so that a restart does not briefly announce stale states.
     files.keep(own, /* isUrgent= */ true);
   }
@@ -750,7 +750,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /**
    * Sends a message to all readers of this node's record, and schedules one repetition.
    */
-  private void tell(byte[] message, long now) {
+  private void publishToReaders(byte[] message, long now) {
     List<Member> readers = members(own.readers());
     sender.sendFirst(readers, message);
     count(readers, message, now);
@@ -793,11 +793,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return members;
   }
 
-  private void sendAnswers(long now) {
+  private void sendResponses(long now) {
     NodeRecord last = null;
     JsonObject json = JsonObject.EMPTY;
     while (sending.waitAt(now) == 0) {
-      Asked question = nextAsked();
+      IncomingRequest question = nextAsked();
       if (question == null) {
         return;
       }
@@ -823,42 +823,42 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
   }
 
-  private synchronized @Nullable Asked nextAsked() {
-    Iterator<Asked> all = asked.values().iterator();
+  private synchronized @Nullable IncomingRequest nextAsked() {
+    Iterator<IncomingRequest> all = asked.values().iterator();
     if (!all.hasNext()) {
       return null;
     }
-    Asked next = all.next();
+    IncomingRequest next = all.next();
     all.remove();
     return next;
   }
 
-  private long sendQuestions(long now) {
+  private long sendRequests(long now) {
     List<Map.Entry<String, JsonObject>> due = new ArrayList<>();
     boolean hasStarted = false;
     List<String> older = new ArrayList<>();
     long next = WorkerThread.NEVER;
     synchronized (this) {
-      for (var all = questions.entrySet().iterator(); all.hasNext(); ) {
-        Map.Entry<String, Question> one = all.next();
+      for (var all = pendingRequests.entrySet().iterator(); all.hasNext(); ) {
+        Map.Entry<String, OutgoingRequest> one = all.next();
         String node = one.getKey();
-        Question question = one.getValue();
+        OutgoingRequest question = one.getValue();
         if (question.due - now <= 0) {
           if (node.equals(self)) {
             all.remove();
             hasStarted = true;
             continue;
           } else if (question.isAnswered
-              || (question.isCheck ? !isAlive(node) : question.attempts > 0 && !isMissing(node))) {
+              || (question.isVerification ? !isAlive(node) : question.attempts > 0 && !isMissing(node))) {
             // The request was answered, the node is gone, or its tags match the copy again.
             all.remove();
             continue;
-          } else if (question.isCheck && question.attempts == CHECKS) {
+          } else if (question.isVerification && question.attempts == MAX_VERIFY_ATTEMPTS) {
             older.add(node);
           }
           boolean isForOther =
-              !question.isCheck
-                  && question.attempts > QUESTIONS_TO_OWNER
+              !question.isVerification
+                  && question.attempts > REQUESTS_TO_OWNER
                   && question.attempts % 2 == 0;
           question.attempts++;
           question.seen = tag(node);
@@ -872,14 +872,14 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
     if (hasStarted) {
       announcementsLeft = 0;
-      own.record().ifPresent(record -> tell(RecordMessage.write(hash(record.hash())), now));
+      own.record().ifPresent(record -> publishToReaders(RecordMessage.write(hash(record.hash())), now));
     }
     due.forEach(one -> sendRequest(one.getKey(), one.getValue(), now));
     for (String node : older) {
       records.remove(node);
       // A node that was never a reader may be starting for the first time and still waiting for Serf's key.
       if (own.removeReader(node)) {
-        unread.put(node, now - MAX_SETTLE_NANOS);
+        unsubscribedSince.put(node, now - MAX_SETTLE_NANOS);
         isUnsaved = true;
       }
     }
@@ -923,7 +923,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     isUnsaved = false;
     Set<String> present =
         catalog.nodes().stream().map(Node::name).collect(Collectors.toUnmodifiableSet());
-    own.keepReaders(present);
+    own.pruneReaders(present);
     tcp.retain(present);
     files.keep(own, /* isUrgent= */ false);
     files.write(records, present);

@@ -101,7 +101,7 @@ public record RecordedService(
   /**
    * Returns whether two entries are equal except for their reason and local user. Such a difference is not replicated.
    */
-  boolean isLike(RecordedService other) {
+  boolean equalsIgnoringReason(RecordedService other) {
     return state == other.state
         && isInTags == other.isInTags
         && since == other.since

@@ -110,7 +110,7 @@ public record ServiceTags(Map<String, String> all) {
   /**
    * Returns the normalized entries of the services that are not {@link #DOWN down}.
    */
-  public Set<String> inUse() {
+  public Set<String> inRotation() {
     return node().services().stream()
         .filter(service -> !service.down())
         .map(ServiceRegistration::toString)
@@ -211,7 +211,7 @@ public record ServiceTags(Map<String, String> all) {
   /**
    * Returns whether an instance matches a service name that was given with or without a port.
    */
-  public static boolean isMeant(String instance, String named) {
+  public static boolean matches(String instance, String named) {
     return instance.equals(named) || withoutPort(instance).equals(named);
   }
 }

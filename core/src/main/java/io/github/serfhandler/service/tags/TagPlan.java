@@ -67,7 +67,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     /**
      * Returns whether this service is evicted from the tags if the other one does not fit.
      */
-    private boolean givesWayTo(Candidate other) {
+    private boolean isEvictedBy(Candidate other) {
       return other.state == State.WORKS
           && (state == State.FAILED || (state == State.WORKS && !isTrusted && other.isTrusted));
     }
@@ -78,7 +78,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
    * @param own the entries of the current tags that serf-handler has added
    * @param drained entries of additional services to mark as down, including services announced by others; {@link LocalServices#ALL} for all
    * @param hasRecord whether other nodes see all services in this node's service record, regardless of what fits into the tags
-   * @param isNewList whether a product used only by a removed service may be dropped from the tags. Otherwise it stays unless the space is needed, so that a restarting application still finds its configuration
+   * @param dropsUnusedProducts whether a product used only by a removed service may be dropped from the tags. Otherwise it stays unless the space is needed, so that a restarting application still finds its configuration
    * @param spare the bytes that new services must leave free for other tags
    */
   public static TagPlan of(
@@ -87,7 +87,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
       List<Candidate> services,
       Set<String> drained,
       boolean hasRecord,
-      boolean isNewList,
+      boolean dropsUnusedProducts,
       int spare) {
     int limit = Node.MAX_TAG_BYTES - spare;
     ServiceTags present = found.with(ServiceTags.STARTING, "");
@@ -114,13 +114,13 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     List<String> left = new ArrayList<>();
     // Candidates that are evicted only if that frees enough space.
     List<Candidate> leaving = new ArrayList<>();
-    for (Candidate one : plan.inOrderOfLeaving(services)) {
+    for (Candidate one : plan.evictionOrder(services)) {
       if (own.services().contains(one.service().toString()) && plan.isNeededBy(one, services)) {
         leaving.add(one);
         Map<String, Boolean> others = new LinkedHashMap<>(wanted);
         leaving.forEach(each -> others.remove(each.service().toString()));
         TagPlan next = fit(present, own, others, drained, limit);
-        if (next.missingWorking(services) < plan.missingWorking(services)) {
+        if (next.countMissingHealthy(services) < plan.countMissingHealthy(services)) {
           plan = next;
           wanted = others;
           leaving.stream()
@@ -130,7 +130,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
         }
       }
     }
-    if (isNewList || !plan.missing.isEmpty()) {
+    if (dropsUnusedProducts || !plan.missing.isEmpty()) {
       plan.tags.node().services().forEach(service -> used.add(service.product()));
       ServiceTags smaller = plan.own.withoutUnusedProducts(plan.tags, used);
       if (!smaller.equals(plan.tags)) {
@@ -161,7 +161,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   /**
    * Returns the eviction candidates if any service is missing. Failed instances of a missing service come first, then other failed services, then the rest; within each group, the newest comes first.
    */
-  private List<Candidate> inOrderOfLeaving(List<Candidate> services) {
+  private List<Candidate> evictionOrder(List<Candidate> services) {
     if (missing.isEmpty()) {
       return List.of();
     }
@@ -180,7 +180,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   /**
    * Returns the number of healthy services that do not fit.
    */
-  private long missingWorking(List<Candidate> services) {
+  private long countMissingHealthy(List<Candidate> services) {
     return services.stream()
         .filter(one -> one.state() == State.WORKS && missing.contains(one.service().toString()))
         .count();
@@ -193,7 +193,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     return !missing.contains(one.service().toString())
         && services.stream()
             .anyMatch(
-                other -> one.givesWayTo(other) && missing.contains(other.service().toString()));
+                other -> one.isEvictedBy(other) && missing.contains(other.service().toString()));
   }
 
   /**
@@ -231,7 +231,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
             ServiceTags.SVC, entry -> own.services().contains(entry) && !wanted.containsKey(entry));
     Set<String> out = outOfService(tags, wanted, drained);
     tags =
-        tags.removeIf(ServiceTags.DOWN, entry -> isOver(entry, own, present, wanted.keySet(), out));
+        tags.removeIf(ServiceTags.DOWN, entry -> isStaleDownEntry(entry, own, present, wanted.keySet(), out));
     Set<String> entries = new LinkedHashSet<>(out);
     wanted.keySet().stream()
         .filter(entry -> !wanted.getOrDefault(entry, true))
@@ -269,11 +269,11 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
       }
     }
     // A new, failing service that does not fit is not reported as a problem.
-    List<String> told =
+    List<String> reported =
         missing.stream()
             .filter(entry -> known.contains(entry) || !wanted.getOrDefault(entry, true))
             .toList();
-    String problem = told.isEmpty() ? "" : problem(told, tooLong);
+    String problem = reported.isEmpty() ? "" : problem(reported, tooLong);
     return new TagPlan(tags, own.after(present, tags), missing, problem);
   }
 
@@ -295,7 +295,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   /**
    * Returns whether an entry of {@link ServiceTags#DOWN down} must be removed. An entry added by someone else is removed if all its services are known to be healthy, because it may come from a serf-handler whose state files were lost.
    */
-  private static boolean isOver(
+  private static boolean isStaleDownEntry(
       String entry, ManagedTags own, ServiceTags tags, Collection<String> wanted, Set<String> out) {
     if (own.down().contains(entry)) {
       return !out.contains(entry);

@@ -53,7 +53,7 @@ final class DirectoryScan {
    */
   private static final int MAX_FOLDERS = 20;
 
-  private static final int MAX_LOOKED = 100;
+  private static final int MAX_NAMES_PER_FOLDER = 100;
 
   private static final String REMEDY = "; move what is no configuration to another directory";
 
@@ -249,7 +249,7 @@ final class DirectoryScan {
   }
 
   private static boolean isConfiguration(Path file) {
-    return ValueFormat.ENDINGS.containsKey(ending(file));
+    return ValueFormat.ENDINGS.containsKey(extension(file));
   }
 
   private boolean isKey(Path product, Path file, List<Path> folders) {
@@ -258,7 +258,7 @@ final class DirectoryScan {
       folders.add(file);
     }
     if (!isKey
-        && OTHER_FORMATS.contains(ending(file).toLowerCase(Locale.ROOT))
+        && OTHER_FORMATS.contains(extension(file).toLowerCase(Locale.ROOT))
         && NameRules.isLegal(name(product))
         && otherFormats.size() < MAX_SKIPPED) {
       otherFormats.add(name(product) + "/" + name(file));
@@ -275,7 +275,7 @@ final class DirectoryScan {
       List<Path> files = folders.list(target(entry), file -> isKey(entry, file, below), maxKeys);
       // A directory without keys is not a product but, for example, a program's directory.
       if (!files.isEmpty()) {
-        below.forEach(this::lookDeeper);
+        below.forEach(this::findMisplacedFile);
       } else {
         withoutKeys.add(entry);
         if (NameRules.isLegal(name(entry))) {
@@ -301,10 +301,10 @@ final class DirectoryScan {
   /**
    * Records a file that looks like a key in a subdirectory of a product.
    */
-  private void lookDeeper(Path folder) {
+  private void findMisplacedFile(Path folder) {
     // Appending "." avoids blocking if the path is a named pipe.
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder.resolve("."))) {
-      int left = MAX_LOOKED;
+      int left = MAX_NAMES_PER_FOLDER;
       for (Path file : files) {
         if (isConfiguration(file)) {
           tooDeep.add(root.relativize(folder).resolve(file.getFileName()).toString());
@@ -327,11 +327,11 @@ final class DirectoryScan {
    * Drops up to {@code surplus} files of a product, new files first, and returns how many were dropped.
    */
   private int leaveOut(
-      int surplus, Map.Entry<String, List<Path>> product, int maxKeys, Predicate<Key> isFollowed) {
+      int surplus, Map.Entry<String, List<Path>> product, int maxKeys, Predicate<Key> isSynced) {
     List<Path> files = product.getValue();
     List<Path> rest =
         files.stream()
-            .sorted(Comparator.comparing(file -> !isFollowed(product.getKey(), file, isFollowed)))
+            .sorted(Comparator.comparing(file -> !isSynced(product.getKey(), file, isSynced)))
             .limit(Math.max(0, files.size() - surplus))
             .toList();
     product.setValue(rest);
@@ -342,11 +342,11 @@ final class DirectoryScan {
     return files.size() - rest.size();
   }
 
-  private static boolean isFollowed(String product, Path file, Predicate<Key> isFollowed) {
-    String name = name(file).substring(0, name(file).length() - ending(file).length());
+  private static boolean isSynced(String product, Path file, Predicate<Key> isSynced) {
+    String name = name(file).substring(0, name(file).length() - extension(file).length());
     return NameRules.isLegal(product)
         && NameRules.isLegal(name)
-        && isFollowed.test(new Key(product, name));
+        && isSynced.test(new Key(product, name));
   }
 
   private void skip(String name, String reason) {
@@ -356,11 +356,11 @@ final class DirectoryScan {
   }
 
   private void add(String product, Path entry, Known known) {
-    String ending = ending(entry);
-    ValueFormat format = Objects.requireNonNull(ValueFormat.ENDINGS.get(ending));
+    String extension = extension(entry);
+    ValueFormat format = Objects.requireNonNull(ValueFormat.ENDINGS.get(extension));
     String name = name(entry);
     try {
-      Key key = new Key(product, name.substring(0, name.length() - ending.length()));
+      Key key = new Key(product, name.substring(0, name.length() - extension.length()));
       Optional<Item> before = unchanged.contains(product) ? known.unchanged(key) : Optional.empty();
       Item item =
           before
@@ -419,8 +419,8 @@ final class DirectoryScan {
           return Optional.empty();
         }
       }
-      for (String ending : ValueFormat.ENDINGS.keySet()) {
-        Path file = folder.resolve(key.name() + ending);
+      for (String extension : ValueFormat.ENDINGS.keySet()) {
+        Path file = folder.resolve(key.name() + extension);
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
           scan.add(key.product(), file, NOTHING);
         }
@@ -440,7 +440,7 @@ final class DirectoryScan {
     return entry.getFileName().toString();
   }
 
-  private static String ending(Path file) {
+  private static String extension(Path file) {
     String name = name(file);
     return name.substring(Math.max(0, name.lastIndexOf('.')));
   }

@@ -34,7 +34,7 @@ public final class DirectorySource implements ConfigSource {
   /**
    * How long a file must be unchanged before it is read. Some file systems store change times with a precision of 2 s.
    */
-  private static final long QUIET = TimeUnit.SECONDS.toNanos(2);
+  private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long MISSING = TimeUnit.SECONDS.toNanos(8);
 
@@ -142,7 +142,7 @@ public final class DirectorySource implements ConfigSource {
   public SourceListing list(SourceFeed feed) throws SourceException, InterruptedException {
     round++;
     written.addAll(watch.written());
-    GitCheckout.State checkout = git.look();
+    GitCheckout.State checkout = git.inspect();
     DirectoryScan scan = DirectoryScan.of(root, maxKeys, new LastScan(), folders);
     written.clear();
     long now = nanoTime.getAsLong();
@@ -179,7 +179,7 @@ public final class DirectorySource implements ConfigSource {
       if (!file.reported && (isNewCommit || checkout.isIncomplete(item.fingerprint()))) {
         file.since = now;
       }
-      if (!file.reported && now - file.since >= QUIET) {
+      if (!file.reported && now - file.since >= SETTLE_NANOS) {
         quiet.add(file);
       } else {
         isWaiting |= !file.reported;
@@ -204,7 +204,7 @@ public final class DirectorySource implements ConfigSource {
                 .allMatch(file -> file.reported && folders.hasDirectoryOf(file.item.file()));
     unchanged = isQuiet ? List.copyOf(files.values()) : List.of();
     if (isQuiet) {
-      watch.add(folders.remembered());
+      watch.add(folders.cached());
     }
     return isComplete ? SourceListing.COMPLETE : SourceListing.INCOMPLETE;
   }
@@ -250,7 +250,7 @@ public final class DirectorySource implements ConfigSource {
    */
   boolean isUnchanged() throws InterruptedException {
     if (unchanged.isEmpty()
-        || !git.look().shown().commit().equals(commit)
+        || !git.inspect().shown().commit().equals(commit)
         || !folders.areAllUnchanged()) {
       return false;
     }
@@ -300,7 +300,7 @@ public final class DirectorySource implements ConfigSource {
   private long age(Item item) {
     return listed
         ? 0
-        : Math.min(QUIET, Math.max(0, currentNanos() - item.fingerprint().timeNanos()));
+        : Math.min(SETTLE_NANOS, Math.max(0, currentNanos() - item.fingerprint().timeNanos()));
   }
 
   /**
@@ -366,7 +366,7 @@ public final class DirectorySource implements ConfigSource {
     if (!item.problem().isEmpty()) {
       throw failed(key, item.problem());
     }
-    if (git.look().isIncomplete(item.fingerprint())) {
+    if (git.inspect().isIncomplete(item.fingerprint())) {
       throw failed(key, "waits until git has written all files of the commit");
     }
     try {

@@ -50,7 +50,7 @@ final class FolderNames {
       boolean isLarge) {}
 
   private final LongSupplier nanoTime;
-  private final Map<Path, Names> remembered = new HashMap<>();
+  private final Map<Path, Names> cached = new HashMap<>();
   private final Set<Path> listed = new HashSet<>();
   private boolean isUnchanged;
 
@@ -71,7 +71,7 @@ final class FolderNames {
     listed.add(directory);
     long millis = System.currentTimeMillis();
     FileFingerprint fingerprint = FileFingerprint.withStatusTime(directory);
-    Names names = remembered.get(directory);
+    Names names = cached.get(directory);
     isUnchanged = names != null && names.fingerprint().equals(fingerprint);
     if (names == null
         || !isUnchanged
@@ -81,9 +81,9 @@ final class FolderNames {
       names = read(directory, fingerprint, wanted, max);
       isUnchanged &= names.files().equals(before);
       if (fingerprint.isSettled(millis)) {
-        remembered.put(directory, names);
+        cached.put(directory, names);
       } else {
-        remembered.remove(directory);
+        cached.remove(directory);
       }
     }
     if (names.isTooMany()) {
@@ -104,7 +104,7 @@ final class FolderNames {
    */
   boolean areAllUnchanged() {
     return isComplete
-        && remembered.entrySet().stream()
+        && cached.entrySet().stream()
             .allMatch(
                 each ->
                     each.getValue()
@@ -116,14 +116,14 @@ final class FolderNames {
   /**
    * Returns the directories of the last scan whose listings are cached.
    */
-  Set<Path> remembered() {
-    return remembered.keySet();
+  Set<Path> cached() {
+    return cached.keySet();
   }
 
   /** Returns whether the directory of a file was in the last scan. */
   boolean hasDirectoryOf(Path file) {
     Path directory = file.getParent();
-    return directory != null && remembered.containsKey(directory);
+    return directory != null && cached.containsKey(directory);
   }
 
   private Names read(Path directory, FileFingerprint fingerprint, Predicate<Path> wanted, int max)
@@ -151,8 +151,8 @@ final class FolderNames {
 
   /** Forgets the directories that were not listed since the last call. */
   void forgetOthers() {
-    remembered.keySet().retainAll(listed);
-    isComplete = remembered.size() == listed.size();
+    cached.keySet().retainAll(listed);
+    isComplete = cached.size() == listed.size();
     listed.clear();
   }
 }

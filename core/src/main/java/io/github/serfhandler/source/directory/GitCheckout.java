@@ -47,7 +47,7 @@ final class GitCheckout {
   /**
    * The lowest UID of a regular user. Lower UIDs other than root are system accounts; see login.defs(5).
    */
-  private static final int FIRST_PERSON = 1000;
+  private static final int MIN_REGULAR_UID = 1000;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -116,7 +116,7 @@ final class GitCheckout {
    * Cache of {@code git} results, keyed by the command and the repository state.
    */
   @GuardedBy("this")
-  private final Map<List<Object>, ProgramResult> answers = new HashMap<>();
+  private final Map<List<Object>, ProgramResult> resultCache = new HashMap<>();
 
   @GuardedBy("this")
   private long fetched;
@@ -131,7 +131,7 @@ final class GitCheckout {
   /**
    * Returns the current state of the checkout, or {@link #NONE} if there is no checkout.
    */
-  synchronized State look() throws InterruptedException {
+  synchronized State inspect() throws InterruptedException {
     try {
       for (Path top = Directories.real(root); top != null; top = top.getParent()) {
         Path git = top.resolve(".git");
@@ -140,7 +140,7 @@ final class GitCheckout {
           git = top.resolve(read(git).replaceFirst("^gitdir:", "").strip()).normalize();
         }
         if (Files.exists(git.resolve("HEAD"))) {
-          return look(top, git);
+          return inspect(top, git);
         }
       }
     } catch (IOException e) {
@@ -150,7 +150,7 @@ final class GitCheckout {
   }
 
   @GuardedBy("this")
-  private State look(Path top, Path git) throws InterruptedException {
+  private State inspect(Path top, Path git) throws InterruptedException {
     Head head = head(git);
     String branch = head.branch().replaceFirst("^refs/heads/", "");
     String commit = head.commit();
@@ -212,7 +212,7 @@ final class GitCheckout {
     try {
       int owner = (int) Files.getAttribute(top, "unix:uid");
       int self = (int) Files.getAttribute(Path.of("/proc/self"), "unix:uid");
-      return asOwner(Files.getOwner(top).getName(), owner, self) + git;
+      return sudoPrefix(Files.getOwner(top).getName(), owner, self) + git;
     } catch (IOException | UnsupportedOperationException e) {
       return git;
     }
@@ -221,8 +221,8 @@ final class GitCheckout {
   /**
    * Returns the {@code sudo} prefix needed to run {@code git} as the owner of the checkout, because git refuses other users' checkouts even to root. A system account always needs the prefix, because the operator who reads its messages is a different user.
    */
-  static String asOwner(String name, int owner, int self) {
-    boolean isReader = owner == self && (owner == 0 || owner >= FIRST_PERSON);
+  static String sudoPrefix(String name, int owner, int self) {
+    boolean isReader = owner == self && (owner == 0 || owner >= MIN_REGULAR_UID);
     String user = name.equals(String.valueOf(owner)) ? "'#" + name + "'" : name;
     return isReader ? "" : "sudo -u " + user + " ";
   }
@@ -241,7 +241,7 @@ final class GitCheckout {
       return true;
     }
     for (String wanted : List.of(next, "@{upstream}")) {
-      if (ask(git, List.of(fetch), "merge-base", "--is-ancestor", wanted, commit).succeeded()) {
+      if (runGit(git, List.of(fetch), "merge-base", "--is-ancestor", wanted, commit).succeeded()) {
         return true;
       }
     }
@@ -252,19 +252,19 @@ final class GitCheckout {
    * Runs a {@code git} command, or returns its cached result for the same repository state.
    */
   @GuardedBy("this")
-  private ProgramResult ask(Path git, List<FileFingerprint> state, String... question)
+  private ProgramResult runGit(Path git, List<FileFingerprint> state, String... arguments)
       throws InterruptedException {
     List<String> argv = new ArrayList<>(List.of("git", "--git-dir=" + git));
-    argv.addAll(List.of(question));
+    argv.addAll(List.of(arguments));
     List<Object> asked = List.of(argv, state);
-    ProgramResult answer = answers.get(asked);
+    ProgramResult answer = resultCache.get(asked);
     if (answer == null) {
       Program program = Program.of(argv, TIMEOUT).with(NO_PROGRAMS);
-      answer = new ProgramRunner().run(program, ProgramRunner.NOTHING);
-      if (answers.size() >= MAX_TEXTS) {
-        answers.clear();
+      answer = new ProgramRunner().run(program, ProgramRunner.NO_INPUT);
+      if (resultCache.size() >= MAX_TEXTS) {
+        resultCache.clear();
       }
-      answers.put(asked, answer);
+      resultCache.put(asked, answer);
     }
     return answer;
   }
@@ -284,7 +284,7 @@ final class GitCheckout {
         List.of(
             FileFingerprint.withStatusTime(git.resolve(table)),
             FileFingerprint.withStatusTime(common(git).resolve(table)));
-    ProgramResult answer = ask(git, state, "rev-parse", "HEAD", "--symbolic-full-name", "HEAD");
+    ProgramResult answer = runGit(git, state, "rev-parse", "HEAD", "--symbolic-full-name", "HEAD");
     return answer.succeeded() && answer.output().size() == 2
         ? new Head(answer.output().get(1).replaceFirst("^HEAD$", ""), answer.output().get(0))
         : new Head("", "");

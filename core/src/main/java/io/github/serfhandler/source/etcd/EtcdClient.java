@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class EtcdClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(15);
-  private static final int MAX_SMALL_ANSWER = 64 * 1024;
+  private static final int MAX_SMALL_RESPONSE = 64 * 1024;
 
   private final EtcdSettings settings;
   private volatile int server;
@@ -95,7 +95,7 @@ final class EtcdClient implements AutoCloseable {
 
   /** Opens a watch, which {@link #close} ends. */
   Watch watch(String request, String what) throws EtcdException, InterruptedException {
-    int max = EtcdSource.MAX_ANSWER;
+    int max = EtcdSource.MAX_RESPONSE;
     Watch opened =
         onAnyServer(
             uri -> new Watch(uri, what, open(uri, "/v3/watch", request, what, token(uri), max)));
@@ -128,7 +128,7 @@ final class EtcdClient implements AutoCloseable {
         }
         return answers;
       } catch (IOException e) {
-        throw failed(what, server, e, EtcdSource.MAX_ANSWER);
+        throw failed(what, server, e, EtcdSource.MAX_RESPONSE);
       }
     }
 
@@ -207,7 +207,7 @@ final class EtcdClient implements AutoCloseable {
               body,
               what,
               "",
-              MAX_SMALL_ANSWER,
+              MAX_SMALL_RESPONSE,
               json -> json.required("token").asText());
       if (!fresh.matches("[!-~]{1,16384}")) {
         throw EtcdException.of(Kind.SERVER, what, uri, "no token came");

@@ -35,12 +35,12 @@ public final class EtcdSource implements ConfigSource {
   /**
    * Maximum length of a response. The largest publishable value, 1 MiB, takes 1.4 MiB in Base64. Parsing a response needs several times as much memory.
    */
-  static final int MAX_ANSWER = 2 * 1024 * 1024;
+  static final int MAX_RESPONSE = 2 * 1024 * 1024;
 
   /**
    * Maximum length of a response that has only the name of one key. A name can be longer than its value.
    */
-  private static final int MAX_NAME_ANSWER = 2 * MAX_ANSWER;
+  private static final int MAX_NAME_RESPONSE = 2 * MAX_RESPONSE;
 
   /**
    * Prefix of the keys that older releases wrote to etcd.
@@ -62,7 +62,7 @@ public final class EtcdSource implements ConfigSource {
   /**
    * For each pattern, the full range of keys that can match it.
    */
-  private final List<Part> whole;
+  private final List<Part> fullRanges;
 
   /**
    * The ranges that the user may read, as of the last listing.
@@ -72,7 +72,7 @@ public final class EtcdSource implements ConfigSource {
   /**
    * The key prefixes as shown in messages, such as {@code /config/}.
    */
-  private final String place;
+  private final String prefixLabel;
 
   /**
    * A key with its value, or its deletion.
@@ -104,12 +104,12 @@ public final class EtcdSource implements ConfigSource {
     this.settings = settings;
     this.checkPause = checkPause;
     this.client = new EtcdClient(settings);
-    this.whole =
+    this.fullRanges =
         settings.layouts().stream()
-            .map(layout -> new Part(layout, KeyRange.below(binary(layout.head())), 0))
+            .map(layout -> new Part(layout, KeyRange.withPrefix(binary(layout.head())), 0))
             .toList();
-    this.listed = new KeyCounts("", 0, whole);
-    this.place =
+    this.listed = new KeyCounts("", 0, fullRanges);
+    this.prefixLabel =
         settings.layouts().stream()
             .map(KeyLayout::head)
             .map(head -> head.isEmpty() ? "all keys" : EtcdException.printable(head))
@@ -148,7 +148,7 @@ public final class EtcdSource implements ConfigSource {
     }
     // Include the readable ranges in the identity, so that keys hidden by a permission change are not treated as deleted.
     String store = "cluster " + counted.cluster();
-    boolean isWhole = counted.ranges().equals(whole.stream().map(Part::range).toList());
+    boolean isWhole = counted.ranges().equals(fullRanges.stream().map(Part::range).toList());
     return new SourceListing(
         isWhole ? store : store + " " + counted.ranges(), counted.revision(), true);
   }
@@ -156,7 +156,7 @@ public final class EtcdSource implements ConfigSource {
   /** Counts the keys that the user may read. */
   private KeyCounts count() throws EtcdException, InterruptedException {
     try {
-      return count(whole);
+      return count(fullRanges);
     } catch (EtcdException e) {
       if (!e.is(Kind.DENIED)) {
         throw e;
@@ -201,7 +201,7 @@ public final class EtcdSource implements ConfigSource {
    * Counts the keys of a range at a revision, where 0 means the latest revision.
    */
   private Page count(KeyRange range, long revision) throws EtcdException, InterruptedException {
-    return read(range.json().put("revision", revision).put("count_only", true), MAX_ANSWER);
+    return read(range.json().put("revision", revision).put("count_only", true), MAX_RESPONSE);
   }
 
   /**
@@ -215,7 +215,7 @@ public final class EtcdSource implements ConfigSource {
             "/v3/auth/user/get",
             JsonObject.builder().put("name", user).build(),
             "reading the roles of " + EtcdException.printable(user),
-            MAX_ANSWER,
+            MAX_RESPONSE,
             json -> list(json, "roles", JsonValue::asText));
     for (String role : roles) {
       List<Optional<KeyRange>> keys =
@@ -223,12 +223,12 @@ public final class EtcdSource implements ConfigSource {
               "/v3/auth/role/get",
               JsonObject.builder().put("role", role).build(),
               "reading the role " + EtcdException.printable(role),
-              MAX_ANSWER,
+              MAX_RESPONSE,
               json -> list(json, "perm", EtcdSource::readable));
       keys.forEach(range -> range.ifPresent(readable::add));
     }
     List<Part> parts = new ArrayList<>();
-    for (Part all : whole) {
+    for (Part all : fullRanges) {
       for (KeyRange range : readable) {
         all.range().intersect(range).ifPresent(keys -> parts.add(new Part(all.layout(), keys, 0)));
       }
@@ -266,7 +266,7 @@ public final class EtcdSource implements ConfigSource {
               .put("keys_only", namesOnly);
       Page page;
       try {
-        page = read(request, namesOnly ? MAX_NAME_ANSWER : MAX_ANSWER);
+        page = read(request, namesOnly ? MAX_NAME_RESPONSE : MAX_RESPONSE);
       } catch (EtcdException e) {
         if (!e.is(Kind.TOO_LONG) || namesOnly) {
           throw e;
@@ -281,7 +281,7 @@ public final class EtcdSource implements ConfigSource {
         rest = rest.after(found.get(found.size() - 1).key());
       }
       long size = found.stream().mapToLong(each -> each.key().length() + each.value().length).sum();
-      limit = size < MAX_ANSWER / 8 ? Math.min(MAX_LIMIT, 2 * limit + 1) : Math.max(1, limit);
+      limit = size < MAX_RESPONSE / 8 ? Math.min(MAX_LIMIT, 2 * limit + 1) : Math.max(1, limit);
     }
   }
 
@@ -293,15 +293,15 @@ public final class EtcdSource implements ConfigSource {
       return;
     }
     String head = layout.head().substring(1);
-    KeyRange range = head.isEmpty() ? new KeyRange("0", "\0") : KeyRange.below(binary(head));
+    KeyRange range = head.isEmpty() ? new KeyRange("0", "\0") : KeyRange.withPrefix(binary(head));
     JsonObject request = range.json().put("limit", MAX_HINTS).put("keys_only", true).build();
     Function<JsonObject, List<String>> names =
         json -> list(json, "kvs", each -> binary(bytes(each, "key")));
     try {
       List<String> found =
-          client.call("/v3/kv/range", request, "reading " + head, MAX_NAME_ANSWER, names).stream()
+          client.call("/v3/kv/range", request, "reading " + head, MAX_NAME_RESPONSE, names).stream()
               .filter(name -> !name.startsWith(OLD_KEYS) && matches(layout, "/" + name))
-              .filter(name -> whole.stream().noneMatch(part -> part.range().contains(name)))
+              .filter(name -> fullRanges.stream().noneMatch(part -> part.range().contains(name)))
               .toList();
       if (!found.isEmpty()) {
         feed.hint(
@@ -315,7 +315,7 @@ public final class EtcdSource implements ConfigSource {
 
   private Page read(JsonObject.Builder request, int maxBytes)
       throws EtcdException, InterruptedException {
-    return client.call("/v3/kv/range", request.build(), "reading " + place, maxBytes, this::page);
+    return client.call("/v3/kv/range", request.build(), "reading " + prefixLabel, maxBytes, this::page);
   }
 
   private Page page(JsonObject json) {
@@ -323,7 +323,7 @@ public final class EtcdSource implements ConfigSource {
     String cluster = header.member("cluster_id").map(JsonValue::compact).orElse("");
     List<KeyValue> found = list(json, "kvs", each -> keyValue(each, false));
     if (!found.stream()
-        .allMatch(each -> whole.stream().anyMatch(part -> part.range().contains(each.key())))) {
+        .allMatch(each -> fullRanges.stream().anyMatch(part -> part.range().contains(each.key())))) {
       throw new IllegalArgumentException("keys that were not requested");
     }
     return new Page(
@@ -360,9 +360,9 @@ public final class EtcdSource implements ConfigSource {
           new String(each.key().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
       try {
         Key key = layout.key(name);
-        KeyLayout stronger = whole.size() == 1 ? null : first.putIfAbsent(key, layout);
-        if (stronger != null && !stronger.equals(layout)) {
-          feed.skipped(printable(each.key()), stronger.storeKey(key) + " counts instead");
+        KeyLayout precedingLayout = fullRanges.size() == 1 ? null : first.putIfAbsent(key, layout);
+        if (precedingLayout != null && !precedingLayout.equals(layout)) {
+          feed.skipped(printable(each.key()), precedingLayout.storeKey(key) + " counts instead");
         } else if (namesOnly) {
           feed.unusable(
               key, "has far more bytes than the maximum, " + Update.MAX_FILE_BYTES + " (1 MiB)");
@@ -372,7 +372,7 @@ public final class EtcdSource implements ConfigSource {
       } catch (RejectedException e) {
         // Graphical clients and APISIX create such keys to represent a folder.
         boolean isFolder = name.endsWith("/") || (!namesOnly && each.value().length == 0);
-        if (!isFolder && whole.stream().noneMatch(part -> matches(part.layout(), name))) {
+        if (!isFolder && fullRanges.stream().noneMatch(part -> matches(part.layout(), name))) {
           feed.skipped(printable(each.key()), e.reason());
         }
       }
@@ -405,7 +405,7 @@ public final class EtcdSource implements ConfigSource {
     if (!progress.isCurrent(count(), this::newest)) {
       return;
     }
-    String what = "watching " + place;
+    String what = "watching " + prefixLabel;
     try (EtcdClient.Watch watch = client.watch(requests(progress.starts()), what)) {
       int ranges = progress.starts().size();
       while (true) {
@@ -417,7 +417,7 @@ public final class EtcdSource implements ConfigSource {
           }
           continue;
         }
-        for (Answer answer : join(watch.next(left, json -> answer(json, ranges)))) {
+        for (WatchResponse answer : join(watch.next(left, json -> answer(json, ranges)))) {
           if (answer.compacted()) {
             return;
           }
@@ -440,10 +440,10 @@ public final class EtcdSource implements ConfigSource {
   /**
    * Merges consecutive responses that contain only values, so that only the last value of a key is published. Deletions are not merged, because the feed may mistake many deletions at once for data loss.
    */
-  private static Iterable<Answer> join(List<Answer> answers) {
-    Deque<Answer> joined = new ArrayDeque<>();
-    for (Answer next : answers) {
-      Answer last = joined.peekLast();
+  private static Iterable<WatchResponse> join(List<WatchResponse> answers) {
+    Deque<WatchResponse> joined = new ArrayDeque<>();
+    for (WatchResponse next : answers) {
+      WatchResponse last = joined.peekLast();
       if (last != null
           && last.hasOnlyValues()
           && next.hasOnlyValues()
@@ -456,7 +456,7 @@ public final class EtcdSource implements ConfigSource {
     return joined;
   }
 
-  private void changed(Answer answer, WatchProgress progress, SourceFeed feed)
+  private void changed(WatchResponse answer, WatchProgress progress, SourceFeed feed)
       throws EtcdException, InterruptedException {
     List<KeyValue> changes = answer.events();
     if (changes.isEmpty()) {
@@ -474,7 +474,7 @@ public final class EtcdSource implements ConfigSource {
    */
   private List<SourceEntry> current(List<SourceEntry> changes)
       throws EtcdException, InterruptedException {
-    if (whole.size() == 1) {
+    if (fullRanges.size() == 1) {
       return changes;
     }
     List<SourceEntry> current = new ArrayList<>();
@@ -496,7 +496,7 @@ public final class EtcdSource implements ConfigSource {
             .put("keys_only", true)
             .put("sort_order", "DESCEND")
             .put("sort_target", "MOD");
-    return read(request, MAX_NAME_ANSWER).found().stream().mapToLong(KeyValue::revision).sum();
+    return read(request, MAX_NAME_RESPONSE).found().stream().mapToLong(KeyValue::revision).sum();
   }
 
   /**
@@ -523,29 +523,29 @@ public final class EtcdSource implements ConfigSource {
    * One response of a watch.
    * @param range the index of the watched range
    */
-  private record Answer(
+  private record WatchResponse(
       Optional<JsonObject> error, boolean compacted, int range, List<KeyValue> events) {
     boolean hasOnlyValues() {
       return !events.isEmpty() && events.stream().noneMatch(KeyValue::deleted);
     }
   }
 
-  private static Answer answer(JsonObject json, int ranges) {
+  private static WatchResponse answer(JsonObject json, int ranges) {
     Optional<JsonValue> error = json.member("error");
     if (error.isPresent()) {
-      return new Answer(error.map(JsonValue::asObject), false, 0, List.of());
+      return new WatchResponse(error.map(JsonValue::asObject), false, 0, List.of());
     }
     JsonValue result = json.required("result");
     if (isTrue(result, "canceled")) {
       JsonObject reason =
           JsonObject.builder().put("message", text(result, "cancel_reason")).build();
-      return new Answer(Optional.of(reason), number(result, "compact_revision") > 0, 0, List.of());
+      return new WatchResponse(Optional.of(reason), number(result, "compact_revision") > 0, 0, List.of());
     }
     long range = number(result, "watch_id");
     if (range >= ranges) {
       throw new IllegalArgumentException("an answer for an unknown watch");
     }
-    return new Answer(
+    return new WatchResponse(
         Optional.empty(),
         false,
         (int) range,
@@ -571,7 +571,7 @@ public final class EtcdSource implements ConfigSource {
       KeyRange one = KeyRange.of(binary);
       Optional<KeyValue> found =
           client
-              .call("/v3/kv/range", one.json().build(), "reading " + name, MAX_ANSWER, this::page)
+              .call("/v3/kv/range", one.json().build(), "reading " + name, MAX_RESPONSE, this::page)
               .found()
               .stream()
               .findFirst();

@@ -45,7 +45,7 @@ final class WatchProgress {
   private final LongSupplier nanoTime;
   private long pause;
   private long nextCheck;
-  private long lastAnswer;
+  private long lastResponse;
 
   /** Whether the last comparison found a change that the watch had not reported. */
   private boolean isSuspect;
@@ -60,8 +60,8 @@ final class WatchProgress {
     this.minPause = minPause.toNanos();
     this.nanoTime = nanoTime;
     this.pause = this.minPause / 2; // The comparison before the watch is opened doubles this value.
-    this.lastAnswer = nanoTime.getAsLong();
-    this.nextCheck = lastAnswer + pause;
+    this.lastResponse = nanoTime.getAsLong();
+    this.nextCheck = lastResponse + pause;
   }
 
   /** Returns the ranges with the revision at which their watch can start. */
@@ -81,7 +81,7 @@ final class WatchProgress {
    * Records a progress notification without changes.
    */
   void answered() {
-    lastAnswer = nanoTime.getAsLong();
+    lastResponse = nanoTime.getAsLong();
   }
 
   /**
@@ -135,7 +135,7 @@ final class WatchProgress {
       return true;
     }
     return count > MAX_COMPARED
-        ? nanoTime.getAsLong() - lastAnswer > MAX_SILENCE.toNanos()
+        ? nanoTime.getAsLong() - lastResponse > MAX_SILENCE.toNanos()
         : count > 0 && newest.of(before.range()) > before.revision();
   }
 }

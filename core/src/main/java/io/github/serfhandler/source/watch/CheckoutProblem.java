@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
  * Reports a git checkout that has been out of date for 5 minutes. Shorter failures are ignored, because the git server may only be restarting and the next pull may succeed. Thread-safe.
  */
 final class CheckoutProblem {
-  static final Duration PATIENCE = Duration.ofMinutes(5);
+  static final Duration GRACE_PERIOD = Duration.ofMinutes(5);
 
   private final String source;
   private final SourceLog log;
@@ -56,7 +56,7 @@ final class CheckoutProblem {
       return;
     }
     since = since == 0 ? millis.getAsLong() : since;
-    if (!isReported && millis.getAsLong() - since >= PATIENCE.toMillis()) {
+    if (!isReported && millis.getAsLong() - since >= GRACE_PERIOD.toMillis()) {
       isReported = true;
       log.log(Level.WARNING, "out of date: " + now.problem() + "; " + now.remedy());
     }

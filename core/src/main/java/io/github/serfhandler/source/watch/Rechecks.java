@@ -44,14 +44,14 @@ final class Rechecks {
   /**
    * Schedules a comparison with exponential backoff. A key that is already scheduled keeps its time.
    */
-  void later(Key key) {
-    later(key, MAX_PAUSE);
+  void scheduleWithBackoff(Key key) {
+    scheduleWithBackoff(key, MAX_PAUSE);
   }
 
   /**
    * Schedules a comparison with exponential backoff, but with a delay of at most {@code longest}.
    */
-  synchronized void later(Key key, Duration longest) {
+  synchronized void scheduleWithBackoff(Key key, Duration longest) {
     long now = nanoTime.getAsLong();
     if (now - pausesSince > 2 * MAX_PAUSE.toNanos()) {
       pauses.clear();
@@ -66,7 +66,7 @@ final class Rechecks {
   /**
    * Resets the backoff of a key.
    */
-  synchronized void resetPause(Key key) {
+  synchronized void resetBackoff(Key key) {
     pauses.remove(key);
   }
 
@@ -103,7 +103,7 @@ final class Rechecks {
   /**
    * Makes all scheduled keys due immediately.
    */
-  synchronized void hurry() {
+  synchronized void makeAllDue() {
     long now = nanoTime.getAsLong();
     waiting.replaceAll((key, due) -> due.atMost(now));
   }

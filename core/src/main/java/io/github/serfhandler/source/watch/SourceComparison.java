@@ -42,12 +42,12 @@ final class SourceComparison {
   /**
    * Maximum time that other nodes may take to respond to a first version with their higher version.
    */
-  private static final Duration ANSWER = Duration.ofMinutes(2);
+  private static final Duration CORRECTION_WINDOW = Duration.ofMinutes(2);
 
   /**
    * The response time allowed if the higher version is version 2. It is shorter because version 2 may also be a regular update from another node.
    */
-  private static final Duration ANSWER_WITH_SECOND = Duration.ofSeconds(15);
+  private static final Duration SECOND_VERSION_WINDOW = Duration.ofSeconds(15);
 
   private final ConfigSource source;
   private final SourceSnapshot snapshot;
@@ -63,7 +63,7 @@ final class SourceComparison {
   /**
    * The last replacement of each key.
    */
-  private final Map<Key, Replacement> insisted = new ConcurrentHashMap<>();
+  private final Map<Key, Replacement> replacements = new ConcurrentHashMap<>();
 
   SourceComparison(
       ConfigSource source,
@@ -183,7 +183,7 @@ final class SourceComparison {
     /**
      * Returns whether another source, or a later report, determines the value on the nodes.
      */
-    boolean isUpToOthers() {
+    boolean isDecidedElsewhere() {
       return outcome == Outcome.NOTHING || outcome == Outcome.TAKEN_OVER;
     }
 
@@ -203,7 +203,7 @@ final class SourceComparison {
     Key key = entry.key();
     boolean isDeletion = entry.isDeletion();
     try {
-      return inTurns(compare(entry, isRead));
+      return asRollingUpdate(compare(entry, isRead));
     } catch (RejectedException | TooLongException e) {
       return Decision.notPublished(Outcome.LEFT_OUT, isDeletion, String.valueOf(e.getMessage()));
     } catch (OutOfMemoryError | StackOverflowError e) {
@@ -221,13 +221,13 @@ final class SourceComparison {
    * Allows the value of a key to overwrite another source's value again.
    */
   void forget(Key key) {
-    insisted.remove(key);
+    replacements.remove(key);
   }
 
   /**
    * Turns a change of content into a rolling update if the settings enable that. Deletions and new signatures of unchanged content go to all nodes at once.
    */
-  private Decision inTurns(Decision decision) throws InterruptedException {
+  private Decision asRollingUpdate(Decision decision) throws InterruptedException {
     Update update = decision.update().orElse(null);
     if (update == null
         || update.isDeletion()
@@ -249,7 +249,7 @@ final class SourceComparison {
         .rollouts()
         .get()
         .failure(update)
-        .map(reason -> Decision.of(Outcome.LEFT_OUT, notWorking(update.key(), reason)))
+        .map(reason -> Decision.of(Outcome.LEFT_OUT, rolloutFailure(update.key(), reason)))
         .orElse(
             new Decision(
                 Outcome.IN_TURNS, decision.value(), decision.update(), "", decision.hints()))
@@ -259,7 +259,7 @@ final class SourceComparison {
   /**
    * Returns the message, with remedy, for a value whose rolling update failed.
    */
-  static String notWorking(Key key, String reason) {
+  static String rolloutFailure(Key key, String reason) {
     return "%s; correct it in the store, or try the same value again: serf-handler config publish %s %s FILE --rolling"
         .formatted(reason, key.product(), key.name());
   }
@@ -291,7 +291,7 @@ final class SourceComparison {
         content.isPresent()
             ? SourceValue.of(content.get(), settings.key().isPresent(), stored, snapshot.value(key))
             : SourceValue.DELETED;
-    boolean isEqual = stored.filter(value::isIn).isPresent();
+    boolean isEqual = stored.filter(value::matches).isPresent();
     // If the nodes would reject the stored signature now, publish the value again for nodes that join later.
     if (isEqual && (settings.key().isEmpty() || replica.isAccepted(key))) {
       return new Decision(Outcome.UNCHANGED, Optional.of(value), Optional.empty(), "", hints);
@@ -317,22 +317,22 @@ final class SourceComparison {
         !isEqual
             && !entry.isDeletion()
             && replica.store().history(key).stream().limit(1).anyMatch(Entry::isFromStore);
-    Replacement mine = insisted.get(key);
-    boolean hasInsisted =
+    Replacement mine = replacements.get(key);
+    boolean hasReplaced =
         mine != null && mine.value().equals(value) && mine.number() < newest.get().number();
     SourceValue last = Objects.requireNonNullElse(snapshot.value(key), SourceValue.UNKNOWN);
     boolean hasChanged = last.isKnown() && !last.equals(value);
-    if (isOfStore && (hasInsisted || (!hasChanged && isBehind(key, value)))) {
+    if (isOfStore && (hasReplaced || (!hasChanged && isBehind(key, value)))) {
       return new Decision(
           Outcome.LEFT_OUT_FOR_NOW, Optional.of(value), Optional.empty(), OTHER_STORE, hints);
     }
     Update update = update(key, newest.get().number() + 1, content);
     boolean isUnchanged = !entry.isDeletion() && value.equals(last);
     // A source that was restored from a backup continues from the backup's revision.
-    boolean hadLast = last.isKnown() ? stored.filter(last::isIn).isPresent() : isOfStore;
+    boolean hadLast = last.isKnown() ? stored.filter(last::matches).isPresent() : isOfStore;
     boolean isReplaced = !isEqual && !hadLast && (entry.revision() > 0 || isUnchanged);
     if (isOfStore) {
-      insisted.put(key, new Replacement(value, update.version().number()));
+      replacements.put(key, new Replacement(value, update.version().number()));
     }
     return new Decision(
         isReplaced ? Outcome.REPLACED : Outcome.CHANGED,
@@ -350,7 +350,7 @@ final class SourceComparison {
     String own = Entry.STORE + source.name();
     @Nullable Entry next = null;
     for (Entry entry : replica.store().history(key)) {
-      if (value.isIn(entry)) {
+      if (value.matches(entry)) {
         return next == null || !entry.origin().equals(own) || !isCorrection(entry, next);
       } else if (!entry.isFromStore() || entry.origin().equals(own)) {
         return false;
@@ -366,7 +366,7 @@ final class SourceComparison {
   private static boolean isCorrection(Entry first, Entry next) {
     try {
       Instant answered = Instant.parse(next.time());
-      Duration longest = next.version().number() == 2 ? ANSWER_WITH_SECOND : ANSWER;
+      Duration longest = next.version().number() == 2 ? SECOND_VERSION_WINDOW : CORRECTION_WINDOW;
       return first.version().number() == 1
           && Instant.parse(first.time()).plus(longest).isAfter(answered);
     } catch (DateTimeParseException e) {

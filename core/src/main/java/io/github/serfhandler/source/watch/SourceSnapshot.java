@@ -71,7 +71,7 @@ final class SourceSnapshot {
   /**
    * Whether the main file has to be rewritten.
    */
-  private boolean isFileOld = true;
+  private boolean isFileStale = true;
 
   SourceSnapshot(String source, FileStore store, Path file) {
     this(source, store, file, KeyLimit.inMemory());
@@ -106,7 +106,7 @@ final class SourceSnapshot {
           long revision = object.required("revision").asLong();
           last = new SourceListing(object.required("lineage").asText(), revision, true);
           generation = object.member("generation").map(JsonValue::asLong).orElse(0L);
-          isFileOld = generation == 0; // The file is from a release that had no changes file.
+          isFileStale = generation == 0; // The file is from a release that had no changes file.
           loadChanges();
           isChanged |= isFirstFormat;
         }
@@ -116,7 +116,7 @@ final class SourceSnapshot {
       values.clear();
       retained.clear();
       changes.clear();
-      isFileOld = true;
+      isFileStale = true;
       return Optional.of(
           "the earlier keys of "
               + source
@@ -162,7 +162,7 @@ final class SourceSnapshot {
     if (!isChanged) {
       return;
     }
-    if (isFileOld || changes.size() > MAX_CHANGES) {
+    if (isFileStale || changes.size() > MAX_CHANGES) {
       generation = Math.max(generation + 1, System.currentTimeMillis());
       JsonObject all =
           JsonObject.builder()
@@ -175,7 +175,7 @@ final class SourceSnapshot {
               .build();
       write(file, all);
       changes.clear();
-      isFileOld = false;
+      isFileStale = false;
     } else {
       write(
           changesFile,
@@ -212,7 +212,7 @@ final class SourceSnapshot {
   /**
    * Returns whether a listing comes from a different data store than the last one, or has a lower revision.
    */
-  synchronized boolean isOfAnother(SourceListing listing) {
+  synchronized boolean isDifferentStore(SourceListing listing) {
     boolean isSame = last.store().equals(ANY_STORE) || last.store().equals(listing.store());
     return last.complete() && !(isSame && listing.revision() >= last.revision());
   }
@@ -220,7 +220,7 @@ final class SourceSnapshot {
   /** Records a complete listing. */
   synchronized void listed(SourceListing listing) {
     if (!last.complete() || !listing.store().equals(last.store())) {
-      fileIsOld();
+      markFileStale();
     }
     last = listing;
   }
@@ -285,12 +285,12 @@ final class SourceSnapshot {
   synchronized void retain(Key key) {
     remove(key);
     retained.add(key);
-    fileIsOld();
+    markFileStale();
   }
 
   private void forgetRetained(Key key) {
     if (retained.remove(key)) {
-      fileIsOld();
+      markFileStale();
     }
   }
 
@@ -299,8 +299,8 @@ final class SourceSnapshot {
     isChanged = true;
   }
 
-  private void fileIsOld() {
-    isFileOld = true;
+  private void markFileStale() {
+    isFileStale = true;
     isChanged = true;
   }
 

@@ -58,7 +58,7 @@ record SourceValue(State state, String sha256, String order) {
         new SourceValue(State.AS_WRITTEN, content.sha256(), isSigned ? "" : content.order());
     SourceValue sorted = value.with(State.SORTED);
     boolean hasChanged = before != null && !before.sha256.isEmpty() && !before.equals(sorted);
-    return !value.order.isEmpty() && !hasChanged && nodes.filter(sorted::isIn).isPresent()
+    return !value.order.isEmpty() && !hasChanged && nodes.filter(sorted::matches).isPresent()
         ? sorted
         : value;
   }
@@ -81,14 +81,14 @@ record SourceValue(State state, String sha256, String order) {
   /**
    * Returns whether an entry on the nodes matches this value.
    */
-  boolean isIn(Entry entry) {
-    return isIn(entry.version(), entry.order());
+  boolean matches(Entry entry) {
+    return matches(entry.version(), entry.order());
   }
 
   /**
    * Returns whether a version with the given field order matches this value.
    */
-  boolean isIn(Version version, String itsOrder) {
+  boolean matches(Version version, String itsOrder) {
     return switch (state) {
       case UNKNOWN, ELSEWHERE, IN_TURNS -> false;
       case DELETED -> version.deleted();

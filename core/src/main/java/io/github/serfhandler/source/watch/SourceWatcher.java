@@ -2,7 +2,7 @@ package io.github.serfhandler.source.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.cluster.rollout.Rollout.End;
+import io.github.serfhandler.cluster.rollout.Rollout.FailureKind;
 import io.github.serfhandler.cluster.rollout.RolloutQueue;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
@@ -55,12 +55,12 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /**
    * Maximum number of changes per listing that are broadcast. Other nodes get the rest through anti-entropy.
    */
-  static final int MAX_SENT_OF_LISTING = 100;
+  static final int MAX_BROADCASTS_PER_LISTING = 100;
 
   /**
    * Maximum number of changes per listing that are logged above debug level.
    */
-  private static final int MAX_LOGGED_OF_LISTING = 10;
+  private static final int MAX_LOGGED_PER_LISTING = 10;
 
   /**
    * After a listing without changes, wait at least this multiple of its duration, which limits the share of time spent on listing.
@@ -102,7 +102,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /**
    * The watchers of lower-priority sources, whose values apply once this source loses a key.
    */
-  private final List<SourceWatcher> others = new CopyOnWriteArrayList<>();
+  private final List<SourceWatcher> fallbacks = new CopyOnWriteArrayList<>();
 
   private final LongSupplier nanoTime;
   private final SourceLog log;
@@ -185,7 +185,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     this.rechecks = new Rechecks(nanoTime);
     snapshot.keys().forEach(key -> replica.keep(key.product()));
     snapshot.retained().forEach(key -> replica.keep(key.product()));
-    preferred.forEach(first -> first.others.add(this));
+    preferred.forEach(first -> first.fallbacks.add(this));
   }
 
   /**
@@ -198,7 +198,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         long begin = System.nanoTime();
         Duration pause;
         try {
-          pause = follow();
+          pause = listAndWatch();
           retries.reset();
         } catch (SourceException | RuntimeException | Error e) {
           if (closing.getCount() > 0) {
@@ -228,12 +228,12 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
    * Lists the source, and then processes its changes until its watch returns.
    * @return the delay before the next listing
    */
-  Duration follow() throws SourceException, InterruptedException {
+  Duration listAndWatch() throws SourceException, InterruptedException {
     useClassLoaderOfSource();
     long begin = nanoTime.getAsLong();
     if (!isFollowing()) {
       // Keys that were waiting for the source to recover are compared right after the listing.
-      rechecks.hurry();
+      rechecks.makeAllDue();
     }
     Feed feed = new Feed(true);
     SourceListing listing = source.list(feed);
@@ -392,7 +392,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
      * Returns the given log level, or debug once a listing has had many changes.
      */
     private Level level(Level level) {
-      return listing && changed > MAX_LOGGED_OF_LISTING ? Level.DEBUG : level;
+      return listing && changed > MAX_LOGGED_PER_LISTING ? Level.DEBUG : level;
     }
   }
 
@@ -433,7 +433,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private void deleteMissing(SourceListing listing, Feed feed) throws InterruptedException {
     Set<Key> missing = new HashSet<>(snapshot.keys());
     missing.removeAll(feed.present);
-    if (snapshot.isOfAnother(listing)) {
+    if (snapshot.isDifferentStore(listing)) {
       log.log(
           Level.WARNING,
           "the store was rebuilt or is another one than before (revision %d after %d); versions continue above those of the nodes, and %s that it does not have stay"
@@ -514,12 +514,12 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         snapshot.addIfMissing(key);
       }
       Decision decision = decide(entry, feed);
-      carryOut(key, decision, feed);
+      applyDecision(key, decision, feed);
       if (decision.outcome() == Outcome.IN_TURNS) {
         settings.rollouts().orElseThrow().add(decision.update().orElseThrow(), feed.isFirst, this);
       } else {
         decision.update().ifPresent(updates::add);
-        if (decision.isFinal() && !decision.isUpToOthers()) {
+        if (decision.isFinal() && !decision.isDecidedElsewhere()) {
           settings.rollouts().ifPresent(queue -> queue.remove(key));
         }
       }
@@ -572,7 +572,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
    * Returns the watcher whose value applies once this source loses a key.
    */
   private Optional<SourceWatcher> successor(Key key) {
-    return others.stream().filter(other -> other.has(key)).findFirst();
+    return fallbacks.stream().filter(other -> other.has(key)).findFirst();
   }
 
   private boolean has(Key key) {
@@ -593,7 +593,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /**
    * Records and logs the decision for a key, and schedules a retry if one is needed.
    */
-  private void carryOut(Key key, Decision decision, Feed feed) {
+  private void applyDecision(Key key, Decision decision, Feed feed) {
     String name = key.toString();
     decision.value().ifPresent(value -> record(key, value));
     decision.hints().forEach(log::hint);
@@ -638,7 +638,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private void record(Key key, SourceValue value) {
     SourceValue before = snapshot.value(key);
     if (before != null && value.differsFrom(before)) {
-      rechecks.resetPause(key);
+      rechecks.resetBackoff(key);
     }
     snapshot.put(key, value);
   }
@@ -663,10 +663,10 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       String notice = result.notice().orElse("");
       if (result.result() == Result.REJECTED) {
         String reason = "rejected on this node: " + notice;
-        carryOut(key, Decision.of(Outcome.LEFT_OUT_FOR_NOW, reason), feed);
+        applyDecision(key, Decision.of(Outcome.LEFT_OUT_FOR_NOW, reason), feed);
         rechecks.rejected(key);
       } else if (result.result() == Result.FAILED) {
-        carryOut(key, Decision.notStored(key, update.isDeletion(), notice), feed);
+        applyDecision(key, Decision.notStored(key, update.isDeletion(), notice), feed);
       } else { // The key was changed concurrently.
         recheckSoon(key);
       }
@@ -687,18 +687,18 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   @Override
-  public synchronized void ended(Update update, End how, String reason) {
+  public synchronized void ended(Update update, FailureKind how, String reason) {
     Key key = update.key();
     Feed feed = new Feed(false);
     switch (how) {
       case BUSY -> rechecks.after(BUSY_PAUSE, key);
       case NOT_NOW -> {
-        carryOut(key, Decision.of(Outcome.LEFT_OUT_FOR_NOW, reason), feed);
+        applyDecision(key, Decision.of(Outcome.LEFT_OUT_FOR_NOW, reason), feed);
         rechecks.after(MISSING_PAUSE, key);
       }
       case FAILED ->
-          carryOut(
-              key, Decision.of(Outcome.LEFT_OUT, SourceComparison.notWorking(key, reason)), feed);
+          applyDecision(
+              key, Decision.of(Outcome.LEFT_OUT, SourceComparison.rolloutFailure(key, reason)), feed);
     }
   }
 
@@ -710,7 +710,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
     log.resolved(update.key().toString());
     log.log(feed.level(Level.INFO), update + " is published");
-    if (!feed.listing || feed.changed <= MAX_SENT_OF_LISTING) {
+    if (!feed.listing || feed.changed <= MAX_BROADCASTS_PER_LISTING) {
       broadcaster.send(update.key());
       sent.incrementAndGet();
     }
@@ -720,7 +720,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
    * Schedules another comparison of a key within a few seconds.
    */
   private void recheckSoon(Key key) {
-    rechecks.later(key, MAX_RETRY_PAUSE);
+    rechecks.scheduleWithBackoff(key, MAX_RETRY_PAUSE);
     worker.signal();
   }
 
@@ -736,8 +736,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     if (SourceValue.ELSEWHERE.equals(value)) {
       rechecks.remove(key); // The preferred source may have lost the key.
     }
-    if (value != null && value.isKnown() && !value.isIn(version, order)) {
-      rechecks.later(key);
+    if (value != null && value.isKnown() && !value.matches(version, order)) {
+      rechecks.scheduleWithBackoff(key);
       worker.signal();
     }
   }
@@ -764,7 +764,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         compare(List.of(SourceEntry.deleted(key, snapshot.revision())), new Feed(false));
       }
     } catch (SourceException | RuntimeException e) {
-      carryOut(key, Decision.notCompared(key, e), new Feed(false));
+      applyDecision(key, Decision.notCompared(key, e), new Feed(false));
     }
     return 0;
   }

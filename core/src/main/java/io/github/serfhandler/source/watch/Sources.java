@@ -49,8 +49,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
    */
   public static final String FAILING = "failing: ";
 
-  private static final long LOOK = TimeUnit.SECONDS.toNanos(1);
-  private static final long BETWEEN_STATUS = TimeUnit.SECONDS.toNanos(2);
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long STATUS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long GRACE_MILLIS = 2000;
 
   /**
@@ -66,7 +66,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   private final Replica replica;
   private final StateFile statusFile;
   private final Logger log;
-  private final List<SourceWatcher> followers = new ArrayList<>();
+  private final List<SourceWatcher> watchers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
   private final WorkerThread worker = new WorkerThread();
   private final Set<String> seenProducts = new HashSet<>();
@@ -103,7 +103,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
       Path file = confDir.resolve(StateFile.FOLDER).resolve("watch/" + entry.getKey() + ".json");
       SourceSnapshot snapshot = new SourceSnapshot(source.identity(), store, file);
       snapshot.load().ifPresent(problem -> log.log(Level.WARNING, problem));
-      SourceWatcher follower =
+      SourceWatcher watcher =
           new SourceWatcher(
               source,
               snapshot,
@@ -111,12 +111,12 @@ public final class Sources implements SnapshotListener, AutoCloseable {
               broadcaster,
               worker,
               settings,
-              followers,
+              watchers,
               System::nanoTime,
               log);
-      followers.add(follower);
-      replica.addListener(follower);
-      Thread thread = new Thread(null, follower::run, "source-" + entry.getKey(), 1024 * 1024);
+      watchers.add(watcher);
+      replica.addListener(watcher);
+      Thread thread = new Thread(null, watcher::run, "source-" + entry.getKey(), 1024 * 1024);
       thread.setDaemon(true);
       threads.add(thread);
     }
@@ -135,9 +135,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   /** Does what is due, and returns the nanoseconds until the next call. */
   private long publish() throws InterruptedException {
-    long wait = LOOK;
-    for (SourceWatcher follower : followers) {
-      wait = follower.recheck(wait);
+    long wait = POLL_NANOS;
+    for (SourceWatcher watcher : watchers) {
+      wait = watcher.recheck(wait);
     }
     writeFiles();
     return wait;
@@ -148,8 +148,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
    */
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
-    followers.forEach(follower -> found.addAll(follower.problems()));
-    followers.forEach(follower -> found.addAll(follower.ignoredFiles(products)));
+    watchers.forEach(watcher -> found.addAll(watcher.problems()));
+    watchers.forEach(watcher -> found.addAll(watcher.ignoredFiles(products)));
     unknownProducts.forEach(
         (product, hint) -> {
           // Products without a similar name may get nodes later, or are directories of other programs.
@@ -198,7 +198,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
    * Returns the status of each source. Thread-safe.
    */
   public List<SourceStatus> statuses() {
-    return followers.stream().map(SourceWatcher::status).toList();
+    return watchers.stream().map(SourceWatcher::status).toList();
   }
 
   private void writeFiles() {
@@ -206,12 +206,12 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     if (now - nextStatus < 0) {
       return;
     }
-    nextStatus = now + BETWEEN_STATUS;
-    followers.forEach(SourceWatcher::save); // A deletion is saved only after it has been published.
+    nextStatus = now + STATUS_INTERVAL_NANOS;
+    watchers.forEach(SourceWatcher::save); // A deletion is saved only after it has been published.
     statusFile.writeStatus(
         JsonObject.builder()
             .put("sources", JsonArray.of(statuses().stream().map(SourceStatus::json).toList()))
-            .put("sent", followers.stream().mapToLong(SourceWatcher::sent).sum())
+            .put("sent", watchers.stream().mapToLong(SourceWatcher::sent).sum())
             // Kept for scripts written for older releases, which had a separate send queue.
             .put("waiting", 0)
             .put("sendFailures", 0));
@@ -249,7 +249,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
    */
   @Override
   public void close() {
-    followers.forEach(SourceWatcher::close);
+    watchers.forEach(SourceWatcher::close);
     settings.rollouts().ifPresent(RolloutQueue::close);
     worker.close();
     if (!started) {

@@ -88,11 +88,11 @@ public final class MeantValue {
    * Returns why a path is probably a mistake, with the remedy, or an empty string if it looks right. This prevents, for example, creating a directory named {@code ~}. A path that exists is assumed to be intended.
    */
   public static String problem(Path path) {
-    Path above = path.isAbsolute() ? path.getRoot() : Path.of("");
+    Path prefix = path.isAbsolute() ? path.getRoot() : Path.of("");
     for (Path part : path) {
-      above = above.resolve(part);
-      String problem = problem(path, part.toString(), above.equals(part));
-      if (!problem.isEmpty() && Files.notExists(above)) {
+      prefix = prefix.resolve(part);
+      String problem = problem(path, part.toString(), prefix.equals(part));
+      if (!problem.isEmpty() && Files.notExists(prefix)) {
         return problem;
       }
     }
@@ -114,13 +114,13 @@ public final class MeantValue {
     if (isFirst && name.length() > 2 && name.charAt(1) == ':' && name.charAt(2) == '\\') {
       return "is a path of Windows; write one of this machine, as /srv/conf";
     }
-    return isOdd(name.charAt(0)) || isOdd(name.charAt(name.length() - 1))
+    return isSuspicious(name.charAt(0)) || isSuspicious(name.charAt(name.length() - 1))
         ? "does not exist, and begins or ends with a quote, a blank or an invisible character;"
             + " remove it"
         : "";
   }
 
-  private static boolean isOdd(char c) {
+  private static boolean isSuspicious(char c) {
     return c <= ' '
         || c == '"'
         || c == '\''

@@ -16,9 +16,9 @@ public final class Nearest {
   public static Optional<String> to(String typed, List<String> words) {
     String best = null;
     int bestEdits = Integer.MAX_VALUE;
-    String letters = letters(typed);
+    String normalized = normalized(typed);
     for (String word : words) {
-      if (!letters.isEmpty() && letters.equals(letters(word))) {
+      if (!normalized.isEmpty() && normalized.equals(normalized(word))) {
         return Optional.of(word);
       }
       int limit = Math.min(3, Math.max(1, word.length() / 3));
@@ -34,27 +34,27 @@ public final class Nearest {
     return Optional.ofNullable(best);
   }
 
-  private static String letters(String word) {
-    StringBuilder letters = new StringBuilder(word.length());
+  private static String normalized(String word) {
+    StringBuilder normalized = new StringBuilder(word.length());
     // This also normalizes full-width letters.
     String plain = Normalizer.normalize(word, Normalizer.Form.NFKC);
     for (int i = 0; i < plain.length(); i++) {
       char c = plain.charAt(i);
       if (c != '_' && c != '-' && c != '.') {
-        letters.append(Character.toLowerCase(c));
+        normalized.append(Character.toLowerCase(c));
       }
     }
-    return letters.toString();
+    return normalized.toString();
   }
 
   /** Returns {@code "; did you mean WORD?"}, or an empty text if no word is near. */
   public static String hint(String typed, List<String> words) {
     Optional<String> word = to(typed, words);
-    return word.isPresent() ? ask(word.get()) : "";
+    return word.isPresent() ? suggestion(word.get()) : "";
   }
 
   /** Returns {@code "; did you mean WORD?"}, for a caller that knows the word. */
-  public static String ask(String word) {
+  public static String suggestion(String word) {
     return "; did you mean " + word + "?";
   }
 

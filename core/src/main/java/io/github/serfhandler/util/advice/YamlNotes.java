@@ -58,7 +58,7 @@ public final class YamlNotes {
   /**
    * Notes a scalar that was read as null, such as the value in {@code color: #fff}.
    */
-  public void nothing(ScalarNode scalar) {
+  public void nullValue(ScalarNode scalar) {
     Mark start = scalar.getStartMark().orElseThrow();
     int[] text = start.getBuffer();
     int at = start.getPointer();

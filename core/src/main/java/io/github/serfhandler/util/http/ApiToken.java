@@ -59,7 +59,7 @@ final class ApiToken {
     return challenge;
   }
 
-  boolean isIn(Request request, Map<String, List<String>> query) {
+  boolean authenticates(Request request, Map<String, List<String>> query) {
     if (sentProof(request) != null) {
       return provenPath(request).isPresent();
     }
@@ -109,7 +109,7 @@ final class ApiToken {
   /**
    * Returns the response headers for a request: the server's proof if the request has a valid proof.
    */
-  Map<String, String> answer(Request request) {
+  Map<String, String> responseHeaders(Request request) {
     return provenPath(request)
         .map(path -> Map.of(PROOF_HEADER, proof("answer\n" + path)))
         .orElse(Map.of());

@@ -113,7 +113,7 @@ public final class HttpServer implements AutoCloseable {
   /**
    * At most one in this many connections may be idle. The rest are for requests that are being handled or are long-polling.
    */
-  private static final int IDLE_SHARE = 4;
+  private static final int IDLE_DIVISOR = 4;
 
   private static final int MIN_IDLE = 100;
 
@@ -183,7 +183,7 @@ public final class HttpServer implements AutoCloseable {
   /**
    * The pending responses of long-polling requests, by request number.
    */
-  private final Map<Long, CompletableFuture<ServerResponse>> unanswered = new ConcurrentHashMap<>();
+  private final Map<Long, CompletableFuture<ServerResponse>> pendingResponses = new ConcurrentHashMap<>();
 
   /**
    * Whether the server is shutting down, so that no request may wait any longer.
@@ -437,7 +437,7 @@ public final class HttpServer implements AutoCloseable {
   public synchronized void close() {
     // End long-polling requests first, because they would otherwise get an internal error.
     closing = true;
-    List.copyOf(unanswered.values()).forEach(HttpServer::endForStop);
+    List.copyOf(pendingResponses.values()).forEach(HttpServer::failOnShutdown);
     try {
       server.stop();
     } catch (Exception e) {
@@ -445,7 +445,7 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  private static void endForStop(CompletableFuture<ServerResponse> answer) {
+  private static void failOnShutdown(CompletableFuture<ServerResponse> answer) {
     boolean unused = answer.complete(ServerResponse.text(503, STOPPING));
   }
 
@@ -458,12 +458,12 @@ public final class HttpServer implements AutoCloseable {
       // A long-polling request is idle on purpose. The timeout applies only once the response is ready.
       request.addIdleTimeoutListener(timeout -> answer.isDone());
       if (!answer.isDone()) {
-        unanswered.put(number, answer);
+        pendingResponses.put(number, answer);
         if (closing) { // This request arrived after close() ended the others.
-          endForStop(answer);
+          failOnShutdown(answer);
         }
         CompletableFuture<ServerResponse> unusedEnd =
-            answer.whenComplete((result, error) -> unanswered.remove(number));
+            answer.whenComplete((result, error) -> pendingResponses.remove(number));
       }
       CompletableFuture<ServerResponse> unused =
           answer.whenComplete((result, error) -> write(request, response, callback, result, error));
@@ -497,16 +497,16 @@ public final class HttpServer implements AutoCloseable {
         throw new HttpException(400, "the path has the segment '..'; send it without");
       }
       String sent = request.getHttpURI().getPath();
-      String meant =
+      String canonicalPath =
           sent.contains("//")
               ? sent.replaceAll("/+", "/")
               : routes.containsKey(path + "/") && routesOf(path) == null ? sent + "/" : sent;
-      if (!meant.equals(sent)) {
-        return CompletableFuture.completedFuture(redirect(request, meant));
+      if (!canonicalPath.equals(sent)) {
+        return CompletableFuture.completedFuture(redirect(request, canonicalPath));
       }
       Route route = route(request.getMethod(), path);
       Sender sender = sender(request, query);
-      checkSource(request, route.open() && path.endsWith(".js"));
+      rejectCrossSite(request, route.open() && path.endsWith(".js"));
       if (!route.open() && token != null && !sender.allowed()) {
         throw new HttpException(
             403, "this needs the token of the API, in the header X-Consul-Token");
@@ -551,7 +551,7 @@ public final class HttpServer implements AutoCloseable {
           connection(request) instanceof SocketConnector.Connection local
               ? local.sender()
               : Sender.UNKNOWN;
-      return token != null && !sender.trusted() && token.isIn(request, query)
+      return token != null && !sender.trusted() && token.authenticates(request, query)
           ? sender.withToken()
           : sender;
     }
@@ -653,7 +653,7 @@ public final class HttpServer implements AutoCloseable {
      * Rejects cross-site requests that a web page sends through a local user's browser. A page can also reach this port under its own host name (DNS rebinding), so without a token only host names that no external page can have are accepted. A page cannot reach a Unix socket.
      * @param isScript whether the request is for a script that needs no token. Browsers request modules with the page's origin, which behind a proxy differs from the Host header that arrives here
      */
-    private void checkSource(Request request, boolean isScript) {
+    private void rejectCrossSite(Request request, boolean isScript) {
       boolean isLocal = connection(request) instanceof SocketConnector.Connection;
       if (tls != null && !request.isSecure() && !isLocal) {
         throw new HttpException(400, "this port needs https");
@@ -708,7 +708,7 @@ public final class HttpServer implements AutoCloseable {
       }
       sent.headers().forEach((name, value) -> headers.put(new HttpField(name, value)));
       if (token != null) {
-        token.answer(request).forEach((name, value) -> headers.put(new HttpField(name, value)));
+        token.responseHeaders(request).forEach((name, value) -> headers.put(new HttpField(name, value)));
       }
       send(request, response, body, callback);
     }
@@ -784,7 +784,7 @@ public final class HttpServer implements AutoCloseable {
    * Limits the total number of connections, and the number of those with no request being handled, which are idle, sending a request or reading slowly. At the limit, a new client waits until such a connection has made no progress for a second, and that connection is closed. The threshold shrinks while no connection qualifies, and grows back only while no client is waiting; otherwise a client would wait a full second for each client queued before it. Slow clients therefore cannot lock out others.
    */
   private final class ConnectionLimiter implements SelectorManager.AcceptListener {
-    private static final long MAX_PAUSE_MILLIS = 1000;
+    private static final long MAX_IDLE_THRESHOLD_MILLIS = 1000;
     private static final long STEP_MILLIS = 50;
 
     @GuardedBy("this")
@@ -792,7 +792,7 @@ public final class HttpServer implements AutoCloseable {
 
     /** The time without progress after which a connection is closed, in milliseconds. */
     @GuardedBy("this")
-    private long pause = MAX_PAUSE_MILLIS;
+    private long idleThreshold = MAX_IDLE_THRESHOLD_MILLIS;
 
     @GuardedBy("this")
     private long lastAccepted = System.nanoTime();
@@ -801,11 +801,11 @@ public final class HttpServer implements AutoCloseable {
     @Override
     public synchronized void onAccepting(SelectableChannel channel) {
       long quiet = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastAccepted);
-      pause = Math.min(MAX_PAUSE_MILLIS, pause + quiet / 5);
+      idleThreshold = Math.min(MAX_IDLE_THRESHOLD_MILLIS, idleThreshold + quiet / 5);
       try {
         while (isFull() && !closeIdle()) {
           wait(STEP_MILLIS);
-          pause = Math.max(0, pause - STEP_MILLIS / 5);
+          idleThreshold = Math.max(0, idleThreshold - STEP_MILLIS / 5);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // The server is stopping.
@@ -816,17 +816,17 @@ public final class HttpServer implements AutoCloseable {
 
     @GuardedBy("this")
     private boolean isFull() {
-      int maxIdle = Math.max(MIN_IDLE, maxConnections / IDLE_SHARE);
+      int maxIdle = Math.max(MIN_IDLE, maxConnections / IDLE_DIVISOR);
       return open.size() >= maxConnections || open.size() - active.size() >= maxIdle;
     }
 
     /**
-     * Closes the connection that has been idle longest, if it has been idle for at least {@link #pause}.
+     * Closes the connection that has been idle longest, if it has been idle for at least {@link #idleThreshold}.
      */
     @GuardedBy("this")
     private boolean closeIdle() {
       AbstractEndPoint idle = null;
-      long longest = pause;
+      long longest = idleThreshold;
       List<EndPoint> all = new ArrayList<>(port.getConnectedEndPoints());
       if (socket != null) {
         all.addAll(socket.getConnectedEndPoints());

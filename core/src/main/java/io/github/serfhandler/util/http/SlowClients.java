@@ -16,18 +16,18 @@ final class SlowClients {
   /**
    * The memory that one client holds, and the action that drops the client.
    */
-  private record Kept(Object memory, int bytes, Runnable drop) {}
+  private record Allocation(Object memory, int bytes, Runnable drop) {}
 
   private final long maxBytes;
 
   @GuardedBy("this")
-  private final Map<Object, Kept> clients = new LinkedHashMap<>();
+  private final Map<Object, Allocation> clients = new LinkedHashMap<>();
 
   /**
    * The number of clients that share each buffer.
    */
   @GuardedBy("this")
-  private final IdentityHashMap<Object, Integer> users = new IdentityHashMap<>();
+  private final IdentityHashMap<Object, Integer> referenceCounts = new IdentityHashMap<>();
 
   @GuardedBy("this")
   private long bytes;
@@ -43,13 +43,13 @@ final class SlowClients {
    * @param drop aborts the client's request; runs at most once, on the thread of another client
    */
   void add(Object client, Object memory, int size, Runnable drop) {
-    List<Kept> dropped = new ArrayList<>();
+    List<Allocation> dropped = new ArrayList<>();
     synchronized (this) {
-      clients.put(client, new Kept(memory, size, drop));
-      bytes += users.merge(memory, 1, Integer::sum) == 1 ? size : 0;
-      Iterator<Kept> oldest = clients.values().iterator();
+      clients.put(client, new Allocation(memory, size, drop));
+      bytes += referenceCounts.merge(memory, 1, Integer::sum) == 1 ? size : 0;
+      Iterator<Allocation> oldest = clients.values().iterator();
       while (bytes > maxBytes && clients.size() > 1) {
-        Kept first = oldest.next();
+        Allocation first = oldest.next();
         oldest.remove();
         release(first);
         dropped.add(first);
@@ -60,16 +60,16 @@ final class SlowClients {
 
   /** Removes a client that has finished, or was dropped. */
   synchronized void remove(Object client) {
-    Kept kept = clients.remove(client);
+    Allocation kept = clients.remove(client);
     if (kept != null) {
       release(kept);
     }
   }
 
   @GuardedBy("this")
-  private void release(Kept kept) {
-    if (users.merge(kept.memory, -1, Integer::sum) == 0) {
-      users.remove(kept.memory);
+  private void release(Allocation kept) {
+    if (referenceCounts.merge(kept.memory, -1, Integer::sum) == 0) {
+      referenceCounts.remove(kept.memory);
       bytes -= kept.bytes;
     }
   }

@@ -54,7 +54,7 @@ final class SocketConnector extends ServerConnector {
       return;
     }
     createFolder();
-    removeUnused();
+    removeStaleSocket();
     ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     try {
       channel.bind(UnixDomainSocketAddress.of(path), getAcceptQueueSize());
@@ -82,7 +82,7 @@ final class SocketConnector extends ServerConnector {
   /**
    * Removes a stale socket that a previous process has left behind.
    */
-  private void removeUnused() throws IOException {
+  private void removeStaleSocket() throws IOException {
     try {
       int mode = (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
       if ((mode & TYPE) != SOCKET) {

@@ -68,7 +68,7 @@ final class SocketUsers {
   }
 
   Sender sender(UserPrincipal user, GroupPrincipal group) {
-    if (isUser(UNMAPPED, user) && !isEverybodyMapped()) {
+    if (isUser(UNMAPPED, user) && !areAllUsersMapped()) {
       return Sender.UNKNOWN; // The overflow UID stands for many different users.
     }
     boolean trusted = isUser(ROOT, user) || isOwn(user);
@@ -78,7 +78,7 @@ final class SocketUsers {
         user.getName());
   }
 
-  private boolean isEverybodyMapped() {
+  private boolean areAllUsersMapped() {
     try {
       return Files.readString(mapping).strip().replaceAll("\\s+", " ").equals(ALL_MAPPED);
     } catch (IOException e) {

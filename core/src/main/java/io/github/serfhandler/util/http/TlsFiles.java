@@ -79,7 +79,7 @@ public final class TlsFiles {
   /**
    * Returns the expiry time of a certificate; empty if it cannot be read.
    */
-  public static Optional<Instant> end(Path certificate) {
+  public static Optional<Instant> expiry(Path certificate) {
     try {
       return certificates(certificate)[0] instanceof X509Certificate first
           ? Optional.of(first.getNotAfter().toInstant())

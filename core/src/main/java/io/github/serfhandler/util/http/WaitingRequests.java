@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
 public final class WaitingRequests {
-  private final int places;
+  private final int slots;
 
   @GuardedBy("this")
   private final Map<String, Set<CompletableFuture<Boolean>>> bySender = new HashMap<>();
@@ -25,8 +25,8 @@ public final class WaitingRequests {
   /**
    * Creates a tracker with the given number of slots, at least one.
    */
-  public WaitingRequests(int places) {
-    this.places = Math.max(1, places);
+  public WaitingRequests(int slots) {
+    this.slots = Math.max(1, slots);
   }
 
   /**
@@ -50,7 +50,7 @@ public final class WaitingRequests {
   private synchronized @Nullable CompletableFuture<Boolean> add(
       String sender, CompletableFuture<Boolean> wait) {
     CompletableFuture<Boolean> replaced = null;
-    if (size() >= places) {
+    if (size() >= slots) {
       Set<CompletableFuture<Boolean>> most =
           bySender.values().stream().max(Comparator.comparing(Set::size)).orElseThrow();
       replaced = most.iterator().next();

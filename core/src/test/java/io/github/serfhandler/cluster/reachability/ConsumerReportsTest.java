@@ -48,14 +48,14 @@ class ConsumerReportsTest {
   }
 
   private static List<String> judged(ConsumerReport... uses) {
-    return sent("[]", List.of(uses)).judge(List.of()).stream()
+    return sent("[]", List.of(uses)).mergeProblems(List.of()).stream()
         .map(one -> one.severity().word() + " " + one.nodes().get(0))
         .toList();
   }
 
   @Test
   void saysWhoReachesHowManyAndWhy() {
-    assertThat(sent("[]", List.of(use("lb1", "web1", "web2", "web3"))).judge(List.of()))
+    assertThat(sent("[]", List.of(use("lb1", "web1", "web2", "web3"))).mergeProblems(List.of()))
         .singleElement()
         .hasToString(
             "lb1: HAProxy reaches 0 of 3 instances of shop/web: web1, web2, web3: connection"
@@ -89,12 +89,12 @@ class ConsumerReportsTest {
   void replacesWhatANodeSaysOfItselfOnlyIfItsAnswerHasCome() {
     ConsumerReport use = use("lb1", "web2");
     Problem told = use.problem(List.of()).found(1234);
-    assertThat(ConsumerReports.NONE.judge(List.of(told))).containsExactly(told);
-    assertThat(sent("[]", List.of(use, use("lb2"))).judge(List.of(told)))
+    assertThat(ConsumerReports.NONE.mergeProblems(List.of(told))).containsExactly(told);
+    assertThat(sent("[]", List.of(use, use("lb2"))).mergeProblems(List.of(told)))
         .singleElement()
         .returns(true, Problem::isNote)
         .returns(1234L, Problem::since);
-    assertThat(sent("[]", List.of(use("lb1"))).judge(List.of(told))).isEmpty();
+    assertThat(sent("[]", List.of(use("lb1"))).mergeProblems(List.of(told))).isEmpty();
   }
 
   @Test
@@ -109,9 +109,9 @@ class ConsumerReportsTest {
     }
     many.add(certain("lb1", "HAProxy", "shop/web", 1000, reasons));
     ConsumerReports sent = sent("{\"first\": [\"shop/s499\"]}", many);
-    assertThat(sent.cut()).containsExactly("lb1");
+    assertThat(sent.truncated()).containsExactly("lb1");
     assertThat(sent.all()).extracting(ConsumerReport::service).contains("shop/web", "shop/s499");
-    assertThat(sent.judge(List.of()))
+    assertThat(sent.mergeProblems(List.of()))
         .singleElement()
         .returns("HAProxy reaches 100 of 1000 instances of shop/web", Problem::text);
   }
@@ -135,7 +135,7 @@ class ConsumerReportsTest {
   @Test
   void showsNoControlCharactersOfOtherNodes() {
     String text = "{\"uses\": [[\"a/b\", \"\\u001b[2J\", 1, 0, \"\", {\"x\\ny\": [\"n\\r\"]}]]}";
-    assertThat(ConsumerReports.parse(Map.of("x", Payload.ofText(text))).judge(List.of()))
+    assertThat(ConsumerReports.parse(Map.of("x", Payload.ofText(text))).mergeProblems(List.of()))
         .singleElement()
         .asString()
         .doesNotContainPattern("\\p{Cntrl}");
@@ -151,7 +151,7 @@ class ConsumerReportsTest {
                 "lb1", Payload.of(ConsumerReports.answer(List.of(doubt), Set.of(), false)),
                 "lb2", Payload.of(ConsumerReports.answer(List.of(use("lb2")), Set.of(), true))));
     assertThat(uses.pending()).containsExactly("lb2");
-    assertThat(uses.judge(List.of())).isEmpty();
+    assertThat(uses.mergeProblems(List.of())).isEmpty();
     assertThat(uses.doubts())
         .singleElement()
         .asString()

@@ -9,9 +9,9 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.reachability.ReachabilityTracker.Target;
-import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
+import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Test;
 
 public class ReachabilityTrackerTest {
   private static final long SECOND = 1_000_000_000L;
-  private static final Use NGINX = new Use("nginx", false, false);
-  private static final Use HAPROXY = new Use("HAProxy", /* isChecked= */ true, false);
-  private static final Use ASKED = new Use("", false, /* isGuess= */ true);
+  private static final Dependency NGINX = new Dependency("nginx", false, false);
+  private static final Dependency HAPROXY = new Dependency("HAProxy", /* isChecked= */ true, false);
+  private static final Dependency ASKED = new Dependency("", false, /* isGuess= */ true);
 
   private final ReachabilityTracker reach = new ReachabilityTracker(new Random(1));
   private final Set<String> closed = new HashSet<>();
@@ -50,8 +50,8 @@ public class ReachabilityTrackerTest {
         tags.length == 0 ? new String[] {"svc=shop/web:80"} : tags);
   }
 
-  private void follow(Use use, Member... members) {
-    reach.follow(snapshot(members), Map.of("shop/web", use), now);
+  private void follow(Dependency use, Member... members) {
+    reach.updateTargets(snapshot(members), Map.of("shop/web", use), now);
   }
 
   /** Lets time pass, and returns the connections that were made. */
@@ -62,7 +62,7 @@ public class ReachabilityTrackerTest {
       for (Target target : reach.due(10, now)) {
         String node = target.instance().node();
         connections.add(node + ":" + target.instance().port());
-        reach.tried(target, closed.contains(node) ? "connection refused" : "", now);
+        reach.recordResult(target, closed.contains(node) ? "connection refused" : "", now);
       }
     }
     return List.copyOf(connections);
@@ -72,7 +72,7 @@ public class ReachabilityTrackerTest {
     return reach.uses(now).get(0);
   }
 
-  private List<Doubt> doubts(String node, int maxSeconds) {
+  private List<UnconfirmedTarget> doubts(String node, int maxSeconds) {
     return reach.doubts(instance -> instance.node().equals(node), maxSeconds * SECOND, now);
   }
 
@@ -106,7 +106,7 @@ public class ReachabilityTrackerTest {
     closed.add("web2");
     follow(NGINX, web(1), web(2));
     assertThat(run(9)).hasSize(5);
-    assertThat(use().isWell()).isTrue();
+    assertThat(use().reachesAll()).isTrue();
     assertThat(use().isInDoubt()).isTrue();
     assertThat(run(2)).containsExactly("web2:80");
     assertThat(use().unreached()).isEqualTo(Map.of("web2", Reason.of(Code.REFUSED)));
@@ -115,7 +115,7 @@ public class ReachabilityTrackerTest {
 
     closed.clear();
     assertThat(run(600)).containsExactly("web2:80");
-    assertThat(use().isWell()).isTrue();
+    assertThat(use().reachesAll()).isTrue();
     assertThat(use().isInDoubt()).isFalse();
   }
 
@@ -146,19 +146,19 @@ public class ReachabilityTrackerTest {
     follow(HAPROXY, web(1), web(2));
     List<String> unused = run(20);
     assertThat(use().isInDoubt()).isTrue();
-    assertThat(doubts("web2", 60)).singleElement().returns(false, Doubt::isFailure);
+    assertThat(doubts("web2", 60)).singleElement().returns(false, UnconfirmedTarget::isFailure);
     unused = run(10);
     assertThat(use()).isEqualTo(reached("HAProxy", 2));
     assertThat(doubts("web2", 60)).isEmpty();
 
     closed.add("web1"); // This happens long after the last connection.
-    reach.told(
+    reach.balancerFailures(
         List.of(new Unreached("shop/web", new TreeMap<>(Map.of("web1", "no answer")), false)), now);
     assertThat(use().unreached()).isEqualTo(Map.of("web1", Reason.other("no answer")));
     unused = run(30);
     assertThat(doubts("web1", 60))
         .containsExactly(
-            new Doubt("web1", "shop/web at 10.0.0.1:80: connection refused", 29, true));
+            new UnconfirmedTarget("web1", "shop/web at 10.0.0.1:80: connection refused", 29, true));
   }
 
   @Test
@@ -167,7 +167,7 @@ public class ReachabilityTrackerTest {
     List<String> unused = run(60);
     assertThat(doubts("web1", 120)).isEmpty();
     assertThat(doubts("web1", 5))
-        .containsExactly(new Doubt("web1", "shop/web at 10.0.0.1:80: connecting", 0, false));
+        .containsExactly(new UnconfirmedTarget("web1", "shop/web at 10.0.0.1:80: connecting", 0, false));
     assertThat(run(2)).containsExactly("web1:80");
     assertThat(doubts("web1", 5)).isEmpty();
   }
@@ -180,9 +180,9 @@ public class ReachabilityTrackerTest {
     follow(NGINX, web(1));
     unused = run(20);
     follow(NGINX, web(1), web(2));
-    assertThat(use().isWell()).as("it may work now").isTrue();
+    assertThat(use().reachesAll()).as("it may work now").isTrue();
     unused = run(1);
-    assertThat(doubts("web2", 5)).singleElement().returns(120L, Doubt::seconds);
+    assertThat(doubts("web2", 5)).singleElement().returns(120L, UnconfirmedTarget::seconds);
   }
 
   @Test
@@ -190,12 +190,12 @@ public class ReachabilityTrackerTest {
     closed.addAll(List.of("web1", "web2"));
     follow(ASKED, web(1), web(2));
     List<String> unused = run(20);
-    assertThat(use().isGuess()).isTrue();
+    assertThat(use().isInferred()).isTrue();
     assertThat(doubts("web1", 5)).isEmpty();
     closed.remove("web2");
     unused = run(20);
-    assertThat(use().isGuess()).isFalse();
-    assertThat(doubts("web1", 60)).singleElement().returns(true, Doubt::isFailure);
+    assertThat(use().isInferred()).isFalse();
+    assertThat(doubts("web1", 60)).singleElement().returns(true, UnconfirmedTarget::isFailure);
   }
 
   @Test
@@ -216,9 +216,9 @@ public class ReachabilityTrackerTest {
     List<String> unused = run(60);
     closed.add("web2");
     assertThat(run(60)).isEmpty();
-    assertThat(reach.prove("admin1", SECOND, now)).isTrue();
+    assertThat(reach.scheduleRechecks("admin1", SECOND, now)).isTrue();
     assertThat(run(1)).containsExactlyInAnyOrder("web1:80", "web2:80");
-    assertThat(reach.prove("admin1", 2 * SECOND, now)).isFalse();
+    assertThat(reach.scheduleRechecks("admin1", 2 * SECOND, now)).isFalse();
     assertThat(use().isInDoubt()).isTrue();
   }
 
@@ -226,10 +226,10 @@ public class ReachabilityTrackerTest {
   void provesFiftyOfManyInstancesAndFirstThoseOfTheAsker() {
     follow(NGINX, IntStream.rangeClosed(1, 200).mapToObj(i -> web(i)).toArray(Member[]::new));
     List<String> unused = run(60);
-    assertThat(reach.prove("web150", SECOND, now)).isTrue();
+    assertThat(reach.scheduleRechecks("web150", SECOND, now)).isTrue();
     assertThat(run(10)).hasSize(50).contains("web150:80");
-    assertThat(reach.prove("web150", 11 * SECOND, now)).as("its next question").isFalse();
-    assertThat(reach.prove("admin1", 11 * SECOND, now)).as("another asker").isTrue();
+    assertThat(reach.scheduleRechecks("web150", 11 * SECOND, now)).as("its next question").isFalse();
+    assertThat(reach.scheduleRechecks("admin1", 11 * SECOND, now)).as("another asker").isTrue();
   }
 
   private static ConsumerReport reached(String program, int instances) {

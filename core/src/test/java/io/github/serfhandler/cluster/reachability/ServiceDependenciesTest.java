@@ -5,7 +5,7 @@ import static io.github.serfhandler.client.MemberStatus.ALIVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Snapshot;
-import io.github.serfhandler.cluster.reachability.ServiceDependencies.Use;
+import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.haproxy.HaproxyRenderer;
 import io.github.serfhandler.haproxy.HaproxySettings;
@@ -35,15 +35,15 @@ class ServiceDependenciesTest {
   @TempDir Path folder;
   private final ServiceDependencies services = new ServiceDependencies();
 
-  private Map<String, Use> with(Optional<List<ServiceName>> named, Renderer renderer) {
+  private Map<String, Dependency> with(Optional<List<ServiceName>> named, Renderer renderer) {
     services.configure(named, List.of(FileSpec.of(folder.resolve("file"), renderer).build()));
-    return services.in(SNAPSHOT.view(), 0);
+    return services.dependenciesIn(SNAPSHOT.view(), 0);
   }
 
   @Test
   void aLoadBalancerUsesWhatItNamesOrElseAll() {
     assertThat(with(Optional.empty(), new NginxRenderer().with(Set.of(WEB))))
-        .isEqualTo(Map.of("shop/web", new Use("nginx", false, false)));
+        .isEqualTo(Map.of("shop/web", new Dependency("nginx", false, false)));
     assertThat(with(Optional.empty(), new HaproxyRenderer(HaproxySettings.builder().build())))
         .containsOnlyKeys("shop/web", "shop/db");
     assertThat(with(Optional.empty(), new NginxRenderer("blog"))).isEmpty();
@@ -61,18 +61,18 @@ class ServiceDependenciesTest {
 
   @Test
   void whatProgramsAskForIsAGuessForAnHour() {
-    assertThat(services.isPossible()).isFalse();
-    assertThat(services.asked("shop/db")).isTrue();
-    assertThat(services.in(SNAPSHOT.view(), 0))
-        .isEqualTo(Map.of("shop/db", new Use("", false, true)));
-    assertThat(services.in(SNAPSHOT.view(), Duration.ofMinutes(61).toNanos())).isEmpty();
+    assertThat(services.mayHaveDependencies()).isFalse();
+    assertThat(services.recordLookup("shop/db")).isTrue();
+    assertThat(services.dependenciesIn(SNAPSHOT.view(), 0))
+        .isEqualTo(Map.of("shop/db", new Dependency("", false, true)));
+    assertThat(services.dependenciesIn(SNAPSHOT.view(), Duration.ofMinutes(61).toNanos())).isEmpty();
   }
 
   @Test
   void theSettingsDecideIfTheyNameTheServices() {
-    assertThat(services.asked("shop/db")).isTrue();
+    assertThat(services.recordLookup("shop/db")).isTrue();
     assertThat(with(Optional.of(List.of(WEB)), new EnvRenderer()))
-        .isEqualTo(Map.of("shop/web", new Use("", false, false)));
+        .isEqualTo(Map.of("shop/web", new Dependency("", false, false)));
     assertThat(with(Optional.of(List.of()), new NginxRenderer())).isEmpty();
   }
 }

@@ -2,7 +2,7 @@ package io.github.serfhandler.cluster.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.cluster.rollout.BatchPlanner.Place;
+import io.github.serfhandler.cluster.rollout.BatchPlanner.NodePosition;
 import io.github.serfhandler.config.Key;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Test;
 class BatchPlannerTest {
   private static final Key KEY = new Key("shop", "db");
 
-  private static Place place(int number, String... services) {
+  private static NodePosition place(int number, String... services) {
     String node = "web" + number;
-    return new Place(node, Window.position(node, KEY, true), List.of(services), List.of());
+    return new NodePosition(node, Window.position(node, KEY, true), List.of(services), List.of());
   }
 
-  private static List<List<Place>> turns(List<Place> places) {
-    List<List<Place>> all = new ArrayList<>();
+  private static List<List<NodePosition>> turns(List<NodePosition> places) {
+    List<List<NodePosition>> all = new ArrayList<>();
     BatchPlanner turns = new BatchPlanner(places);
     for (int done = 0; done < places.size(); done += all.get(all.size() - 1).size()) {
       all.add(turns.next(places.subList(done, places.size()), done));
@@ -38,19 +38,19 @@ class BatchPlannerTest {
 
   @Test
   void aTurnAtMostDoublesAndStopsAtAQuarter() {
-    List<Place> places = IntStream.range(0, 20).mapToObj(i -> place(i, "web")).toList();
+    List<NodePosition> places = IntStream.range(0, 20).mapToObj(i -> place(i, "web")).toList();
     assertThat(turns(places)).extracting(List::size).containsExactly(1, 2, 4, 5, 5, 3);
   }
 
   @Test
   void nodesWithoutServicesOnlyDouble() {
-    List<Place> places = IntStream.range(0, 20).mapToObj(i -> place(i)).toList();
+    List<NodePosition> places = IntStream.range(0, 20).mapToObj(i -> place(i)).toList();
     assertThat(turns(places)).extracting(List::size).containsExactly(1, 2, 4, 8, 5);
   }
 
   @Test
   void aNodeWithManyInstancesComesAlone() {
-    List<Place> places = List.of(place(1, "web"), place(2, "web", "web"), place(3, "web"));
+    List<NodePosition> places = List.of(place(1, "web"), place(2, "web", "web"), place(3, "web"));
     assertThat(turns(places)).extracting(List::size).containsExactly(1, 1, 1);
   }
 
@@ -60,7 +60,7 @@ class BatchPlannerTest {
       @ForAll @IntRange(min = 1, max = 60) int nodes,
       @ForAll @IntRange(min = 1, max = 12) int services) {
     Random random = new Random(seed);
-    List<Place> places = new ArrayList<>();
+    List<NodePosition> places = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       String[] own = new String[random.nextInt(4)];
       for (int s = 0; s < own.length; s++) {
@@ -70,10 +70,10 @@ class BatchPlannerTest {
     }
     // All nodes compute the same order, however they learned of the others.
     Collections.shuffle(places, random);
-    places.sort(Comparator.comparing(Place::position));
+    places.sort(Comparator.comparing(NodePosition::position));
     Map<String, Integer> all = instances(places);
     int before = 0;
-    for (List<Place> turn : turns(places)) {
+    for (List<NodePosition> turn : turns(places)) {
       assertThat(turn.size()).isBetween(1, before + 1);
       before += turn.size();
       instances(turn)
@@ -88,7 +88,7 @@ class BatchPlannerTest {
     assertThat(before).isEqualTo(nodes);
   }
 
-  private static Map<String, Integer> instances(List<Place> places) {
+  private static Map<String, Integer> instances(List<NodePosition> places) {
     Map<String, Integer> instances = new HashMap<>();
     places.forEach(p -> p.services().forEach(service -> instances.merge(service, 1, Integer::sum)));
     return instances;

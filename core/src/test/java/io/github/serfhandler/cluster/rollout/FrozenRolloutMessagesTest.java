@@ -52,14 +52,14 @@ class FrozenRolloutMessagesTest {
     assertThat(canary.timeout()).isEqualTo(Duration.ofMinutes(2));
     assertThat(
             Stream.of("m1", "m2", "m3")
-                .filter(node -> canary.window().lendsTo(Window.position(node, LIMITS, true))))
+                .filter(node -> canary.window().stagesOn(Window.position(node, LIMITS, true))))
         .containsExactly("m2");
   }
 
   @Test
   void readsARollbackALongContentAndSeveralKeys() {
-    assertThat(query(" 0\"").window().isReturn()).isTrue();
-    assertThat(query("\"long\"").isOffered()).isTrue();
+    assertThat(query(" 0\"").window().isRollback()).isTrue();
+    assertThat(query("\"long\"").mustFetchContent()).isTrue();
     assertThat(query("\"+\"").parts())
         .extracting(part -> part.key().name())
         .containsExactly("set-a", "set-b");

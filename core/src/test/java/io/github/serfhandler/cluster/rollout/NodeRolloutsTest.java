@@ -158,8 +158,8 @@ class NodeRolloutsTest {
 
   @Test
   void usesAVersionAndSaysWhetherItWorks() throws Exception {
-    assertThat(send(2, Window.QUESTION).state()).isEqualTo(State.READY);
-    assertThat(send(2, Window.QUESTION).usesKey()).isTrue();
+    assertThat(send(2, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
+    assertThat(send(2, Window.STATUS_REQUEST).usesKey()).isTrue();
     assertShows(1);
     assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
     assertShows(2);
@@ -172,7 +172,7 @@ class NodeRolloutsTest {
     assertThat(send(2, ALL).seconds()).isEqualTo(5);
     replica.apply(update(2), "event");
     node.step();
-    assertThat(node.lent()).isEmpty();
+    assertThat(node.staged()).isEmpty();
     assertThat(send(2, ALL).reason()).isEqualTo("somebody has published version 2 by now");
     assertShows(2);
   }
@@ -202,8 +202,8 @@ class NodeRolloutsTest {
     replica.apply(Update.of(web, 1, JsonObject.EMPTY), "event");
     Update other = Update.of(web, 2, JsonObject.builder().put("a", 1).build());
     List<Update> both = List.of(update(2), other);
-    assertThat(sendJointly(both, Window.QUESTION).state()).isEqualTo(State.READY);
-    assertThat(sendJointly(both, Window.QUESTION).state()).as("asked again").isEqualTo(State.READY);
+    assertThat(sendJointly(both, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
+    assertThat(sendJointly(both, Window.STATUS_REQUEST).state()).as("asked again").isEqualTo(State.READY);
     assertThat(sendJointly(both, ALL).state()).isEqualTo(State.LENT);
     assertShows(2);
     assertThat(web.file(folder)).hasBinaryContent(other.fileBytes());
@@ -214,8 +214,8 @@ class NodeRolloutsTest {
     assertThat(sendJointly(both, ALL).seconds()).isEqualTo(5);
     Update third = Update.of(new Key("shop", "new"), 2, JsonObject.EMPTY);
     List<Update> more = List.of(update(2), other, third);
-    assertThat(sendJointly(more, Window.QUESTION).hasPart()).isTrue();
-    assertThat(sendJointly(both, Window.QUESTION).hasPart()).isFalse();
+    assertThat(sendJointly(more, Window.STATUS_REQUEST).isPartlyStaged()).isTrue();
+    assertThat(sendJointly(both, Window.STATUS_REQUEST).isPartlyStaged()).isFalse();
     report(HealthStatus.CRITICAL);
     node.step();
     BatchResponse answer = sendJointly(both, NOBODY);
@@ -275,7 +275,7 @@ class NodeRolloutsTest {
             query.version(),
             query.content(),
             window,
-            query.turn(),
+            query.batch(),
             query.from(),
             query.publisher(),
             query.timeout(),
@@ -302,7 +302,7 @@ class NodeRolloutsTest {
 
   @Test
   void knowsWhatIsOnItsWayUntilItIsPublished() throws Exception {
-    sendProgress(2, Window.QUESTION, 0);
+    sendProgress(2, Window.STATUS_REQUEST, 0);
     assertThat(node.progress()).isEmpty();
     sendProgress(2, OTHERS, 7);
     assertThat(node.progress())
@@ -327,13 +327,13 @@ class NodeRolloutsTest {
    */
   @Test
   void oneKeyOfAProductWaitsForAnother() throws Exception {
-    BatchQuery query = query(1, Window.QUESTION);
+    BatchQuery query = query(1, Window.STATUS_REQUEST);
     BatchQuery other =
         new BatchQuery(
             new Key("shop", "other"),
             query.version(),
             query.content(),
-            Window.QUESTION,
+            Window.STATUS_REQUEST,
             1,
             "db2",
             "b",
@@ -357,7 +357,7 @@ class NodeRolloutsTest {
             update.key(),
             update.version(),
             update.content(),
-            Window.QUESTION,
+            Window.STATUS_REQUEST,
             0,
             "db1",
             name,
@@ -390,12 +390,12 @@ class NodeRolloutsTest {
   @Test
   void aNodeWithABrokenServiceComesLastAndSaysSo() throws Exception {
     report(HealthStatus.CRITICAL);
-    assertThat(send(2, Window.QUESTION).usesKey()).isFalse();
+    assertThat(send(2, Window.STATUS_REQUEST).usesKey()).isFalse();
     send(2, ALL);
     node.step();
     BatchResponse answer = send(2, ALL);
     assertThat(answer.state()).isEqualTo(State.LENT);
-    assertThat(answer.worksFor(0)).isTrue();
+    assertThat(answer.isHealthyFor(0)).isTrue();
     assertThat(answer.reason()).isEqualTo("shop/web:8080 is critical, as before");
     report(HealthStatus.PASSING); // The new version has fixed the service.
     node.step();
@@ -468,7 +468,7 @@ class NodeRolloutsTest {
       assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
       node.step();
     }
-    assertThat(send(2, ALL).worksFor(60)).isTrue();
+    assertThat(send(2, ALL).isHealthyFor(60)).isTrue();
     assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 is critical, as before");
   }
 
@@ -490,14 +490,14 @@ class NodeRolloutsTest {
       open(Trust.EVERYONE);
     }
     node.step();
-    assertThat(send(2, NOBODY).worksFor(0)).isFalse();
-    assertThat(send(3, Window.QUESTION).state()).isEqualTo(State.BUSY);
+    assertThat(send(2, NOBODY).isHealthyFor(0)).isFalse();
+    assertThat(send(3, Window.STATUS_REQUEST).state()).isEqualTo(State.BUSY);
     assertThat(ask("other")).isEqualTo(State.BUSY);
     clock.advance(Duration.ofSeconds(1));
     report(HealthStatus.PASSING);
     node.step();
-    assertThat(send(2, NOBODY).worksFor(0)).isTrue();
-    assertThat(send(3, Window.QUESTION).state()).isEqualTo(State.READY);
+    assertThat(send(2, NOBODY).isHealthyFor(0)).isTrue();
+    assertThat(send(3, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
   }
 
   /**
@@ -513,7 +513,7 @@ class NodeRolloutsTest {
     node.step();
     clock.advance(Duration.ofMinutes(2));
     node.step();
-    assertThat(send(3, Window.QUESTION).state()).isEqualTo(State.READY);
+    assertThat(send(3, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
   }
 
   /**
@@ -529,7 +529,7 @@ class NodeRolloutsTest {
 
   @Test
   void rejectsWhatItsRulesReject() throws Exception {
-    assertThat(send(13, Window.QUESTION).reason()).isEqualTo("/port: type");
+    assertThat(send(13, Window.STATUS_REQUEST).reason()).isEqualTo("/port: type");
     assertThat(send(13, ALL).state()).isEqualTo(State.REJECTED);
     assertShows(1);
   }
@@ -551,7 +551,7 @@ class NodeRolloutsTest {
     open(Trust.EVERYONE);
     node.step();
     assertShows(2);
-    assertThat(node.lent()).containsKey(KEY);
+    assertThat(node.staged()).containsKey(KEY);
     clock.advance(Duration.ofSeconds(20));
     node.step();
     assertShows(1);
@@ -567,9 +567,9 @@ class NodeRolloutsTest {
     PublicKey trusted = pair.publicKey();
     node.close();
     open(Trust.of(List.of(trusted)));
-    BatchQuery question = query(2, Window.QUESTION);
+    BatchQuery question = query(2, Window.STATUS_REQUEST);
     Optional<String> signature =
-        Optional.of(signer.signTurn(KEY, question.version(), question.signedText()));
+        Optional.of(signer.signBatch(KEY, question.version(), question.signedText()));
     assertThat(BatchResponse.parse(node.answer(question.payload(signature), "web1")).state())
         .isEqualTo(State.READY);
     assertThatThrownBy(() -> node.answer(query(2, ALL).payload(signature), "web1"))
@@ -582,7 +582,7 @@ class NodeRolloutsTest {
     // The node must first learn which versions were rolled back.
     BatchQuery lend = query(2, ALL);
     byte[] signed =
-        lend.payload(Optional.of(signer.signTurn(KEY, lend.version(), lend.signedText())));
+        lend.payload(Optional.of(signer.signBatch(KEY, lend.version(), lend.signedText())));
     assertThat(BatchResponse.parse(node.answer(signed, "web1")).state()).isEqualTo(State.FETCHING);
     assertShows(1);
     clock.advance(Duration.ofSeconds(10));
@@ -596,7 +596,7 @@ class NodeRolloutsTest {
   @Test
   void takesNothingThatWasTakenBackFromAllNodes() throws Exception {
     replica.apply(RolloutEnd.of(KEY, update(2).version()), "event");
-    assertThat(send(2, Window.QUESTION).state()).isEqualTo(State.RETURNED);
+    assertThat(send(2, Window.STATUS_REQUEST).state()).isEqualTo(State.RETURNED);
     assertThat(send(2, ALL).state()).isEqualTo(State.RETURNED);
     assertShows(1);
     assertThat(RolloutEnd.above(replica.store(), update(2)).version()).isEqualTo(at(3));
@@ -607,7 +607,7 @@ class NodeRolloutsTest {
     for (int i = 0; i < 3; i++) { // Replayed messages do not make the node keep the version.
       clock.advance(Duration.ofSeconds(40));
       assertThat(send(3, ALL)).isNotNull();
-      assertThat(send(3, Window.QUESTION)).isNotNull();
+      assertThat(send(3, Window.STATUS_REQUEST)).isNotNull();
     }
     node.step();
     assertShows(1);
@@ -669,7 +669,7 @@ class NodeRolloutsTest {
 
   @Test
   void fetchesAContentThatIsTooLongForAMessage() throws Exception {
-    assertThatThrownBy(() -> offer(2, Window.QUESTION))
+    assertThatThrownBy(() -> offer(2, Window.STATUS_REQUEST))
         .isInstanceOf(RejectedException.class)
         .hasMessageContaining("peer.secret_file");
     List<Consumer<String>> problems = new ArrayList<>();
@@ -682,14 +682,14 @@ class NodeRolloutsTest {
             return problems.add(problem);
           }
         });
-    assertThat(offer(2, Window.QUESTION))
+    assertThat(offer(2, Window.STATUS_REQUEST))
         .isEqualTo(new BatchResponse(State.FETCHING, true, 0, -1, "no reply from db1 yet"));
     problems.get(0).accept("connection refused");
     assertThat(offer(2, ALL).reason()).isEqualTo("connection refused");
     assertShows(1);
 
     replica.store().offer(update(2));
-    assertThat(offer(2, Window.QUESTION).state()).isEqualTo(State.READY);
+    assertThat(offer(2, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
     assertThat(offer(2, ALL).state()).isEqualTo(State.LENT);
     assertShows(2);
     assertThat(problems).hasSize(2);

@@ -27,18 +27,18 @@ class RolloutParticipantTest {
   }
 
   private Action hear(Version version, Window window, String publisher, long now) {
-    return node.heard(query(version, window, publisher), OLD, "0web1", "", now);
+    return node.onQuery(query(version, window, publisher), OLD, "0web1", "", now);
   }
 
   private BatchResponse answer(Version version, String publisher, long now) {
-    BatchResponse answer = node.answer(query(version, Window.QUESTION, publisher), OLD, now);
+    BatchResponse answer = node.answer(query(version, Window.STATUS_REQUEST, publisher), OLD, now);
     assertThat(answer).isNotNull();
     return answer;
   }
 
   private void take(long now) {
     assertThat(hear(NEW, ALL, "a", now)).isEqualTo(Action.TAKE);
-    node.taken(query(NEW, ALL, "a"), /* joint= */ false, now);
+    node.onStaged(query(NEW, ALL, "a"), /* joint= */ false, now);
   }
 
   private void work(long now) {
@@ -47,7 +47,7 @@ class RolloutParticipantTest {
 
   @Test
   void aQuestionChangesNothing() {
-    assertThat(hear(NEW, Window.QUESTION, "a", 0)).isEqualTo(Action.NONE);
+    assertThat(hear(NEW, Window.STATUS_REQUEST, "a", 0)).isEqualTo(Action.NONE);
     assertThat(answer(NEW, "a", 0).state()).isEqualTo(State.READY);
     node.rejected("/port: type");
     assertThat(hear(NEW, ALL, "a", 0)).isEqualTo(Action.NONE);
@@ -56,11 +56,11 @@ class RolloutParticipantTest {
 
   @Test
   void checksAVersionAgainForAnotherPublisher() {
-    assertThat(node.heard(query(NEW, ALL, "a"), OLD, "0web1", "/port: type", 0))
+    assertThat(node.onQuery(query(NEW, ALL, "a"), OLD, "0web1", "/port: type", 0))
         .isEqualTo(Action.NONE);
     assertThat(answer(NEW, "a", 0).state()).isEqualTo(State.REJECTED);
     assertThat(hear(NEW, ALL, "a", 0)).isEqualTo(Action.NONE);
-    assertThat(node.needsContent(query(NEW, Window.QUESTION, "b"), OLD)).isTrue();
+    assertThat(node.needsContent(query(NEW, Window.STATUS_REQUEST, "b"), OLD)).isTrue();
     assertThat(hear(NEW, ALL, "b", 0)).isEqualTo(Action.TAKE);
   }
 
@@ -68,11 +68,11 @@ class RolloutParticipantTest {
   void remembersWhatDidNotWork() {
     take(0);
     assertThat(node.observe(Effects.FAILED, "it is critical", SECOND)).isEqualTo(Action.GIVE_BACK);
-    node.gaveBack(SECOND);
+    node.onRolledBack(SECOND);
     RolloutParticipant restarted = new RolloutParticipant();
-    restarted.restore(Objects.requireNonNull(node.lent()), 0, 2 * SECOND);
-    BatchQuery again = query(SimulatedRollout.version(14, "new"), Window.QUESTION, "b");
-    assertThat(restarted.heard(again, OLD, "0web1", "", 2 * SECOND)).isEqualTo(Action.NONE);
+    restarted.restore(Objects.requireNonNull(node.stagedVersion()), 0, 2 * SECOND);
+    BatchQuery again = query(SimulatedRollout.version(14, "new"), Window.STATUS_REQUEST, "b");
+    assertThat(restarted.onQuery(again, OLD, "0web1", "", 2 * SECOND)).isEqualTo(Action.NONE);
     BatchResponse answer = Objects.requireNonNull(restarted.answer(again, OLD, 2 * SECOND));
     assertThat(answer.state()).isEqualTo(State.READY);
     assertThat(answer.isFaulty()).isTrue();
@@ -96,7 +96,7 @@ class RolloutParticipantTest {
     work(SECOND);
     assertThat(node.observe(Effects.FAILED, "it is critical", 2 * SECOND))
         .isEqualTo(Action.GIVE_BACK);
-    node.gaveBack(2 * SECOND);
+    node.onRolledBack(2 * SECOND);
     assertThat(answer(NEW, "a", SECOND).state()).isEqualTo(State.RETURNED);
     assertThat(answer(NEW, "a", SECOND).reason()).isEqualTo("it is critical");
   }
@@ -109,7 +109,7 @@ class RolloutParticipantTest {
     take(0);
     BatchQuery changed =
         new BatchQuery(KEY, NEW, Optional.empty(), ALL, 3, "db1", "a", Duration.ZERO, 0, 0);
-    assertThat(node.heard(changed, OLD, "0web1", "", SECOND)).isEqualTo(Action.NONE);
+    assertThat(node.onQuery(changed, OLD, "0web1", "", SECOND)).isEqualTo(Action.NONE);
     assertThat(node.observe(Effects.PENDING, "starting", 59 * SECOND)).isEqualTo(Action.NONE);
   }
 
@@ -132,8 +132,8 @@ class RolloutParticipantTest {
             Duration.ofMinutes(1),
             0,
             0);
-    assertThat(node.heard(old, OLD, "0web1", "", 100 * SECOND)).isEqualTo(Action.NONE);
-    assertThat(node.isLent()).isTrue();
+    assertThat(node.onQuery(old, OLD, "0web1", "", 100 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(node.isStaged()).isTrue();
     assertThat(node.remaining(100 * SECOND)).isEqualTo(260 * SECOND);
     Action ended = hear(Version.ofDeletion(13), NOBODY, "b", 100 * SECOND);
     assertThat(ended).isEqualTo(Action.GIVE_BACK);
@@ -152,7 +152,7 @@ class RolloutParticipantTest {
     work(SECOND);
     assertThat(node.due(359 * SECOND)).isEqualTo(Action.NONE);
     assertThat(node.due(360 * SECOND)).isEqualTo(Action.GIVE_BACK);
-    node.gaveBack(360 * SECOND);
+    node.onRolledBack(360 * SECOND);
     assertThat(answer(NEW, "b", 360 * SECOND).reason())
         .isEqualTo("no word from the publisher for 2 minutes");
   }
@@ -161,13 +161,13 @@ class RolloutParticipantTest {
   void neverTakesANumberTwice() {
     take(0);
     assertThat(hear(NEW, NOBODY, "a", SECOND)).isEqualTo(Action.GIVE_BACK);
-    node.gaveBack(SECOND);
+    node.onRolledBack(SECOND);
     assertThat(hear(NEW, ALL, "a", SECOND)).isEqualTo(Action.NONE);
     Version same = SimulatedRollout.version(13, "another");
     assertThat(hear(same, ALL, "a", SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(same, "a", SECOND).state()).isEqualTo(State.RETURNED);
     Version next = SimulatedRollout.version(14, "new");
-    assertThat(hear(next, Window.QUESTION, "a", SECOND)).isEqualTo(Action.NONE);
+    assertThat(hear(next, Window.STATUS_REQUEST, "a", SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(next, "a", SECOND).state()).isEqualTo(State.READY);
     assertThat(hear(NEW, ALL, "a", SECOND)).isEqualTo(Action.NONE);
     assertThat(hear(next, ALL, "a", SECOND)).isEqualTo(Action.TAKE);
@@ -181,12 +181,12 @@ class RolloutParticipantTest {
     assertThat(answer(other, "b", SECOND).reason())
         .isEqualTo(
             "version 13 is on its way, from db1; wait for it, or end it: serf-handler config rollback shop db");
-    assertThat(hear(NEW, Window.QUESTION, "b", SECOND)).isEqualTo(Action.NONE);
+    assertThat(hear(NEW, Window.STATUS_REQUEST, "b", SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(NEW, "b", SECOND).state()).isEqualTo(State.BUSY);
-    assertThat(hear(NEW, Window.QUESTION, "b", 11 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(hear(NEW, Window.STATUS_REQUEST, "b", 11 * SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(NEW, "b", 11 * SECOND).state()).isEqualTo(State.LENT);
     Version any = Version.ofDeletion(13);
-    assertThat(hear(any, Window.QUESTION, "c", 12 * SECOND)).isEqualTo(Action.NONE);
+    assertThat(hear(any, Window.STATUS_REQUEST, "c", 12 * SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(any, "c", 12 * SECOND).state()).isEqualTo(State.BUSY);
     assertThat(hear(any, NOBODY, "c", 12 * SECOND)).isEqualTo(Action.GIVE_BACK);
   }
@@ -195,15 +195,15 @@ class RolloutParticipantTest {
   void aPublicationEndsIt() {
     take(0);
     node.published(NEW);
-    assertThat(node.isLent()).isFalse();
-    assertThat(node.heard(query(NEW, NOBODY, "a"), NEW, "0web1", "", 0)).isEqualTo(Action.NONE);
+    assertThat(node.isStaged()).isFalse();
+    assertThat(node.onQuery(query(NEW, NOBODY, "a"), NEW, "0web1", "", 0)).isEqualTo(Action.NONE);
   }
 
   @Test
   void aRestartedProcessGoesOn() {
     take(0);
     RolloutParticipant next = new RolloutParticipant();
-    next.restore(Objects.requireNonNull(node.lent()), 0, 100 * SECOND);
+    next.restore(Objects.requireNonNull(node.stagedVersion()), 0, 100 * SECOND);
     assertThat(next.due(119 * SECOND)).isEqualTo(Action.NONE);
     assertThat(next.due(120 * SECOND)).isEqualTo(Action.GIVE_BACK);
   }

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.CheckProfile;
 import io.github.serfhandler.catalog.InstanceMetadata;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
-import io.github.serfhandler.cluster.rollout.Rollout.End;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
+import io.github.serfhandler.cluster.rollout.Rollout.FailureKind;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
@@ -96,10 +96,10 @@ class RolloutQueueTest {
     }
 
     @Override
-    public void ended(Update update, End how, String reason) {
+    public void ended(Update update, FailureKind how, String reason) {
       results.add(how + " " + reason);
-      if (how != End.FAILED) {
-        fleet.at(fleet.now + (how == End.BUSY ? 20 : 60) * SECOND, () -> finds(update, false));
+      if (how != FailureKind.FAILED) {
+        fleet.at(fleet.now + (how == FailureKind.BUSY ? 20 : 60) * SECOND, () -> finds(update, false));
       }
     }
   }
@@ -128,10 +128,10 @@ class RolloutQueueTest {
   /**
    * Makes all nodes respond to reachability queries. Only node0 reports these doubts.
    */
-  private void usersSay(Follower leader, Function<String, List<Doubt>> doubts) {
+  private void usersSay(Follower leader, Function<String, List<UnconfirmedTarget>> doubts) {
     leader.host.users =
         query -> {
-          Map<String, List<Doubt>> answers = new HashMap<>();
+          Map<String, List<UnconfirmedTarget>> answers = new HashMap<>();
           fleet.nodes.forEach(node -> answers.put(node.name, List.of()));
           answers.put(
               "node0",
@@ -148,7 +148,7 @@ class RolloutQueueTest {
         web1,
         node -> {
           long seconds = (fleet.now - since.computeIfAbsent(node, first -> fleet.now)) / SECOND;
-          return List.of(new Doubt(node, "shop/web: no answer", seconds, seconds >= 20));
+          return List.of(new UnconfirmedTarget(node, "shop/web: no answer", seconds, seconds >= 20));
         });
     web1.finds("new");
     runFor(120);
@@ -164,7 +164,7 @@ class RolloutQueueTest {
   void addsWhatUsersSayToTheFailureOfANode() throws Exception {
     fleet.bad = node -> true;
     Follower web1 = new Follower("web1");
-    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: no answer", 8, false)));
+    usersSay(web1, node -> List.of(new UnconfirmedTarget(node, "shop/web: no answer", 8, false)));
     web1.finds("new");
     runFor(300);
     assertThat(web1.results)
@@ -176,7 +176,7 @@ class RolloutQueueTest {
   @Test
   void endsWhenAUserStaysInDoubt() throws Exception {
     Follower web1 = new Follower("web1");
-    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: connecting", 0, false)));
+    usersSay(web1, node -> List.of(new UnconfirmedTarget(node, "shop/web: connecting", 0, false)));
     web1.finds("new");
     runFor(150);
     assertThat(web1.results).singleElement().asString().startsWith("FAILED");
@@ -186,7 +186,7 @@ class RolloutQueueTest {
   @Test
   void doesNotBlameAVersionForWhatUsersDidNotReachBefore() throws Exception {
     Follower web1 = new Follower("web1");
-    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: no answer", 3600, true)));
+    usersSay(web1, node -> List.of(new UnconfirmedTarget(node, "shop/web: no answer", 3600, true)));
     web1.finds("new");
     runFor(150);
     assertThat(web1.results).containsExactly("published 13");
@@ -218,7 +218,7 @@ class RolloutQueueTest {
   void believesAUserThatSeemsToHaveOnlySerf() throws Exception {
     Follower web1 = new Follower("web1");
     web1.host.serfOnly.add("node0");
-    usersSay(web1, node -> List.of(new Doubt(node, "shop/web: connecting", 0, false)));
+    usersSay(web1, node -> List.of(new UnconfirmedTarget(node, "shop/web: connecting", 0, false)));
     web1.finds("new");
     runFor(150);
     assertThat(web1.results).singleElement().asString().startsWith("FAILED");

@@ -3,7 +3,7 @@ package io.github.serfhandler.cluster.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
-import io.github.serfhandler.cluster.rollout.Rollout.End;
+import io.github.serfhandler.cluster.rollout.Rollout.FailureKind;
 import io.github.serfhandler.cluster.rollout.Rollout.Kind;
 import io.github.serfhandler.cluster.rollout.Rollout.Member;
 import io.github.serfhandler.cluster.rollout.Rollout.Step;
@@ -44,7 +44,7 @@ class RolloutTest {
     while (rollout.failure().isEmpty() && time.toMinutes() < 10) {
       Step step = rollout.step(time.toNanos());
       assertThat(step.kind()).isNotEqualTo(Kind.PUBLISH);
-      hasBegun |= step.turn() > 0;
+      hasBegun |= step.batch() > 0;
       BatchResponse works = new BatchResponse(State.LENT, true, 1, time.toSeconds(), "");
       rollout.answered("web3", hasBegun ? works : READY, time.toNanos());
       rollout.answered(loser, hasBegun ? FETCHING : accepted, time.toNanos());
@@ -57,7 +57,7 @@ class RolloutTest {
   @Test
   void startsOnlyWhenAllNodesHaveTheContent() {
     assertThat(secondsUntilItFails("web2", FETCHING)).isBetween(10L, 20L);
-    assertThat(rollout.turns()).isEmpty();
+    assertThat(rollout.batches()).isEmpty();
   }
 
   @ParameterizedTest
@@ -81,11 +81,11 @@ class RolloutTest {
       one.serfOnly(hasOnlySerf ? Set.of("db" + silent) : Set.of());
       for (int now = 0; now < 100 && one.step(now).kind() == Kind.ASK; now++) {
         for (String node : nodes.subList(0, 3)) {
-          boolean hasIt = one.having().contains(node);
+          boolean hasIt = one.stagedNodes().contains(node);
           one.answered(node, hasIt ? new BatchResponse(State.LENT, true, 1, 1, "") : READY, now);
         }
       }
-      assertThat(one.turns()).hasSize(one.planned());
+      assertThat(one.batches()).hasSize(one.planned());
       counts.add(one.planned());
     }
     assertThat(counts).isEqualTo(hasOnlySerf ? Set.of(2) : Set.of(2, 3));
@@ -102,15 +102,15 @@ class RolloutTest {
             new Member("web3", true, List.of(), List.of()),
             new Member("web4", true, List.of(), List.of())),
         0);
-    assertThat(rollout.step(0).window()).isEqualTo(Window.QUESTION);
+    assertThat(rollout.step(0).window()).isEqualTo(Window.STATUS_REQUEST);
     rollout.answered("web3", part, 1);
     rollout.answered("web4", READY, 1);
     Step step = rollout.step(2);
-    assertThat(step.window().isReturn()).isTrue();
+    assertThat(step.window().isRollback()).isTrue();
     assertThat(step.expected()).containsExactly("web3");
     rollout.answered("web3", new BatchResponse(State.RETURNED, true, 0, 0, ""), 3);
     assertThat(rollout.step(4).kind()).isEqualTo(Kind.END);
-    assertThat(rollout.end()).hasValue(End.BUSY); // BUSY makes the publisher retry soon.
+    assertThat(rollout.end()).hasValue(FailureKind.BUSY); // BUSY makes the publisher retry soon.
   }
 
   @Test
@@ -120,11 +120,11 @@ class RolloutTest {
             new Member("web3", true, List.of(), List.of()),
             new Member("web4", true, List.of(), List.of()));
     rollout.members(both, 0);
-    assertThat(rollout.step(0).window()).isEqualTo(Window.QUESTION);
+    assertThat(rollout.step(0).window()).isEqualTo(Window.STATUS_REQUEST);
     both.forEach(member -> rollout.answered(member.name(), READY, 1));
     Set<String> first = rollout.step(2).expected();
     rollout.members(both.stream().filter(member -> !first.contains(member.name())).toList(), 3);
     assertThat(rollout.step(3).expected()).hasSize(1).doesNotContainAnyElementsOf(first);
-    assertThat(rollout.turns()).isEmpty();
+    assertThat(rollout.batches()).isEmpty();
   }
 }

@@ -8,7 +8,7 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.config.Update;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   /**
    * Returns the responses to a {@link ReachabilityQuery}, by node name.
    */
-  Function<ReachabilityQuery, Map<String, List<Doubt>>> users =
+  Function<ReachabilityQuery, Map<String, List<UnconfirmedTarget>>> users =
       query -> known().collect(Collectors.toMap(node -> node.name, node -> List.of()));
 
   final List<Update> published = new ArrayList<>();

@@ -74,12 +74,12 @@ final class SimulatedNode {
   }
 
   boolean isTrying() {
-    return turn.isLent();
+    return turn.isStaged();
   }
 
   /** Returns the version that its files show. */
   Version shown() {
-    var lent = turn.lent();
+    var lent = turn.stagedVersion();
     return lent == null || lent.isReturned() ? published : lent.version();
   }
 
@@ -115,11 +115,11 @@ final class SimulatedNode {
       heardAt = fleet.now;
     }
     Action action =
-        turn.heard(
+        turn.onQuery(
             query, published, Window.position(name, SimulatedRollout.KEY, true), "", fleet.now);
     if (action == Action.TAKE) {
-      turn.taken(query, /* joint= */ false, fleet.now);
-      lastTurn = query.turn();
+      turn.onStaged(query, /* joint= */ false, fleet.now);
+      lastTurn = query.batch();
       fleet.lent(this);
       show(query.version());
     }
@@ -130,7 +130,7 @@ final class SimulatedNode {
 
   private void giveBack(Action action) {
     if (action == Action.GIVE_BACK) {
-      turn.gaveBack(fleet.now);
+      turn.onRolledBack(fleet.now);
       show(published);
     }
   }
@@ -160,7 +160,7 @@ final class SimulatedNode {
   /** Starts the node again, with what is on its disk. */
   void start() {
     isUp = true;
-    var left = turn.lent();
+    var left = turn.stagedVersion();
     turn = new RolloutParticipant();
     if (left != null) {
       turn.restore(left, heardAt, fleet.now);

@@ -233,7 +233,7 @@ final class SimulatedRollout {
    * Rolls back the rolling update to the new version, and returns the number of the publisher that does so.
    */
   int takeBack() {
-    return start(Rollout.ofReturn(KEY), Version.ofDeletion(NEW.number()));
+    return start(Rollout.ofRollback(KEY), Version.ofDeletion(NEW.number()));
   }
 
   int start(Rollout rollout, Version version) {
@@ -258,14 +258,14 @@ final class SimulatedRollout {
     Step step = rollout.step(now);
     trace.accept(number + " " + step + rollout.failure());
     if (step.kind() == Kind.ASK) {
-      turns = Math.max(turns, step.turn());
+      turns = Math.max(turns, step.batch());
       BatchQuery query =
           new BatchQuery(
               KEY,
               publisher.version,
               Optional.empty(),
               step.window(),
-              step.turn(),
+              step.batch(),
               "node0",
               "p" + number,
               Duration.ofMinutes(2),

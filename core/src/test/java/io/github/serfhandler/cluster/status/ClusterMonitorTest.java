@@ -168,7 +168,7 @@ class ClusterMonitorTest {
   private void look(Duration later, int asked) {
     long unused = nanos.addAndGet(later.toNanos());
     clock.advance(later);
-    watch.look(/* isUrgent= */ true);
+    watch.requestStatus(/* isUrgent= */ true);
     questions += asked;
     await().untilAsserted(() -> assertThat(handled).hasValue(questions));
   }
@@ -176,7 +176,7 @@ class ClusterMonitorTest {
   private void awaitProblem(String start) {
     await()
         .untilAsserted(
-            () -> assertThat(problems.look("web1")).singleElement().asString().startsWith(start));
+            () -> assertThat(problems.evaluate("web1")).singleElement().asString().startsWith(start));
   }
 
   @Test
@@ -189,17 +189,17 @@ class ClusterMonitorTest {
     look(Duration.ofSeconds(5), 4);
     // This further round ensures that the earlier responses have arrived.
     look(Duration.ofSeconds(5), 1);
-    assertThat(problems.look("web1")).isEmpty();
+    assertThat(problems.evaluate("web1")).isEmpty();
     missed.set(8);
     look(Duration.ofSeconds(5), 4);
     awaitProblem("web3: serf-handler does not answer");
     // This is the first query that web3 sends after a restart.
     assertThat(watch.answer("web3")).isNotEmpty();
-    assertThat(problems.look("web1")).isEmpty();
+    assertThat(problems.evaluate("web1")).isEmpty();
     look(Duration.ofSeconds(5), 4);
     awaitProblem("web3: serf-handler does not answer");
     look(Duration.ofSeconds(5), 1);
-    await().untilAsserted(() -> assertThat(problems.look("web1")).isEmpty());
+    await().untilAsserted(() -> assertThat(problems.evaluate("web1")).isEmpty());
   }
 
   @Test
@@ -207,16 +207,16 @@ class ClusterMonitorTest {
     awaitSilenceOfWeb3();
     watch.passed(three(node("web1"), web3(FAILED, Map.of())));
     watch.passed(THREE);
-    assertThat(problems.look("web1")).isEmpty();
+    assertThat(problems.evaluate("web1")).isEmpty();
   }
 
   @Test
   void forgetsTheSilenceOfANodeWhoseTagsHaveChanged() {
     awaitSilenceOfWeb3();
     watch.passed(THREE);
-    assertThat(problems.look("web1")).hasSize(1);
+    assertThat(problems.evaluate("web1")).hasSize(1);
     watch.passed(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
-    assertThat(problems.look("web1")).isEmpty();
+    assertThat(problems.evaluate("web1")).isEmpty();
   }
 
   @Test
@@ -232,7 +232,7 @@ class ClusterMonitorTest {
     look(Duration.ofSeconds(5), 4);
     // The next query starts only after the result of the previous one has been accepted.
     AtomicReference<List<Problem>> shown = new AtomicReference<>();
-    duringNextQuery.set(() -> shown.set(problems.look("web1")));
+    duringNextQuery.set(() -> shown.set(problems.evaluate("web1")));
     look(Duration.ofSeconds(5), 1);
     assertThat(shown.get()).isEmpty();
   }

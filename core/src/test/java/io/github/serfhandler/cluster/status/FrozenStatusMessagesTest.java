@@ -19,7 +19,7 @@ import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.ConsumerVerdict;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery.Doubt;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.reachability.ReachabilityTrackerTest;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.FailedMembers;
@@ -103,7 +103,7 @@ class FrozenStatusMessagesTest {
       all.add(status);
     }
     assertThat(all)
-        .anyMatch(NodeStatus::isUser)
+        .anyMatch(NodeStatus::isConsumer)
         .anyMatch(one -> one.failed().names().equals(List.of("m5")));
     assertThat(all.stream().flatMap(one -> one.problems().stream()))
         .extracting(Problem::severity, Problem::kind, Problem::about)
@@ -167,14 +167,14 @@ class FrozenStatusMessagesTest {
     for (Message frozen : FOURTH.all(ReachabilityQuery.NAME, "query")) {
       assertThat(ReachabilityQuery.parse(frozen.bytes()).payload()).isEqualTo(frozen.bytes());
     }
-    List<Doubt> all = new ArrayList<>();
+    List<UnconfirmedTarget> all = new ArrayList<>();
     for (Message frozen : FOURTH.all(ReachabilityQuery.NAME, "response")) {
-      List<Doubt> doubts = ReachabilityQuery.doubts(frozen.bytes());
+      List<UnconfirmedTarget> doubts = ReachabilityQuery.doubts(frozen.bytes());
       assertThat(ReachabilityQuery.answer(doubts)).asString(UTF_8).isEqualTo(frozen.text());
       all.addAll(doubts);
     }
     assertThat(all)
-        .extracting(Doubt::node, Doubt::reason, Doubt::isFailure)
+        .extracting(UnconfirmedTarget::node, UnconfirmedTarget::reason, UnconfirmedTarget::isFailure)
         .contains(
             tuple("m2", "shop/closed at 127.0.0.2:8081: connection refused", true),
             tuple("m2", "shop/web at 127.0.0.2:8080: connecting", false));

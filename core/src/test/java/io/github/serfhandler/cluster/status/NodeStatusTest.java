@@ -93,7 +93,7 @@ class NodeStatusTest {
               "1.0", problems, Catalog.of(failed), KnownNodes.NONE, keys, "a1b2c3d4", rollouts);
       assertThat(status.payload()).hasSizeLessThan(900);
       assertThat(status.problems()).isNotEmpty();
-      assertThat(status.problems().size() + status.others()).isEqualTo(50);
+      assertThat(status.problems().size() + status.omittedProblems()).isEqualTo(50);
       assertThat(status.failed().more()).isTrue();
       assertThat(status.rollouts()).hasSize(1);
       assertThat(NodeStatus.parse(status.payload()).rollouts()).isEqualTo(status.rollouts());
@@ -228,10 +228,10 @@ class NodeStatusTest {
                   Map.of(),
                   "",
                   List.of())
-              .seeing(true, times);
+              .withObservations(true, times);
       assertThat(status.payload()).hasSizeLessThan(900);
       assertThat(NodeStatus.parse(status.payload())).isEqualTo(status);
-      assertThat(status.isUser()).isTrue();
+      assertThat(status.isConsumer()).isTrue();
       if (problems == 0) {
         assertThat(status.found()).hasSize(10).containsKey("ffffffff");
       }
@@ -267,6 +267,6 @@ class NodeStatusTest {
 
   private static NodeStatus status(List<Problem> problems) {
     return NodeStatus.of("1", problems, Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of())
-        .seeing(true, Map.of());
+        .withObservations(true, Map.of());
   }
 }

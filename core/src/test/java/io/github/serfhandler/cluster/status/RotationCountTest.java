@@ -22,7 +22,7 @@ class RotationCountTest {
     Catalog catalog = Catalog.of(List.of(web));
     ServiceRegistration failed = catalog.nodes().get(0).services().get(0);
     InstanceMetadata maintenance = InstanceMetadata.NONE.with(new Listing(List.of(), true));
-    assertThat(RotationCount.staysInUse(failed, catalog)).isTrue();
-    assertThat(RotationCount.staysInUse(failed.with(maintenance), catalog)).isFalse();
+    assertThat(RotationCount.failsOpen(failed, catalog)).isTrue();
+    assertThat(RotationCount.failsOpen(failed.with(maintenance), catalog)).isFalse();
   }
 }

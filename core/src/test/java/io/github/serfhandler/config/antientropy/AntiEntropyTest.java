@@ -34,7 +34,7 @@ class AntiEntropyTest implements GossipNetwork {
   private long now = 100 * SECOND;
 
   AntiEntropyTest() {
-    convergence.fleet(3);
+    convergence.clusterSize(3);
     convergence.subscribe(Set.of(PRODUCT), now);
   }
 

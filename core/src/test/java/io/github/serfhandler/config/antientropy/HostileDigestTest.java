@@ -149,7 +149,7 @@ class HostileDigestTest {
     Rig(long seed) {
       convergence = new AntiEntropy(AntiEntropySettings.DEFAULT, this, new SplittableRandom(seed));
       convergence.subscribe(Set.of(PRODUCT), now);
-      convergence.fleet(10);
+      convergence.clusterSize(10);
       convergence.stored(PRODUCT, "one", Version.ofDeletion(MAX_VERSION), now);
     }
 

@@ -47,7 +47,7 @@ class OrderTest {
     Node(boolean isEarlier, long seed) {
       this.isEarlier = isEarlier;
       convergence = new AntiEntropy(AntiEntropySettings.DEFAULT, this, new SplittableRandom(seed));
-      convergence.fleet(NODES);
+      convergence.clusterSize(NODES);
       convergence.subscribe(Set.of(PRODUCT), now);
     }
 
@@ -58,7 +58,7 @@ class OrderTest {
       if (mine == null || mine.isReplacedBy(next)) {
         stored.put(key, next);
         convergence.stored(PRODUCT, key, next.version, now);
-        convergence.ordered(PRODUCT, key, next.version, next.order, now);
+        convergence.storedOrder(PRODUCT, key, next.version, next.order, now);
       }
     }
 

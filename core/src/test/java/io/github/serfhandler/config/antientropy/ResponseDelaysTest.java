@@ -22,7 +22,7 @@ class ResponseDelaysTest {
     for (int round = 0; round < rounds; round++) {
       long[] times = new long[nodes];
       for (int i = 0; i < nodes; i++) {
-        times[i] = delays.among();
+        times[i] = delays.biasedDelay();
         assertThat(times[i]).isBetween(0L, delays.window());
       }
       long firstArrival = Arrays.stream(times).min().orElseThrow() + delays.delay();
@@ -44,7 +44,7 @@ class ResponseDelaysTest {
   @Test
   void treatInvalidNumbersAsASmallCluster() {
     assertThat(delays(0, 1).imin()).isEqualTo(SECOND);
-    assertThat(delays(-5, 1).among()).isBetween(0L, SECOND);
+    assertThat(delays(-5, 1).biasedDelay()).isBetween(0L, SECOND);
   }
 
   private static ResponseDelays delays(int nodes, long seed) {

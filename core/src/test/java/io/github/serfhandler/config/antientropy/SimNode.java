@@ -77,7 +77,7 @@ final class SimNode implements GossipNetwork {
    */
   void start(Set<String> products, int fleet, long now) {
     convergence = fresh();
-    convergence.fleet(fleet);
+    convergence.clusterSize(fleet);
     convergence.subscribe(products, now);
     disk.forEach(
         (product, keys) ->

@@ -56,13 +56,13 @@ class PublisherIT {
     try (SerfClient client = SerfClient.open(options);
         EventStream stream = client.stream(EventFilter.all())) {
       Publisher publisher = new Publisher(client, limits);
-      assertThat(publisher.send(ofSize(inEvent), NODE, false).way()).isEqualTo(Publisher.Way.EVENT);
+      assertThat(publisher.send(ofSize(inEvent), NODE, false).way()).isEqualTo(Publisher.Transport.EVENT);
       assertThat(next(stream)).isInstanceOf(UserEvent.class);
       assertThat(publisher.send(ofSize(inEvent + 1), NODE, false).way())
-          .isEqualTo(Publisher.Way.QUERY);
+          .isEqualTo(Publisher.Transport.QUERY);
       assertThat(next(stream)).isInstanceOf(QueryEvent.class);
       assertThat(publisher.send(ofSize(inQuery - QUIET), NODE, false).way())
-          .isEqualTo(Publisher.Way.QUERY);
+          .isEqualTo(Publisher.Transport.QUERY);
       QueryEvent longest = (QueryEvent) next(stream);
       ConfigMessage message = ConfigMessage.parse(longest.payload().bytes());
       assertThat(message.wantsAnswer()).isFalse();
@@ -83,7 +83,7 @@ class PublisherIT {
     try (SerfClient client = SerfClient.open(options);
         EventStream stream = client.stream(EventFilter.all())) {
       Publisher publisher = new Publisher(client, limits);
-      assertThat(publisher.send(update, NODE, true).way()).isEqualTo(Publisher.Way.ANNOUNCED);
+      assertThat(publisher.send(update, NODE, true).way()).isEqualTo(Publisher.Transport.ANNOUNCED);
       UserEvent event = (UserEvent) next(stream);
       assertThat(event.name()).isEqualTo("config_announced");
       var announcement = ConfigMessage.parse(event.payload().bytes()).announcement();

@@ -390,7 +390,7 @@ class ConfigSyncTest {
     subscribe("other");
     assertThat(products()).containsExactlyInAnyOrder("shop", "other");
     assertThat(removed).isEmpty();
-    await().until(() -> !products().contains("shop") || later(LeftProducts.WAIT));
+    await().until(() -> !products().contains("shop") || later(LeftProducts.REMOVAL_DELAY));
     assertThat(removed.take()).isEqualTo(update.key());
   }
 

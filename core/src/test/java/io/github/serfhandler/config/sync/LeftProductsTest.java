@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LeftProductsTest {
-  private static final long MINUTE = LeftProducts.WAIT.toNanos();
+  private static final long MINUTE = LeftProducts.REMOVAL_DELAY.toNanos();
   private static final Set<String> BOTH = Set.of("shop", "bank");
   private static final Set<String> BANK = Set.of("bank");
 
@@ -101,7 +101,7 @@ class LeftProductsTest {
   @Test
   void keepsTheFilesWhileTheAgentIsDownOrTheTagIsMissing() throws Exception {
     check(BANK, BANK, 1);
-    left.pause();
+    left.restartDelay();
     check(BANK, BANK, MINUTE + 1);
     check(Set.of(), Set.of(), MINUTE + 2);
     check(BANK, BANK, 2 * MINUTE + 1);

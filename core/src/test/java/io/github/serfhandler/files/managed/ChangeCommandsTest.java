@@ -166,7 +166,7 @@ class ChangeCommandsTest {
     List<String> pending = new ArrayList<>();
     outcome =
         () -> {
-          commands.files.give(TextRenderer.snapshot("while it runs"));
+          commands.files.submit(TextRenderer.snapshot("while it runs"));
           pending.add(commands.files.progress().reason());
           return exited(0);
         };
@@ -222,7 +222,7 @@ class ChangeCommandsTest {
     List<String> reasons = new ArrayList<>();
     for (String self : List.of("a", "b")) {
       Commands commands = commands(spread);
-      commands.files.give(new Snapshot(self, catalog, View.EMPTY, Map.of()));
+      commands.files.submit(new Snapshot(self, catalog, View.EMPTY, Map.of()));
       commands.files.takesTurns("shop/db", true);
       commands.changed(new Key("shop", "db"), version(1));
       pass(commands, Duration.ofSeconds(1));

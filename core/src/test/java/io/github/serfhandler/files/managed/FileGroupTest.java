@@ -469,12 +469,12 @@ class FileGroupTest {
             long before = fixture.now;
             fixture.now += Duration.ofSeconds(1).toNanos();
             long drainedAt = fixture.now;
-            fixture.groups.drains(() -> drainedAt);
+            fixture.groups.setDrainTime(() -> drainedAt);
             pending.add(fixture.group.progress().reason());
             fixture.now += Duration.ofSeconds(3).toNanos();
-            fixture.groups.drains(() -> before - 1);
+            fixture.groups.setDrainTime(() -> before - 1);
             pending.add(fixture.group.progress().reason());
-            fixture.groups.drains(() -> drainedAt);
+            fixture.groups.setDrainTime(() -> drainedAt);
             pending.add(fixture.group.progress().reason());
           }
           return FileGroupFixture.exited(0);
@@ -495,7 +495,7 @@ class FileGroupTest {
           if (what.equals("reload") && fixture.ran.stream().filter(what::equals).count() == 1) {
             fixture.now += Duration.ofSeconds(1).toNanos();
             long drainedAt = fixture.now;
-            fixture.groups.drains(() -> drainedAt);
+            fixture.groups.setDrainTime(() -> drainedAt);
             fixture.group.offer(TextRenderer.snapshot("without the service"));
             fixture.runMeanwhile();
             fixture.now += Duration.ofSeconds(3).toNanos();

@@ -247,12 +247,12 @@ class OrderOfEffectsTest {
         world.publish(); // The key is published before the first snapshot of the cluster arrives.
         world.pass(Duration.ofSeconds(1));
       }
-      world.files.give(TextRenderer.snapshot("n1"));
+      world.files.submit(TextRenderer.snapshot("n1"));
       for (int i = 0; i < 20; i++) {
         if (world.random.nextInt(3) > 0) {
           world.publish();
         } else {
-          world.files.give(TextRenderer.snapshot("n" + world.random.nextInt(3)));
+          world.files.submit(TextRenderer.snapshot("n" + world.random.nextInt(3)));
         }
         world.pass(Duration.ofMillis(world.random.nextInt(3000)));
       }
@@ -277,7 +277,7 @@ class OrderOfEffectsTest {
     try {
       World world = new World(1, folder);
       world.works = true;
-      world.files.give(TextRenderer.snapshot("n1"));
+      world.files.submit(TextRenderer.snapshot("n1"));
       world.pass(Duration.ofMinutes(1));
       world.breaks = true;
       world.stops = true;
@@ -296,7 +296,7 @@ class OrderOfEffectsTest {
     try {
       World world = new World(1, folder);
       world.works = true;
-      world.files.give(TextRenderer.snapshot("n1"));
+      world.files.submit(TextRenderer.snapshot("n1"));
       world.pass(Duration.ofMinutes(1));
       world.breaks = true;
       KEYS.forEach(world::publish);

@@ -124,7 +124,7 @@ class SlowFileTest {
             managed.configurationChanged("shop/db");
             waitFor(begun);
           });
-      assertThat(managed.progress("shop/db")).isEqualTo(Progress.underWay("updating a"));
+      assertThat(managed.progress("shop/db")).isEqualTo(Progress.inProgress("updating a"));
       answered.countDown();
     }
   }

@@ -28,7 +28,7 @@ class EventRelayTest {
   }
 
   private static List<String> after(String self, List<Node> nodes) {
-    return EventRelay.after(self, nodes).stream().map(Member::name).toList();
+    return EventRelay.relayTargets(self, nodes).stream().map(Member::name).toList();
   }
 
   /**

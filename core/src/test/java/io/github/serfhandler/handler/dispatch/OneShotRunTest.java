@@ -121,7 +121,7 @@ class OneShotRunTest {
     OneShotRun.Report report = run(USER);
     assertThat(outcomes(report))
         .containsExactly(Outcome.FAILED, Outcome.NOT_HANDLED, Outcome.HANDLED);
-    assertThat(report.endsAsFailed()).isTrue();
+    assertThat(report.shouldExitWithFailure()).isTrue();
     assertThat(report.level()).isEqualTo(Level.WARNING);
     assertThat(report.summary())
         .matches(
@@ -135,7 +135,7 @@ class OneShotRunTest {
     register("good", () -> null);
     OneShotRun.Report report = run(USER, SHORT, LONG);
     assertThat(outcomes(report)).containsExactly(Outcome.TIMED_OUT, Outcome.HANDLED);
-    assertThat(report.endsAsFailed()).isTrue();
+    assertThat(report.shouldExitWithFailure()).isTrue();
     assertThat(report.summary()).contains("slow timed out after ");
   }
 
@@ -168,7 +168,7 @@ class OneShotRunTest {
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer()).isEqualTo(Payload.ofText("1"));
     assertThat(report.failed()).isTrue();
-    assertThat(report.endsAsFailed()).as("Serf would drop the answer").isFalse();
+    assertThat(report.shouldExitWithFailure()).as("Serf would drop the answer").isFalse();
   }
 
   @Test
@@ -176,7 +176,7 @@ class OneShotRunTest {
     register("broken", OneShotRunTest::fail);
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer().text()).isEqualTo("error: load failed on node1; its log says why");
-    assertThat(report.endsAsFailed()).isFalse();
+    assertThat(report.shouldExitWithFailure()).isFalse();
   }
 
   @Test
@@ -190,7 +190,7 @@ class OneShotRunTest {
     proxy.register("web", new ScriptHandler(ScriptSpec.parse("exit 1")));
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer()).isEqualTo(Payload.EMPTY);
-    assertThat(report.endsAsFailed()).isTrue();
+    assertThat(report.shouldExitWithFailure()).isTrue();
   }
 
   @Test
@@ -198,7 +198,7 @@ class OneShotRunTest {
     register("other", OTHER);
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer()).isEqualTo(Payload.EMPTY);
-    assertThat(report.endsAsFailed()).isFalse();
+    assertThat(report.shouldExitWithFailure()).isFalse();
     assertThat(report.level()).isEqualTo(Level.INFO);
     assertThat(report.summary()).isEqualTo("query load: event not handled by other");
   }

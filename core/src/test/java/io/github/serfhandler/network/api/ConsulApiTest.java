@@ -170,7 +170,7 @@ class ConsulApiTest {
   @Test
   void tellsWhichServicesAreAskedFor() throws Exception {
     List<String> asked = new CopyOnWriteArrayList<>();
-    api.onAsked(asked::add);
+    api.onServiceRequested(asked::add);
     show(snapshot(TEST1, TEST2));
     for (String path :
         List.of(
@@ -221,7 +221,7 @@ class ConsulApiTest {
   @Test
   void ignoresASnapshotThatComesWhileItCloses() {
     api.close();
-    api.show(snapshot(TEST1));
+    api.updateSnapshot(snapshot(TEST1));
     assertThat(server.waiting()).isZero();
   }
 
@@ -236,7 +236,7 @@ class ConsulApiTest {
   private synchronized void offer(@Nullable Snapshot snapshot) {
     latest = snapshot;
     if (snapshot != null) {
-      api.show(
+      api.updateSnapshot(
           new Snapshot(
               snapshot.self(),
               registered.apply(snapshot.catalog()),
@@ -449,7 +449,7 @@ class ConsulApiTest {
     }
     Catalog catalog = tags.with(nodes);
     String before = get("/v1/health/state/any").body();
-    api.show(
+    api.updateSnapshot(
         new Snapshot(
             "test1",
             catalog,

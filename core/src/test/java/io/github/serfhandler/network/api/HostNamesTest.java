@@ -43,8 +43,8 @@ class HostNamesTest {
     return InetAddress.getByAddress(new byte[] {10, 7, 7, 7});
   }
 
-  private CompletableFuture<HostNames.Place> place(String host, Owner user) {
-    return names.place(host, user).toCompletableFuture();
+  private CompletableFuture<HostNames.ResolvedAddress> place(String host, Owner user) {
+    return names.resolveAddress(host, user).toCompletableFuture();
   }
 
   @AfterEach
@@ -55,7 +55,7 @@ class HostNamesTest {
 
   @Test
   void aFullQueueRejectsOnlyItsUser() {
-    List<CompletableFuture<HostNames.Place>> waiting = new ArrayList<>();
+    List<CompletableFuture<HostNames.ResolvedAddress>> waiting = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       waiting.add(place("slow", ALICE));
     }
@@ -72,7 +72,7 @@ class HostNamesTest {
 
   @Test
   void manyUsersCannotBlockATrustedOne() {
-    List<CompletableFuture<HostNames.Place>> waiting = new ArrayList<>();
+    List<CompletableFuture<HostNames.ResolvedAddress>> waiting = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       waiting.add(place("slow", new Owner(false, "user" + i)));
     }

@@ -94,12 +94,12 @@ class NodeAddressesTest {
   })
   void knowsThoseOfThisMachineAndItsContainers(String address, boolean isOwn) {
     InetAddress self = address(address.startsWith("192") ? "192.0.2.1" : "10.5.0.1");
-    assertThat(addresses.have(address(address), self)).isEqualTo(isOwn);
+    assertThat(addresses.isLocal(address(address), self)).isEqualTo(isOwn);
   }
 
   @Test
   void readsTheDevicesOfThisMachine() {
-    assertThat(new NodeAddresses().have(address("127.0.0.1"), null)).isTrue();
-    assertThat(new NodeAddresses().have(address("203.0.113.9"), null)).isFalse();
+    assertThat(new NodeAddresses().isLocal(address("127.0.0.1"), null)).isTrue();
+    assertThat(new NodeAddresses().isLocal(address("203.0.113.9"), null)).isFalse();
   }
 }

@@ -183,7 +183,7 @@ class OddRequestsTest {
                             "svc=shop/web:80,blog/web:1"),
                         member("test3", "10.0.0.3", FAILED, "products=shop", "svc=shop/web:80"))));
     ProductSubscription both = ProductSubscription.of(List.of("shop", "blog"), List.of());
-    api.show(
+    api.updateSnapshot(
         new Snapshot(
             "test1",
             catalog,

@@ -68,7 +68,7 @@ class DnsServerIT {
   }
 
   private void show(Snapshot snapshot) {
-    server.show(snapshot);
+    server.updateSnapshot(snapshot);
   }
 
   private String port() throws IOException {

@@ -109,20 +109,20 @@ class ServiceNamesTest {
   @ParameterizedTest
   @CsvSource({"north.db", "_tcp", "_primary", "db._tcp", "_udp.db"})
   void knowsPartsOfNames(String name) {
-    assertThat(names.isPart(name)).isTrue();
+    assertThat(names.isEmptyNonTerminal(name)).isTrue();
   }
 
   @ParameterizedTest
   @CsvSource({"none", "b", "orth.db", "north.plain", "_none._tcp", "x.eu.db"})
   void knowsNamesWithoutAnythingBelow(String name) {
-    assertThat(names.isPart(name)).isFalse();
+    assertThat(names.isEmptyNonTerminal(name)).isFalse();
   }
 
   @Test
   void makesTheRecordsOfAServiceOnceAndOnlyForAQuestion() {
     ServiceNames copy = new ServiceNames().with(names);
     assertThat(names.find("none")).isEmpty();
-    assertThat(names.isPart("none")).isFalse();
+    assertThat(names.isEmptyNonTerminal("none")).isFalse();
     assertThat(made).isEmpty();
 
     assertThat(names.find("primary.db")).isEqualTo(records.get(1));

@@ -27,7 +27,7 @@ class MetricsExamplesIT {
     List<String> command = new ArrayList<>(List.of("promtool"));
     command.addAll(List.of(arguments));
     ProgramResult result =
-        new ProgramRunner().run(Program.of(command, Duration.ofMinutes(3)), ProgramRunner.NOTHING);
+        new ProgramRunner().run(Program.of(command, Duration.ofMinutes(3)), ProgramRunner.NO_INPUT);
     assertThat(result.succeeded()).as("%s", result).isTrue();
   }
 

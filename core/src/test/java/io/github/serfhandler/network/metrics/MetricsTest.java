@@ -55,7 +55,7 @@ class MetricsTest {
             this::nanoTime,
             log::add);
     files = ManagedFiles.start(specs, store, folder, log);
-    metrics.measure(files);
+    metrics.setFiles(files);
   }
 
   @AfterEach

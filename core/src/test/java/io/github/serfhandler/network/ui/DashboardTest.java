@@ -279,7 +279,7 @@ class DashboardTest {
   void showsWhatIsWrongBeforeTheSerfAgentHasEverAnswered() throws Exception {
     found =
         List.of(Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer"));
-    List<Problem> unused = problems.look("");
+    List<Problem> unused = problems.evaluate("");
     JsonValue state = state(0);
     while (state.member("problems").isEmpty()) {
       state = state(state.required("index").asLong());
@@ -299,14 +299,14 @@ class DashboardTest {
             .naming("shop/limits")
             .found(System.currentTimeMillis());
     found = List.of(edited);
-    List<Problem> unused = problems.look("a");
+    List<Problem> unused = problems.evaluate("a");
     state = after(state, "problems");
     assertThat(state.required("problems"))
         .isEqualTo(JsonArray.of(List.of(edited.on(List.of("a")).json())));
     assertThat(texts(state, "changes", "text")).containsExactly("shop/limits was edited");
 
     found = List.of();
-    unused = problems.look("a");
+    unused = problems.evaluate("a");
     state = after(state, "problems");
     assertThat(texts(state, "problems", "problem")).isEmpty();
     assertThat(texts(state, "changes", "text"))
@@ -347,7 +347,7 @@ class DashboardTest {
         .containsExactly("shop/db version 13 is on its way: 7 of 20 nodes, from web1");
 
     work = work(new GroupStatus.Counters(2, 0, 2, 0, 0));
-    List<Problem> unused = problems.look("a");
+    List<Problem> unused = problems.evaluate("a");
     state = after(state, "changes");
     assertThat(texts(state, "changes", "text")).containsExactly("web.cfg was reloaded");
     assertThat(state.asObject().members().keySet()).containsExactly("changes", "index");

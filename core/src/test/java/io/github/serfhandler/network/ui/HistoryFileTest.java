@@ -43,7 +43,7 @@ class HistoryFileTest {
     JsonObject history =
         JsonValue.parse("{\"changes\":[" + entry("\"a\",\"b\",\"c\"") + "],\"since\":{\"a\":1}}")
             .asObject();
-    file.keep(history);
+    file.setLatest(history);
     file.write();
     assertThat(file.read()).contains(history);
   }

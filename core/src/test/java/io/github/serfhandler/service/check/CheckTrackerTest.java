@@ -35,7 +35,7 @@ class CheckTrackerTest {
 
   private HealthStatus record(CheckResult result, long second) {
     check.record(result, Instant.ofEpochSecond(second), second * SECOND);
-    check.plan(second * SECOND);
+    check.scheduleNextRun(second * SECOND);
     return check.status();
   }
 

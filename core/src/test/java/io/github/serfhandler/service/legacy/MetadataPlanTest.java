@@ -87,7 +87,7 @@ class MetadataPlanTest {
       }
       MetadataPlan plan = MetadataPlan.now(state, others.stream().anyMatch(Other::isShared));
       if (plan.equals(MetadataPlan.NOTHING) && cleans) {
-        plan = MetadataPlan.later(state, List.of(), others, true);
+        plan = MetadataPlan.cleanup(state, List.of(), others, true);
       }
       plan.shared().ifPresent(shared -> publish(node, "shared", shared));
       plan.own().ifPresent(own -> publish(node, "node" + node, own));

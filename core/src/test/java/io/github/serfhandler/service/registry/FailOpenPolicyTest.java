@@ -100,7 +100,7 @@ class FailOpenPolicyTest {
     InstanceMetadata metadata =
         InstanceMetadata.NONE.with(new CheckProfile(false, detectionSeconds, false));
     Node recorded = node.withRecorded(List.of(node.services().get(0).with(metadata)));
-    boolean unused = services.see("n1", catalog.with(List.of(recorded)));
+    boolean unused = services.updateCluster("n1", catalog.with(List.of(recorded)));
   }
 
   private void peer(Map<String, String> peerTags) {
@@ -179,9 +179,9 @@ class FailOpenPolicyTest {
   void wakesTheMonitorAtTheEndOfTheGracePeriod() {
     peer(HEALTHY);
     define(Map.of(), tcp(10));
-    assertThat(services.see("n1", Catalog.EMPTY)).as("nothing fails").isFalse();
+    assertThat(services.updateCluster("n1", Catalog.EMPTY)).as("nothing fails").isFalse();
     become(CRITICAL);
-    assertThat(services.see("n1", Catalog.EMPTY)).isTrue();
+    assertThat(services.updateCluster("n1", Catalog.EMPTY)).isTrue();
     peer(HEALTHY);
     run(20);
     assertThat(services.remaining()).isEqualTo(Duration.ofSeconds(1).toNanos());
@@ -202,7 +202,7 @@ class FailOpenPolicyTest {
   private void failOpen() {
     Member self = member("n1", FAILING, MemberStatus.ALIVE);
     Member other = member("n2", FAILING, MemberStatus.ALIVE);
-    boolean unused = services.see("n1", Catalog.of(List.of(self, other)));
+    boolean unused = services.updateCluster("n1", Catalog.of(List.of(self, other)));
     run(30);
   }
 
@@ -281,7 +281,7 @@ class FailOpenPolicyTest {
   @Test
   void waitsLongerForAnInstanceThatOnlyTheTagsDescribe() {
     boolean unused =
-        services.see("n1", Catalog.of(List.of(member("n2", HEALTHY, MemberStatus.ALIVE))));
+        services.updateCluster("n1", Catalog.of(List.of(member("n2", HEALTHY, MemberStatus.ALIVE))));
     define(Map.of(), tcp(1));
     become(CRITICAL);
     run(12);
@@ -293,7 +293,7 @@ class FailOpenPolicyTest {
   @Test
   void anOutdatedViewOfTheInstanceItselfIsNoEvidence() {
     boolean unused =
-        services.see("n1", Catalog.of(List.of(member("n1", HEALTHY, MemberStatus.ALIVE))));
+        services.updateCluster("n1", Catalog.of(List.of(member("n1", HEALTHY, MemberStatus.ALIVE))));
     define(Map.of(), tcp(1));
     become(CRITICAL);
     run(30);
@@ -403,7 +403,7 @@ class FailOpenPolicyTest {
   void theHealthGateAcceptsAFailoverOnlyIfAnotherInstanceIsActive() {
     peer(FAILING);
     define(ACTIVE_STANDBY, tcp(1));
-    HealthGate gate = services.proof();
+    HealthGate gate = services.newHealthGate();
     gate.begin();
     become(CRITICAL);
     assertThat(gate.result().reason()).contains(PLACE + " is critical");

@@ -50,7 +50,7 @@ class HealthGateTest {
   void eachCheckHasToPassOnceMore() {
     run(1, PASSES);
     clock.advance(Duration.ofMillis(1));
-    HealthGate proof = services.proof();
+    HealthGate proof = services.newHealthGate();
     proof.begin();
     assertThat(proof.result().reason())
         .isEqualTo("the check http of shop/web:8080 has not passed yet");
@@ -64,7 +64,7 @@ class HealthGateTest {
   @Test
   void aCheckThatFailsAfterwardsIsAFailure() {
     run(1, PASSES);
-    HealthGate proof = services.proof();
+    HealthGate proof = services.newHealthGate();
     proof.begin();
     run(0, PASSES);
     for (int i = 0; i < 3; i++) {
@@ -76,11 +76,11 @@ class HealthGateTest {
   @Test
   void whatWasBrokenOrDrainedDoesNotCount() {
     run(1, FAILS);
-    HealthGate proof = services.proof();
+    HealthGate proof = services.newHealthGate();
     proof.begin();
     run(0, FAILS);
     assertThat(proof.result().reason()).isEmpty();
-    HealthGate all = services.proof(Set.of());
+    HealthGate all = services.newHealthGate(Set.of());
     all.begin();
     assertThat(all.result().reason()).contains("is critical");
     services.drainer().drain("shop/web");
@@ -91,7 +91,7 @@ class HealthGateTest {
   void aSecondTryDoesNotCountAsFlapping() {
     for (int i = 0; i < 4; i++) {
       run(1, PASSES);
-      HealthGate proof = services.proof();
+      HealthGate proof = services.newHealthGate();
       proof.begin();
       run(0, FAILS);
       run(1, PASSES);

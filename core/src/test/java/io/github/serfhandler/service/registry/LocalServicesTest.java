@@ -132,7 +132,7 @@ class LocalServicesTest {
       // These tags are planned but not set yet.
       assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80");
       assertThat(services.registrar().deregister("web-80")).isTrue();
-      boolean unused = services.hasNews();
+      boolean unused = services.hasRecordChanged();
       assertThat(told.all()).isEmpty();
 
       services.registrar().register(web(80));
@@ -764,7 +764,7 @@ class LocalServicesTest {
     clock.advance(TTL.plusSeconds(20));
     assertThat(next.start()).isEmpty();
     assertThat(next.services().get(0).status()).isEqualTo(PASSING);
-    next.registrar().takeReports();
+    next.registrar().startAcceptingReports();
     clock.advance(TTL.minusSeconds(1));
     assertThat(next.start()).isEmpty();
     assertThat(next.services().get(0).status()).isEqualTo(PASSING);
@@ -1033,11 +1033,11 @@ class LocalServicesTest {
     services.adopt(EMPTY.with("products", "shop"));
     services.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
     services.registrar().register(web(81, ttl("b", TTL, Duration.ZERO)));
-    assertThat(services.withoutTheirChecks()).isEmpty();
+    assertThat(services.withIgnoredChecks()).isEmpty();
     services.configure(List.of(configured(80)));
-    assertThat(services.withoutTheirChecks()).singleElement().asString().endsWith("web:80");
+    assertThat(services.withIgnoredChecks()).singleElement().asString().endsWith("web:80");
     services.configure(List.of(web(80, ttl("c", TTL, Duration.ZERO)).asConfigured()));
-    assertThat(services.withoutTheirChecks()).isEmpty();
+    assertThat(services.withIgnoredChecks()).isEmpty();
   }
 
   /**
@@ -1145,7 +1145,7 @@ class LocalServicesTest {
     ServiceTags drained = first.next(working);
     LocalServices second = restarted(first, drained, folder);
     second.drainer().undrain("shop/web");
-    assertThat(second.next(drained).inUse()).isEmpty();
+    assertThat(second.next(drained).inRotation()).isEmpty();
     assertThat(second.services().get(0).reason()).isEqualTo("no database");
   }
 
@@ -1160,9 +1160,9 @@ class LocalServicesTest {
     assertThat(first.registrar().report("disk", CRITICAL, "full")).isTrue();
     ServiceTags failed = first.next(working);
     LocalServices second = restarted(first, failed, folder);
-    assertThat(second.next(failed).inUse()).isEmpty();
+    assertThat(second.next(failed).inRotation()).isEmpty();
     assertThat(second.registrar().report("disk", PASSING, "")).isTrue();
-    assertThat(second.next(failed).inUse()).hasSize(2);
+    assertThat(second.next(failed).inRotation()).hasSize(2);
   }
 
   /**
@@ -1178,12 +1178,12 @@ class LocalServicesTest {
     first.registrar().addCheck("", http(1), Owner.TRUSTED);
     finish(first, CRITICAL);
     ServiceTags failed = first.next(working);
-    assertThat(failed.inUse()).isEmpty();
+    assertThat(failed.inRotation()).isEmpty();
     LocalServices second = restarted(first, failed, folder);
-    assertThat(second.next(failed).inUse()).isEmpty();
+    assertThat(second.next(failed).inRotation()).isEmpty();
     CheckResult result = canRun ? CheckResult.of(PASSING, "") : CheckResult.problem("no such host");
     second.start().forEach(check -> second.finish(check, result));
-    assertThat(second.next(failed).inUse()).hasSize(canRun ? 1 : 0);
+    assertThat(second.next(failed).inRotation()).hasSize(canRun ? 1 : 0);
   }
 
   /**
@@ -1202,7 +1202,7 @@ class LocalServicesTest {
     Files.delete(folder.resolve(".serf-handler/node-checks.json"));
     LocalServices second = restarted(first, failed, folder);
     assertThat(second.checks()).extracting(CheckState::status).containsExactly(PASSING, PASSING);
-    assertThat(second.next(failed).inUse()).hasSize(1);
+    assertThat(second.next(failed).inRotation()).hasSize(1);
   }
 
   @ParameterizedTest
@@ -1228,7 +1228,7 @@ class LocalServicesTest {
     first.registrar().register(web(80, http(1)));
     finish(first, PASSING);
     ServiceTags failed = first.next(EMPTY).with("down", "shop/web:80");
-    assertThat(restarted(first, failed, folder).next(failed).inUse()).isEmpty();
+    assertThat(restarted(first, failed, folder).next(failed).inRotation()).isEmpty();
   }
 
   /**
@@ -1305,9 +1305,9 @@ class LocalServicesTest {
         ServiceTags announced = services.next(EMPTY);
         assertThat(services.registrar().deregister("web-80")).isTrue();
         services.registrar().register(web(80, check));
-        boolean unused = services.hasNews();
+        boolean unused = services.hasRecordChanged();
         assertThat(told.all()).singleElement().matches(ServiceRegistration::starting);
-        assertThat(services.next(announced).inUse()).isEmpty();
+        assertThat(services.next(announced).inRotation()).isEmpty();
       }
     }
   }

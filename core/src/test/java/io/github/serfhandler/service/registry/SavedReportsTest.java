@@ -105,7 +105,7 @@ class SavedReportsTest {
       restart();
       assertThat(services.checks()).isEqualTo(before);
     }
-    assertThat(services.next(tags).inUse().isEmpty()).isEqualTo(last == CRITICAL);
+    assertThat(services.next(tags).inRotation().isEmpty()).isEqualTo(last == CRITICAL);
   }
 
   @Test
@@ -128,7 +128,7 @@ class SavedReportsTest {
     services.configure(configured);
     restart();
     assertThat(services.services().get(0).reason()).isEqualTo("no report yet");
-    assertThat(services.next(tags).inUse()).containsExactly("shop/web:81");
+    assertThat(services.next(tags).inRotation()).containsExactly("shop/web:81");
   }
 
   @Test
@@ -136,13 +136,13 @@ class SavedReportsTest {
     services.registrar().register(web(80, CHECK));
     report(PASSING, "");
     announce();
-    services.drainer().maintain("web-80", true, "", Owner.TRUSTED);
+    services.drainer().setMaintenance("web-80", true, "", Owner.TRUSTED);
     restart();
     announce();
-    assertThat(tags.inUse()).isEmpty();
-    services.drainer().maintain("web-80", false, "", Owner.TRUSTED);
+    assertThat(tags.inRotation()).isEmpty();
+    services.drainer().setMaintenance("web-80", false, "", Owner.TRUSTED);
     restart();
-    assertThat(services.next(tags).inUse()).hasSize(1);
+    assertThat(services.next(tags).inRotation()).hasSize(1);
   }
 
   @Test

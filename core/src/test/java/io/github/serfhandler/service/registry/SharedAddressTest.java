@@ -111,7 +111,7 @@ class SharedAddressTest {
     tags = services.next(tags);
     assertThat(told.all()).hasSize(1);
     assertThat(tags.entries("svc")).containsExactly("shop/pg:5432");
-    assertThat(tags.inUse().isEmpty()).isEqualTo(told.all().get(0).down());
+    assertThat(tags.inRotation().isEmpty()).isEqualTo(told.all().get(0).down());
     return told.all().get(0);
   }
 
@@ -236,14 +236,14 @@ class SharedAddressTest {
   @Test
   void maintenanceAppliesToOneIdAndSurvivesARestart() {
     registerRoles(PASSING, PASSING);
-    services.drainer().maintain("primary", true, "vacuum", Owner.TRUSTED);
+    services.drainer().setMaintenance("primary", true, "vacuum", Owner.TRUSTED);
     assertThat(idsInRotation()).containsExactly("replica");
-    services.drainer().maintain("replica", true, "", Owner.TRUSTED);
+    services.drainer().setMaintenance("replica", true, "", Owner.TRUSTED);
     assertThat(instance().isInMaintenance()).isTrue();
 
     stop();
     start();
-    services.drainer().maintain("replica", false, "", Owner.TRUSTED);
+    services.drainer().setMaintenance("replica", false, "", Owner.TRUSTED);
     report("replica", PASSING);
     assertThat(idsInRotation()).containsExactly("replica");
     assertThat(services.drainer().maintenance(role("primary")).map(Listing.Check::notes))
@@ -255,7 +255,7 @@ class SharedAddressTest {
   @Test
   void theMaintenanceOfAnIdFollowsItsRestartAndEndsWithItsDeregistration() {
     registerRoles(PASSING, PASSING);
-    services.drainer().maintain("primary", true, "", Owner.TRUSTED);
+    services.drainer().setMaintenance("primary", true, "", Owner.TRUSTED);
     LocalService restarted = service("next", "'Tags': ['primary'], " + TTL);
     services.registrar().register(restarted);
     assertThat(services.service("next").orElseThrow().drained()).isTrue();
@@ -302,7 +302,7 @@ class SharedAddressTest {
     for (Owner other : List.of(Owner.ANYBODY, new Owner(false, "bob"))) {
       assertThatThrownBy(() -> services.registrar().register(role("other"), other))
           .isInstanceOf(NotAllowedException.class);
-      assertThatThrownBy(() -> services.drainer().maintain("primary", true, "", other))
+      assertThatThrownBy(() -> services.drainer().setMaintenance("primary", true, "", other))
           .isInstanceOf(NotAllowedException.class);
     }
     services.registrar().register(role("root"), Owner.TRUSTED);

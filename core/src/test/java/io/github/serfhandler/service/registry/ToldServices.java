@@ -36,7 +36,7 @@ final class ToldServices implements RecordExchange.Sender, AutoCloseable {
   ToldServices(LocalServices services, Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     exchange = new RecordExchange(this, records, store, folder);
-    services.tell(exchange);
+    services.setRecordExchange(exchange);
     exchange.read(new Snapshot("n1", CATALOG, View.EMPTY, Map.of()));
   }
 

@@ -126,12 +126,12 @@ class DirectMessagesIT {
    */
   private static void passOn(Node from, List<Node> others) {
     UserEvent event = new UserEvent(7, "deploy", Payload.ofText("web"), /* coalesce= */ false);
-    from.messages.passOn(from.client.members(), event);
+    from.messages.forward(from.client.members(), event);
     for (Node to : others) {
       await().untilAsserted(() -> assertThat(to.userEvents).isNotEmpty());
-      to.messages.passOn(from.client.members(), event);
+      to.messages.forward(from.client.members(), event);
     }
-    from.messages.passOn(
+    from.messages.forward(
         from.client.members(), new UserEvent(8, "end", Payload.ofText(""), /* coalesce= */ false));
     for (Node to : others) {
       await().untilAsserted(() -> assertThat(to.userEvents).contains("end "));
@@ -216,7 +216,7 @@ class DirectMessagesIT {
       await()
           .untilAsserted(
               () -> {
-                b.messages.passOn(b.client.members(), event);
+                b.messages.forward(b.client.members(), event);
                 assertThat(a.userEvents).contains("secret x");
               });
       assertThat(agents.get(0).log()).doesNotContain("Decrypt packet failed");

@@ -97,7 +97,7 @@ class FrozenRecordMessagesTest {
         new RecordFiles(
             new FileStore(Clock.systemUTC(), notice -> {}), temp, System.getLogger("test"));
     RecordExchange exchange = new RecordExchange(sender, records, files, now::get, new Random(1));
-    exchange.see(self, Catalog.of(FOURTH.members()));
+    exchange.updateMembers(self, Catalog.of(FOURTH.members()));
     return exchange;
   }
 

@@ -69,7 +69,7 @@ class NodeRecordsTest {
     for (int i = 0; i < services.length; i += 2) {
       texts.put((String) services[i], ((RecordedService) services[i + 1]).text());
     }
-    return new NodeRecord("n1", NodeRecord.proof(SECRET), texts);
+    return new NodeRecord("n1", NodeRecord.secretHash(SECRET), texts);
   }
 
   /** Returns what the catalog shows of a node with these tags, as {@code PLACE STATE TAGS}. */

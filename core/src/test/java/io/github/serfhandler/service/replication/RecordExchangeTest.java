@@ -81,7 +81,7 @@ class RecordExchangeTest {
   @Test
   void doesNotLookAtItsOwnServicesForTheChangeOfAnotherNode() {
     AtomicInteger looks = new AtomicInteger();
-    first.exchange().follow(looks::incrementAndGet);
+    first.exchange().setSource(looks::incrementAndGet);
     second.register("shop/new:80", RecordFleet.service(State.WORKS, true, "", List.of()));
     fleet.pass(Duration.ofSeconds(1));
     assertThat(shown(first, second)).contains("shop/new:80");

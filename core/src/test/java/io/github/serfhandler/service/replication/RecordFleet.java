@@ -410,7 +410,7 @@ final class RecordFleet {
 
     private void look() {
       if (exchange != null) {
-        exchange.see(name, view().catalog);
+        exchange.updateMembers(name, view().catalog);
         update();
       }
     }

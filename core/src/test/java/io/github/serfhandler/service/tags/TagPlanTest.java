@@ -303,7 +303,7 @@ class TagPlanTest {
     }
     next.put("shop/new-service:1", State.WORKS);
     agent.update(next, NOTHING);
-    assertThat(agent.tags.inUse()).containsExactly("shop/new-service:1");
+    assertThat(agent.tags.inRotation()).containsExactly("shop/new-service:1");
     assertThat(agent.problem).isEmpty();
   }
 
@@ -315,7 +315,7 @@ class TagPlanTest {
     Agent agent = new Agent(full(55, Map.of("products", "shop")));
     agent.update(wanted("shop/open-a:1 shop/open-b:2 shop/open-c:3"), NOTHING);
     agent.update(wanted("shop/open-a:1 shop/open-b:2 shop/open-c:3 shop/web:80"), NOTHING);
-    assertThat(agent.tags.inUse())
+    assertThat(agent.tags.inRotation())
         .containsExactlyInAnyOrder("shop/open-a:1", "shop/open-b:2", "shop/web:80");
     assertThat(agent.problem).startsWith("cannot announce shop/open-c:3: the tags of this node");
     Map<String, String> settled = agent.all();

@@ -23,7 +23,7 @@ class GitCheckoutTest {
         "1234, 1234, 0, \"sudo -u '#1234' \""
       })
   void letsTheOwnerRunGit(String name, int owner, int self, String before) {
-    assertThat(GitCheckout.asOwner(name, owner, self)).isEqualTo(before);
+    assertThat(GitCheckout.sudoPrefix(name, owner, self)).isEqualTo(before);
   }
 
   @Test
@@ -31,7 +31,7 @@ class GitCheckoutTest {
     Path git = Files.createDirectory(top.resolve(".git"));
     Files.writeString(git.resolve("HEAD"), "ref: refs/heads/main\n");
     Files.createFile(git.resolve("FETCH_HEAD"));
-    assertThat(new GitCheckout(top).look().shown().remedy())
+    assertThat(new GitCheckout(top).inspect().shown().remedy())
         .startsWith("run: ")
         .endsWith("git -C " + top.toRealPath() + " fetch");
   }

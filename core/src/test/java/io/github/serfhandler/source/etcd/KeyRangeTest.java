@@ -12,7 +12,7 @@ class KeyRangeTest {
   void containsOnlyKeysWithThePrefix(
       @ForAll @CharRange(from = '\0', to = '\u00ff') String prefix,
       @ForAll @CharRange(from = '\0', to = '\u00ff') String key) {
-    KeyRange range = KeyRange.below(prefix);
+    KeyRange range = KeyRange.withPrefix(prefix);
     assertThat(range.contains(key)).isEqualTo(key.startsWith(prefix) && !key.isEmpty());
     assertThat(range.contains(prefix + "x" + key)).isTrue();
     assertThat(range.after(prefix + key).contains(prefix + key)).isFalse();
@@ -20,16 +20,16 @@ class KeyRangeTest {
 
   @Test
   void intersectsRanges() {
-    KeyRange all = KeyRange.below("");
-    KeyRange shop = KeyRange.below("/shop/");
+    KeyRange all = KeyRange.withPrefix("");
+    KeyRange shop = KeyRange.withPrefix("/shop/");
     KeyRange one = KeyRange.of("/shop/db");
-    KeyRange from = new KeyRange("/shop/c", KeyRange.ENDLESS);
+    KeyRange from = new KeyRange("/shop/c", KeyRange.UNBOUNDED);
     assertThat(all.intersect(shop)).contains(shop);
     assertThat(shop.intersect(all)).contains(shop);
     assertThat(shop.intersect(one)).contains(one);
     assertThat(shop.intersect(from)).contains(new KeyRange("/shop/c", shop.end()));
     assertThat(from.intersect(all)).contains(from);
-    assertThat(shop.intersect(KeyRange.below("/blog/"))).isEmpty();
+    assertThat(shop.intersect(KeyRange.withPrefix("/blog/"))).isEmpty();
     assertThat(one.contains("/shop/db2")).isFalse();
   }
 }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
  * Tests {@code WatchProgress} with a watch on 3 keys of the product shop. The newest key has revision 70, and the listing was made at revision 100.
  */
 class WatchProgressTest {
-  private static final KeyRange SHOP = KeyRange.below("/shop/");
-  private static final KeyRange BLOG = KeyRange.below("/blog/");
+  private static final KeyRange SHOP = KeyRange.withPrefix("/shop/");
+  private static final KeyRange BLOG = KeyRange.withPrefix("/blog/");
 
   private final List<KeyRange> compared = new ArrayList<>();
   private long nanos;

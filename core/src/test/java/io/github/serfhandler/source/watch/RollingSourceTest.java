@@ -199,7 +199,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
             }
 
             @Override
-            public void ended(Update update, Rollout.End how, String reason) {
+            public void ended(Update update, Rollout.FailureKind how, String reason) {
               if (!ended.isEmpty()) { // The retry delay of the previous key has expired.
                 queue.add(ended.get(ended.size() - 1), false, this);
               }

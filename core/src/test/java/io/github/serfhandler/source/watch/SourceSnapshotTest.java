@@ -127,13 +127,13 @@ class SourceSnapshotTest {
     assertThat(snapshot.keys()).hasSize(4).contains(new Key("shop", "only"));
     snapshot.save();
     assertThat(file).content().contains("retained");
-    assertThat(snapshot.isOfAnother(new SourceListing("cluster 1", 9, true))).isTrue();
+    assertThat(snapshot.isDifferentStore(new SourceListing("cluster 1", 9, true))).isTrue();
     SourceListing listing = new SourceListing("cluster 1", 10, true);
-    assertThat(snapshot.isOfAnother(listing)).isFalse();
+    assertThat(snapshot.isDifferentStore(listing)).isFalse();
     snapshot.listed(listing);
     snapshot.save();
     assertThat(restarted().keys()).hasSize(4);
-    assertThat(restarted().isOfAnother(new SourceListing("cluster 2", 11, true))).isTrue();
+    assertThat(restarted().isDifferentStore(new SourceListing("cluster 2", 11, true))).isTrue();
   }
 
   @Test

@@ -183,7 +183,7 @@ class SourceWatcherTest {
       SourceWatcher other = node.follow(second);
       node.list();
       for (int i = 0; i < 3; i++) {
-        Duration unused = other.follow();
+        Duration unused = other.listAndWatch();
         node.settle();
       }
       assertThat(node.content("shop/db")).isEqualTo("{\"from\":1}");
@@ -210,7 +210,7 @@ class SourceWatcherTest {
       for (int i = 0; i < 3; i++) {
         store.put("shop/db", "{\"from\":1}");
         node.list();
-        Duration unused = other.follow();
+        Duration unused = other.listAndWatch();
         assertThat(node.content("shop/db")).isEqualTo("{\"from\":1}");
         node.report(store.delete("shop/db"));
         assertThat(node.content("shop/db")).isEqualTo("{\"from\":1}");
@@ -221,7 +221,7 @@ class SourceWatcherTest {
       }
       assertThat(node.count("deleted")).isZero();
       second.delete("shop/db");
-      Duration unused = other.follow();
+      Duration unused = other.listAndWatch();
       assertThat(node.isDeleted("shop/db")).isTrue();
     }
   }
@@ -781,9 +781,9 @@ class SourceWatcherTest {
   void pausesAfterALongListingUnlessItWatchedLonger() throws Exception {
     try (WatchingNode node = node()) {
       store.duringList = () -> node.advance(Duration.ofSeconds(2));
-      assertThat(node.follower.follow()).isEqualTo(Duration.ofSeconds(20));
+      assertThat(node.follower.listAndWatch()).isEqualTo(Duration.ofSeconds(20));
       store.duringWatch = () -> node.advance(Duration.ofMinutes(1));
-      assertThat(node.follower.follow()).isEqualTo(store.interval());
+      assertThat(node.follower.listAndWatch()).isEqualTo(store.interval());
     }
   }
 
@@ -959,14 +959,14 @@ class SourceWatcherTest {
 
   @Test
   void sendsAtMostAHundredKeysOfAListing() throws Exception {
-    int keys = 2 * SourceWatcher.MAX_SENT_OF_LISTING;
+    int keys = 2 * SourceWatcher.MAX_BROADCASTS_PER_LISTING;
     for (int i = 0; i < keys; i++) {
       store.put("shop/key" + i, "{}");
     }
     try (WatchingNode node = node()) {
       node.list();
       assertThat(node.count("published")).isEqualTo(keys);
-      assertThat(node.sent).hasSize(SourceWatcher.MAX_SENT_OF_LISTING);
+      assertThat(node.sent).hasSize(SourceWatcher.MAX_BROADCASTS_PER_LISTING);
     }
   }
 
@@ -1169,11 +1169,11 @@ class SourceWatcherTest {
       node.maxKeys = 1;
       SourceWatcher follower = node.follow(large);
       node.list();
-      Duration unused = follower.follow();
+      Duration unused = follower.listAndWatch();
       large.put("shop/a", "{\"n\":2}");
       large.put("shop/b", "{}");
-      unused = follower.follow();
-      unused = follower.follow();
+      unused = follower.listAndWatch();
+      unused = follower.listAndWatch();
       assertThat(node.content("shop/a")).isEqualTo("{\"n\":2}");
       assertThat(node.sent).doesNotContain(new Key("shop", "b"));
       assertThat(node.warnings()).filteredOn(line -> line.contains("more than 1 keys")).hasSize(1);

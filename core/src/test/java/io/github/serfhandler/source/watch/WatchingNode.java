@@ -149,7 +149,7 @@ final class WatchingNode implements AutoCloseable {
    * Lists the source.
    */
   void list() throws SourceException, InterruptedException {
-    Duration unused = follower.follow();
+    Duration unused = follower.listAndWatch();
   }
 
   /**

@@ -54,7 +54,7 @@ final class ApiService implements PortService {
   /**
    * How long before a certificate expires a warning is reported.
    */
-  private static final Duration RENEWAL = Duration.ofDays(7);
+  private static final Duration EXPIRY_WARNING = Duration.ofDays(7);
 
   private static final long CERTIFICATE_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -62,7 +62,7 @@ final class ApiService implements PortService {
   private final HttpServer server;
   private final ReasonQueries reasons;
   private final ConsulApi api;
-  private final ClusterEndpoints fleet;
+  private final ClusterEndpoints clusterEndpoints;
   private final RegistrationApi registration;
   private final Dashboard dashboard;
   private final Opener port = new Opener(SettingsTable.API_LISTEN);
@@ -77,7 +77,7 @@ final class ApiService implements PortService {
    * Creates the API without opening its listeners.
    * @param configuration the index of this node's keys; closed with this service
    * @param problems the problems that the dashboard shows
-   * @param watch queries other nodes
+   * @param clusterMonitor queries other nodes
    * @param work supplies this process's status for the dashboard
    * @param statuses see {@link CommandRoutes#add}
    * @param latest returns the latest snapshot; null before the first one
@@ -91,7 +91,7 @@ final class ApiService implements PortService {
       LocalServices services,
       ConfigIndex configuration,
       ProblemList problems,
-      ClusterMonitor watch,
+      ClusterMonitor clusterMonitor,
       Supplier<LocalStatus> work,
       UnaryOperator<String> statuses,
       Supplier<@Nullable Snapshot> latest,
@@ -110,7 +110,7 @@ final class ApiService implements PortService {
                 HttpServer.TIMEOUT,
                 Factories.apiCertificate(settings)),
             LOG);
-    this.reasons = watch.reasons();
+    this.reasons = clusterMonitor.reasons();
     this.api =
         new ConsulApi(
             settings.value(SettingsTable.API_NAMES),
@@ -118,9 +118,9 @@ final class ApiService implements PortService {
             settings.value(SettingsTable.API_KV),
             reasons,
             LOG);
-    this.fleet = new ClusterEndpoints(agent, latest);
+    this.clusterEndpoints = new ClusterEndpoints(agent, latest);
     api.publisher(publisher);
-    api.onAsked(watch.reach()::asked);
+    api.onServiceRequested(clusterMonitor.reach()::recordLookup);
     this.registration = new RegistrationApi(services, latest);
     this.dashboard =
         new Dashboard(
@@ -137,7 +137,7 @@ final class ApiService implements PortService {
             work,
             services,
             agent,
-            watch,
+            clusterMonitor,
             Clock.systemUTC(),
             LOG);
     settings
@@ -148,7 +148,7 @@ final class ApiService implements PortService {
     }
     MonitoringRoutes.add(server, metrics);
     api.addTo(server);
-    fleet.addTo(server);
+    clusterEndpoints.addTo(server);
     registration.addTo(server);
     dashboard.addTo(server);
     metrics.source(
@@ -172,14 +172,14 @@ final class ApiService implements PortService {
     return next;
   }
 
-  private void listen(Setting<?> place) throws IOException {
-    if (place.equals(SettingsTable.API_SOCKET)) {
+  private void listen(Setting<?> listenSetting) throws IOException {
+    if (listenSetting.equals(SettingsTable.API_SOCKET)) {
       server.openSocket();
     } else {
       server.start();
     }
     registration.opened();
-    LOG.log(Level.INFO, "api listens at " + settings.text(place));
+    LOG.log(Level.INFO, "api listens at " + settings.text(listenSetting));
   }
 
   private long renewCertificate() {
@@ -210,9 +210,9 @@ final class ApiService implements PortService {
    */
   private List<Problem> expiry() {
     Instant end =
-        settings.get(SettingsTable.API_CERT_FILE).flatMap(TlsFiles::end).orElse(Instant.MAX);
+        settings.get(SettingsTable.API_CERT_FILE).flatMap(TlsFiles::expiry).orElse(Instant.MAX);
     Instant now = Instant.now();
-    if (end.isAfter(now.plus(RENEWAL))) {
+    if (end.isAfter(now.plus(EXPIRY_WARNING))) {
       return List.of();
     }
     Problem problem =
@@ -241,13 +241,13 @@ final class ApiService implements PortService {
 
   @Override
   public void read(Snapshot snapshot) {
-    api.show(snapshot);
+    api.updateSnapshot(snapshot);
     dashboard.show(snapshot);
   }
 
   @Override
   public void received(UserEvent event) {
-    fleet.received(event);
+    clusterEndpoints.received(event);
   }
 
   @Override
@@ -263,7 +263,7 @@ final class ApiService implements PortService {
   @Override
   public void close() {
     api.close(); // Close the API first, so that blocking queries get a response.
-    fleet.close();
+    clusterEndpoints.close();
     registration.close();
     dashboard.close();
     reasons.forgetListeners();

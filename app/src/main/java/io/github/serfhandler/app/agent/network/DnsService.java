@@ -38,7 +38,7 @@ final class DnsService implements PortService {
                 settings.value(SettingsTable.DNS_TTL),
                 settings.value(SettingsTable.DNS_NODE_TTL)),
             NetworkServices.LOG);
-    server.onAsked(asked);
+    server.onServiceRequested(asked);
     NetworkServices.LOG.log(
         Level.INFO, "dns listens at " + settings.text(SettingsTable.DNS_LISTEN));
     metrics.source(
@@ -53,7 +53,7 @@ final class DnsService implements PortService {
 
   @Override
   public void read(Snapshot next) {
-    server.show(next);
+    server.updateSnapshot(next);
   }
 
   @Override

@@ -44,7 +44,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   private final LocalServices services;
   private final LocalConfiguration configuration;
   private final ProblemList problems;
-  private final ClusterMonitor fleet;
+  private final ClusterMonitor clusterMonitor;
   private final WorkerThread worker = new WorkerThread();
 
   private volatile Settings settings = Settings.defaults();
@@ -68,19 +68,19 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
    * @param services this node's services, which applications register through the API
    * @param configuration the configuration that the API serves; closed with this object
    * @param problems the problems that the dashboard shows
-   * @param fleet queries other nodes for the API and the dashboard
+   * @param clusterMonitor queries other nodes for the API and the dashboard
    */
   public NetworkServices(
       Metrics metrics,
       LocalServices services,
       LocalConfiguration configuration,
       ProblemList problems,
-      ClusterMonitor fleet) {
+      ClusterMonitor clusterMonitor) {
     this.metrics = metrics;
     this.services = services;
     this.configuration = configuration;
     this.problems = problems;
-    this.fleet = fleet;
+    this.clusterMonitor = clusterMonitor;
   }
 
   /** Serves requests from this backend instead of the previous one. */
@@ -165,22 +165,22 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     private static final PortService CLOSED = () -> {};
 
     private final String group;
-    private final List<Setting<?>> places;
+    private final List<Setting<?>> listenSettings;
     private volatile @Nullable Opener opener;
     private Settings applied = Settings.defaults();
     private volatile PortService service = CLOSED;
     private boolean closed;
 
-    Port(String group, List<Setting<?>> places) {
+    Port(String group, List<Setting<?>> listenSettings) {
       this.group = group;
-      this.places = places;
+      this.listenSettings = listenSettings;
     }
 
     /**
      * Returns the first listen setting that is set; null if the service is disabled.
      */
     @Nullable Setting<?> place(Settings next) {
-      return places.stream().filter(place -> next.get(place).isPresent()).findFirst().orElse(null);
+      return listenSettings.stream().filter(place -> next.get(place).isPresent()).findFirst().orElse(null);
     }
 
     /** Returns whether the port must be opened again after a change of this setting. */
@@ -223,13 +223,13 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
                   services,
                   configuration.index(next),
                   problems,
-                  fleet,
+                  clusterMonitor,
                   () -> backend.status(),
                   name -> backend.statusFiles().getOrDefault(name, () -> "").get(),
                   () -> latest,
                   () -> backend.publisher().orElse(null),
                   () -> Factories.client(settings))
-              : DnsService.start(next, metrics, fleet.reach()::asked);
+              : DnsService.start(next, metrics, clusterMonitor.reach()::recordLookup);
       service = opened;
       // Repeat until stable, because the poller may deliver a newer snapshot meanwhile.
       for (Snapshot shown = null; shown != latest; ) {

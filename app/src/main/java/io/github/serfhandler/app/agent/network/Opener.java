@@ -22,7 +22,7 @@ final class Opener {
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
   private static final Duration MAX_RETRY = Duration.ofSeconds(30);
 
-  private final Setting<?> place;
+  private final Setting<?> listenSetting;
   private final Backoff backoff = new Backoff(FIRST_RETRY, MAX_RETRY);
   private boolean isOpen;
   private volatile List<Problem> problems = List.of();
@@ -36,10 +36,10 @@ final class Opener {
 
   /**
    * Creates an opener that has made no attempt yet.
-   * @param place the setting with the address or path to open
+   * @param listenSetting the setting with the address or path to open
    */
-  Opener(Setting<?> place) {
-    this.place = place;
+  Opener(Setting<?> listenSetting) {
+    this.listenSetting = listenSetting;
   }
 
   /**
@@ -56,25 +56,25 @@ final class Opener {
       return WorkerThread.NEVER;
     } catch (IOException e) {
       Optional<String> problem =
-          settings.get(place).orElse(null) instanceof InetSocketAddress address
+          settings.get(listenSetting).orElse(null) instanceof InetSocketAddress address
               ? ListenAddress.problem(address)
               : Optional.empty();
       String reason = problem.orElse(String.valueOf(e.getMessage()));
       String fix =
           e instanceof BindException && problem.isEmpty()
-              ? "stop the program that uses it, or change " + place
+              ? "stop the program that uses it, or change " + listenSetting
               : "";
       problems =
           List.of(
               Problem.critical(
                       ProblemCode.LISTEN_FAILED,
-                      "serf-handler cannot listen at " + settings.text(place))
+                      "serf-handler cannot listen at " + settings.text(listenSetting))
                   .because(reason)
                   .fix(fix));
       NetworkServices.LOG.log(
           backoff.isReset() ? Level.WARNING : Level.DEBUG,
           "cannot listen at %s (%s); retrying%s"
-              .formatted(settings.text(place), reason, fix.isEmpty() ? "" : "; " + fix));
+              .formatted(settings.text(listenSetting), reason, fix.isEmpty() ? "" : "; " + fix));
       return backoff.next().toNanos();
     }
   }

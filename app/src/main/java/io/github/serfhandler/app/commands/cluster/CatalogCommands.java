@@ -105,7 +105,7 @@ public final class CatalogCommands {
                 !subscription.sees(row.product(), row.service())
                     || !(List.of(HELD, MemberStatus.ALIVE.word()).contains(row.status())
                         || (row.status().equals(DOWN)
-                            && RotationCount.staysInUse(row.instance().source(), catalog))));
+                            && RotationCount.failsOpen(row.instance().source(), catalog))));
         unknownProducts(settings, catalog).forEach(invocation::note);
       }
       invocation
@@ -129,7 +129,7 @@ public final class CatalogCommands {
         Set<String> shown = new HashSet<>();
         rows.forEach(row -> shown.add(row.product() + "/" + row.service()));
         List<Problem> unreached =
-            new ArrayList<>(ClusterReport.uses(settings, client, catalog, shown).judge(List.of()));
+            new ArrayList<>(ClusterReport.uses(settings, client, catalog, shown).mergeProblems(List.of()));
         unreached.removeIf(problem -> !shown.contains(problem.about()));
         lines(unreached).forEach(invocation::note);
       }
@@ -143,7 +143,7 @@ public final class CatalogCommands {
   public static List<String> lines(List<Problem> problems) {
     ProblemList list = new ProblemList(Clock.systemUTC());
     list.others("users", () -> problems);
-    return list.look("").stream()
+    return list.evaluate("").stream()
         .map(
             one ->
                 "%s: %s: %s"
@@ -197,7 +197,7 @@ public final class CatalogCommands {
     for (Row row : rows) {
       String name = row.product() + "/" + row.service();
       if (wanted.equals(row.service())) {
-        return Nearest.ask(name);
+        return Nearest.suggestion(name);
       }
       names.add(row.product());
       names.add(name);
@@ -269,7 +269,7 @@ public final class CatalogCommands {
                           "no answer from "
                               + instance.node()
                               + "; see \"serf-handler checks\" there")
-                  + (RotationCount.staysInUse(instance.source(), catalog) ? WhyInstance.STAYS : "")
+                  + (RotationCount.failsOpen(instance.source(), catalog) ? WhyInstance.FAIL_OPEN_SUFFIX : "")
               : null;
       JsonObject labels = instance.source().metadata().content();
       @Nullable Object[] cells = {

@@ -44,9 +44,9 @@ public final class ClusterStatusCommand {
   private static final Setting<Duration> TIMEOUT =
       Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "longest time for --wait");
 
-  private static final Duration PAUSE = Duration.ofSeconds(5);
+  private static final Duration WATCH_INTERVAL = Duration.ofSeconds(5);
 
-  private static final Duration NEXT_LOOK = Duration.ofSeconds(1);
+  private static final Duration WAIT_POLL_INTERVAL = Duration.ofSeconds(1);
   private static final int WIDTH = 80;
 
   /**
@@ -92,15 +92,15 @@ public final class ClusterStatusCommand {
   private int run() throws InterruptedException {
     StartingAgent.await(invocation.settings(), agent);
     boolean isWaiting = invocation.value(WAIT) && !invocation.value(WATCH);
-    @Nullable ClusterReport awaited = isWaiting ? awaitWell() : null;
+    @Nullable ClusterReport awaited = isWaiting ? awaitHealthy() : null;
     // Check after the wait, because during an upgrade the daemon starts only in the meantime.
     if (!agent.isRunning()) {
-      invocation.note(agent.absence());
+      invocation.note(agent.notRunningWarning());
     }
     if (!invocation.value(WATCH)) {
       ClusterReport report = awaited == null ? read(Optional.empty()) : awaited;
       print(report);
-      return report.isWell() ? ExitStatus.DONE : ExitStatus.FAILED;
+      return report.isHealthy() ? ExitStatus.DONE : ExitStatus.FAILED;
     }
     StopSignal stop = StopSignal.install();
     @Nullable List<Object> printed = null;
@@ -115,23 +115,23 @@ public final class ClusterStatusCommand {
         print(report.with(problems));
         invocation.out().flush();
       }
-    } while (!stop.await(PAUSE));
+    } while (!stop.await(WATCH_INTERVAL));
     return ExitStatus.DONE;
   }
 
   /**
    * Polls until the cluster has been healthy long enough or the timeout expires, and returns the last report.
    */
-  private ClusterReport awaitWell() throws InterruptedException {
+  private ClusterReport awaitHealthy() throws InterruptedException {
     StopSignal stop = StopSignal.install();
     long begin = System.nanoTime();
     HealthyWait wait = new HealthyWait(begin);
     while (true) {
-      ClusterReport report = read(wait.proof(System.nanoTime()));
+      ClusterReport report = read(wait.maxCheckAge(System.nanoTime()));
       long now = System.nanoTime();
       if (wait.isOver(report, now)
           || now - begin >= invocation.value(TIMEOUT).toNanos()
-          || stop.await(NEXT_LOOK)) {
+          || stop.await(WAIT_POLL_INTERVAL)) {
         return HealthyWait.result(report);
       }
     }
@@ -141,7 +141,7 @@ public final class ClusterStatusCommand {
     try {
       ClusterReport report =
           ClusterReport.read(invocation.settings(), agent, agent.isRunning(), proof);
-      List<Problem> problems = new ArrayList<>(wrongSettings(report.problems()));
+      List<Problem> problems = new ArrayList<>(settingsProblems(report.problems()));
       problems.addAll(report.problems());
       if (report.handlers() == 0) {
         problems.add(NO_HANDLER);
@@ -156,7 +156,7 @@ public final class ClusterStatusCommand {
         }
         throw new FailedException(reason(e), e); // Reported as one line on standard error.
       }
-      List<Problem> problems = new ArrayList<>(wrongSettings(List.of()));
+      List<Problem> problems = new ArrayList<>(settingsProblems(List.of()));
       problems.add(
           Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer")
               .because(reason(e)));
@@ -167,7 +167,7 @@ public final class ClusterStatusCommand {
   /**
    * Returns the errors in the settings file as a problem, unless the daemon has already reported them.
    */
-  private List<Problem> wrongSettings(List<Problem> known) {
+  private List<Problem> settingsProblems(List<Problem> known) {
     List<String> wrong = invocation.settings().problems();
     return wrong.isEmpty() || known.stream().anyMatch(one -> one.reason().contains(wrong.get(0)))
         ? List.of()
@@ -199,7 +199,7 @@ public final class ClusterStatusCommand {
       invocation.printData(invocation.value(WATCH) ? problems.compact() : problems.indented());
       return;
     }
-    if (report.isWell()) {
+    if (report.isHealthy()) {
       invocation.printData(
           "%s: %s, %s; serf-handler runs on %s"
               .formatted(

@@ -14,20 +14,20 @@ final class HealthyWait {
   /**
    * How long the cluster must stay healthy. Most problems are reported only after they have lasted a few seconds.
    */
-  private static final Duration WELL = Duration.ofSeconds(5);
+  private static final Duration HEALTHY_PERIOD = Duration.ofSeconds(5);
 
-  private long wellSince;
-  private boolean wasWell = true;
+  private long healthySince;
+  private boolean wasHealthy = true;
 
   HealthyWait(long now) {
-    wellSince = now;
+    healthySince = now;
   }
 
   /**
    * Returns the maximum age of the reachability checks for the next report; empty if none are needed.
    */
-  Optional<Duration> proof(long now) {
-    return wasWell ? Optional.of(Duration.ofNanos(now - wellSince)) : Optional.empty();
+  Optional<Duration> maxCheckAge(long now) {
+    return wasHealthy ? Optional.of(Duration.ofNanos(now - healthySince)) : Optional.empty();
   }
 
   /**
@@ -35,17 +35,17 @@ final class HealthyWait {
    */
   boolean isOver(ClusterReport report, long now) {
     boolean isProved =
-        wasWell && report.uses().pending().isEmpty() && report.uses().doubts().isEmpty();
-    wasWell = report.isWell();
-    wellSince = wasWell ? wellSince : now;
-    return isProved && now - wellSince >= WELL.toNanos();
+        wasHealthy && report.uses().pending().isEmpty() && report.uses().doubts().isEmpty();
+    wasHealthy = report.isHealthy();
+    healthySince = wasHealthy ? healthySince : now;
+    return isProved && now - healthySince >= HEALTHY_PERIOD.toNanos();
   }
 
   /**
    * Returns the final report for printing, in which failing reachability checks are problems.
    */
   static ClusterReport result(ClusterReport last) {
-    List<Problem> problems = new ArrayList<>(last.isWell() ? last.uses().doubts() : List.of());
+    List<Problem> problems = new ArrayList<>(last.isHealthy() ? last.uses().doubts() : List.of());
     problems.addAll(last.problems());
     return last.with(problems);
   }

@@ -86,11 +86,11 @@ public final class MembersCommand implements Command.Work {
       List<Member> members = client.members();
       Discovery discovery = task.get();
       if (hasOthers) {
-        discovery.measure(NodeDistances.once(client::coordinate));
+        discovery.enableDistances(NodeDistances.once(client::coordinate));
       }
       result = discovery.pass(name, members);
       if (hasOthers) {
-        result = withOthers(result, files, store, settings, reloads);
+        result = withManagedFiles(result, files, store, settings, reloads);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -113,7 +113,7 @@ public final class MembersCommand implements Command.Work {
   /**
    * Updates the files that have a check or a reload command, and adds them to the result.
    */
-  private static PassResult withOthers(
+  private static PassResult withManagedFiles(
       PassResult result,
       List<FileSpec> files,
       FileStore store,

@@ -12,7 +12,7 @@ import java.util.List;
  * Finds numbers whose digits a program changed unintentionally. For example, many programs read {@code 70000000023456781} as a double and write it back as {@code 70000000023456780}. Confined to one thread.
  */
 final class ChangedNumbers {
-  private final List<String> places = new ArrayList<>();
+  private final List<String> paths = new ArrayList<>();
 
   private ChangedNumbers() {}
 
@@ -22,25 +22,25 @@ final class ChangedNumbers {
   static List<String> of(JsonObject before, JsonObject after) {
     ChangedNumbers changed = new ChangedNumbers();
     changed.compare("", before, after);
-    return changed.places;
+    return changed.paths;
   }
 
-  private void compare(String place, JsonValue before, JsonValue after) {
+  private void compare(String path, JsonValue before, JsonValue after) {
     if (before instanceof JsonObject old && after instanceof JsonObject object) {
       object
           .members()
           .forEach(
               (name, value) ->
-                  old.member(name).ifPresent(was -> compare(place + "." + name, was, value)));
+                  old.member(name).ifPresent(was -> compare(path + "." + name, was, value)));
     } else if (before instanceof JsonArray old && after instanceof JsonArray array) {
       for (int i = 0; i < Math.min(old.size(), array.size()); i++) {
-        compare(place + "." + i, old.elements().get(i), array.elements().get(i));
+        compare(path + "." + i, old.elements().get(i), array.elements().get(i));
       }
     } else if (before instanceof JsonNumber old
         && after instanceof JsonNumber number
         && !old.equals(number)
         && isSameDouble(old, number)) {
-      places.add(place.substring(1));
+      paths.add(path.substring(1));
     }
   }
 

@@ -119,7 +119,7 @@ final class DryRun {
     for (String node : fleet.of(update.key().product())) {
       if (earlier.contains(node)) {
         results.put(node, new Result("unknown", "its serf-handler is older, and cannot tell"));
-      } else if (fleet.runsNone(node)) {
+      } else if (fleet.isSerfOnly(node)) {
         results.put(node, new Result("absent", ProductNodes.NEVER_RAN));
       } else {
         results.put(node, new Result("unknown", "no answer in time"));
@@ -129,7 +129,7 @@ final class DryRun {
     Optional<String> signature =
         fleet
             .signer(ProductNodes.Answers.NONE)
-            .map(key -> key.signTurn(update.key(), update.version(), Preview.SIGNED_TEXT));
+            .map(key -> key.signBatch(update.key(), update.version(), Preview.SIGNED_TEXT));
     String name = ConfigEvent.PREVIEW.wireName();
     byte[] whole = ConfigMessage.ofPreview(update, signature, true);
     boolean fits =

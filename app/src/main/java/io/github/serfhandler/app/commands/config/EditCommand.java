@@ -37,7 +37,7 @@ final class EditCommand {
   /**
    * An editor that exits within this time probably did not wait for the user.
    */
-  private static final Duration MOMENT = Duration.ofSeconds(1);
+  private static final Duration MIN_EDIT_TIME = Duration.ofSeconds(1);
 
   private final Invocation invocation;
   private final Key key;
@@ -82,7 +82,7 @@ final class EditCommand {
         return base;
       } catch (OutdatedException e) {
         if (!local.awaitNewer(key, version, Optional.empty())) {
-          throw local.behind(key, version, e);
+          throw local.outdatedError(key, version, e);
         }
       }
     }
@@ -91,7 +91,7 @@ final class EditCommand {
   private int edit(String editor, EditedFile file, LocalCopy local)
       throws IOException, InterruptedException {
     boolean isNew = base.isDeletion() && base.version().number() == 0;
-    String near = isNew ? local.near(key) : "";
+    String near = isNew ? local.keyHint(key) : "";
     byte[] text =
         withComment(
             "%s%s Save and close this file to publish it; comments are left out"
@@ -101,7 +101,7 @@ final class EditCommand {
       long start = System.nanoTime();
       try {
         text = file.edit(editor, text);
-        boolean isQuick = System.nanoTime() - start < MOMENT.toNanos();
+        boolean isQuick = System.nanoTime() - start < MIN_EDIT_TIME.toNanos();
         if (withoutComment(text).isBlank()) {
           invocation.report("nothing was published: the file is empty");
           return ExitStatus.FAILED;

@@ -266,7 +266,7 @@ final class FieldEdit {
       }
     } else if (before == null) {
       return new Result(
-          content, Optional.empty(), Optional.empty(), shown() + ": was missing" + near(content));
+          content, Optional.empty(), Optional.empty(), shown() + ": was missing" + nameHint(content));
     }
     try {
       JsonObject changed = replace(content, path, after).asObject();
@@ -296,14 +296,14 @@ final class FieldEdit {
     if (after.equals(before)) {
       return name + ": has this value already";
     }
-    boolean isShown = !isSecret() && !isLarge(before) && !isLarge(after);
+    boolean isShown = !isSecret() && !isContainer(before) && !isContainer(after);
     String value = isShown ? SafeText.shorten(after.compact(), MAX_SHOWN) : "";
     if (before == null) {
       return name
           + ": "
           + (isShown ? value + " (new" : "new")
-          + near(content)
-          + (isShown ? truthHint(after) + ")" : "");
+          + nameHint(content)
+          + (isShown ? booleanHint(after) + ")" : "");
     }
     return name
         + ": "
@@ -313,14 +313,14 @@ final class FieldEdit {
   /**
    * Returns whether a value is an object or array. These are not printed, because they can contain secrets under any name.
    */
-  private static boolean isLarge(@Nullable JsonValue value) {
+  private static boolean isContainer(@Nullable JsonValue value) {
     return value instanceof JsonObject || value instanceof JsonArray;
   }
 
   /**
    * Suggests the field name that the user probably meant. Names that differ only in digits, such as db1 and db2, are not suggested.
    */
-  private String near(JsonObject content) {
+  private String nameHint(JsonObject content) {
     List<String> parent = names.subList(0, names.size() - 1);
     List<String> path = find(content, parent);
     JsonValue around = parent.isEmpty() ? content : path.isEmpty() ? null : get(content, path);
@@ -330,12 +330,12 @@ final class FieldEdit {
     String name = names.get(names.size() - 1);
     List<String> others =
         object.members().keySet().stream()
-            .filter(other -> !letters(other).equals(letters(name)))
+            .filter(other -> !withoutDigits(other).equals(withoutDigits(name)))
             .toList();
     return SafeText.escape(Nearest.hint(name, others));
   }
 
-  private static String letters(String name) {
+  private static String withoutDigits(String name) {
     return name.replaceAll("\\d", "");
   }
 
@@ -423,7 +423,7 @@ final class FieldEdit {
   /**
    * Returns a hint if a new field is a string that other programs would read as a boolean.
    */
-  private String truthHint(JsonValue after) {
+  private String booleanHint(JsonValue after) {
     boolean isTyped = operation == Operation.SET && json == null && !isFromFile;
     return isTyped && after.equals(new JsonText(text))
         ? truth(text)

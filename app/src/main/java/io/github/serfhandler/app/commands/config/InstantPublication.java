@@ -78,7 +78,7 @@ final class InstantPublication {
       long start = System.nanoTime();
       results.query(payload, start);
       results.await(start);
-      checkKept(base, start);
+      checkNoConflict(base, start);
       return report(false, "query", payload.size(), room);
     }
     Publisher.Message message = fleet.send(update);
@@ -86,12 +86,12 @@ final class InstantPublication {
     if (waits) {
       results.await(sent);
     // An announced update needs no check, because this node has already stored it.
-    } else if (message.way() != Publisher.Way.ANNOUNCED) {
+    } else if (message.way() != Publisher.Transport.ANNOUNCED) {
       checkStored(answering, sent);
     }
-    checkKept(base, sent);
+    checkNoConflict(base, sent);
     String way = message.way().name().toLowerCase(Locale.ROOT);
-    return message.way() == Publisher.Way.ANNOUNCED
+    return message.way() == Publisher.Transport.ANNOUNCED
         ? report(false, way, update.content().orElseThrow().canonical().length, 0)
         : report(false, way, message.payload().size(), message.room());
   }
@@ -137,7 +137,7 @@ final class InstantPublication {
   /**
    * Fails if a concurrent publisher used the same version number for different content and that content won. Without a coordinator, such a conflict can be detected only afterwards.
    */
-  private void checkKept(Optional<Version> base, long sent) throws InterruptedException {
+  private void checkNoConflict(Optional<Version> base, long sent) throws InterruptedException {
     if (base.isEmpty() || fleet.alive().size() < 2) {
       return;
     }

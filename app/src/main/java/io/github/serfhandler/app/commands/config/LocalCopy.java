@@ -32,7 +32,7 @@ public final class LocalCopy {
   /**
    * How long to wait for a newer version. Gossip takes a second or two, and large content must then be fetched.
    */
-  private static final Duration ARRIVAL = Duration.ofSeconds(10);
+  private static final Duration ARRIVAL_TIMEOUT = Duration.ofSeconds(10);
 
   public static final String SEE_LIST =
       "run this on a node of the product; see: serf-handler config list, and --conf-dir";
@@ -60,7 +60,7 @@ public final class LocalCopy {
   }
 
   private FailedException unknown(Key key) {
-    String hint = near(key);
+    String hint = keyHint(key);
     return new FailedException(
         "there is no record of %s in %s%s"
             .formatted(
@@ -72,7 +72,7 @@ public final class LocalCopy {
   /**
    * Returns the name of a key without a file extension such as {@code .json}.
    */
-  static String withoutEnding(Key key) {
+  static String withoutExtension(Key key) {
     String name = key.name();
     int dot = name.lastIndexOf('.');
     boolean isFile = dot > 0 && ValueFormat.ENDINGS.containsKey(name.substring(dot));
@@ -82,9 +82,9 @@ public final class LocalCopy {
   /**
    * Suggests the key that the user probably meant; empty if no name is similar.
    */
-  String near(Key key) {
+  String keyHint(Key key) {
     return Nearest.hint(
-        key.product() + "/" + withoutEnding(key),
+        key.product() + "/" + withoutExtension(key),
         store.products().stream()
             .flatMap(product -> store.names(product).stream().map(name -> product + "/" + name))
             .toList());
@@ -137,7 +137,7 @@ public final class LocalCopy {
   boolean awaitNewer(Key key, Version version, Optional<JsonObject> except)
       throws InterruptedException {
     String vain = except.map(JsonObject::sha256).orElse("");
-    long end = System.nanoTime() + ARRIVAL.toNanos();
+    long end = System.nanoTime() + ARRIVAL_TIMEOUT.toNanos();
     while (System.nanoTime() - end < 0) {
       Optional<Version> newest = store.newest(key);
       if (newest.isPresent()
@@ -153,7 +153,7 @@ public final class LocalCopy {
   /**
    * Returns the error for a command that needs the newest version when that version does not reach this node.
    */
-  FailedException behind(Key key, Version version, OutdatedException e) {
+  FailedException outdatedError(Key key, Version version, OutdatedException e) {
     return new FailedException(
         "%s was not changed: this node has %s, and others have %s; run it there, or see: %s"
             .formatted(

@@ -73,12 +73,12 @@ final class NodeResults {
   /**
    * Default timeout for a silent node. It is ample for a healthy node, and allows for one that is starting.
    */
-  private static final Duration SHORT = Duration.ofSeconds(5);
+  private static final Duration SILENT_TIMEOUT = Duration.ofSeconds(5);
 
   /**
    * Default timeout for a node that is restarting a program or waiting for its slot to do so. The node itself ends that wait or reports a failure.
    */
-  private static final Duration PLANNED = Duration.ofDays(1);
+  private static final Duration IN_PROGRESS_TIMEOUT = Duration.ofDays(1);
 
   /** Default maximum time until all nodes have fetched an update. */
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
@@ -101,16 +101,16 @@ final class NodeResults {
 
   /**
    * A node's result for the update: {@code applied}, {@code stored} if its files or programs do not reflect it yet, {@code rejected}, {@code silent}, or {@code absent} if the node runs only the Serf agent.
-   * @param patience how long the command waits by default for this result to change
+   * @param defaultTimeout how long the command waits by default for this result to change
    */
-  private record Result(String word, String reason, Duration patience) {
-    static final Result NO_ANSWER = new Result("silent", "no answer in time", SHORT);
+  private record Result(String word, String reason, Duration defaultTimeout) {
+    static final Result NO_ANSWER = new Result("silent", "no answer in time", SILENT_TIMEOUT);
     static final Result APPLIED = new Result("applied", "", Duration.ZERO);
     static final Result ABSENT = new Result("absent", ProductNodes.NEVER_RAN, Duration.ZERO);
     static final Result CONFLICT = rejected("it has another content with the same version");
 
     static Result silent(String reason) {
-      return new Result("silent", reason, SHORT);
+      return new Result("silent", reason, SILENT_TIMEOUT);
     }
 
     /**
@@ -129,7 +129,7 @@ final class NodeResults {
      */
     static Result planned(String reason) {
       return new Result(
-          "stored", "stored, but " + LegacyReasons.readPending(reason).text(), PLANNED);
+          "stored", "stored, but " + LegacyReasons.readPending(reason).text(), IN_PROGRESS_TIMEOUT);
     }
 
     static Result stored(String reason) {
@@ -140,7 +140,7 @@ final class NodeResults {
     /**
      * Returns whether this result can still change.
      */
-    boolean isOpen() {
+    boolean isPending() {
       return word.equals("silent") || word.equals("stored");
     }
   }
@@ -157,7 +157,7 @@ final class NodeResults {
       return;
     }
     for (String node : expected(update.key().product())) {
-      results.put(node, fleet.runsNone(node) ? Result.ABSENT : Result.NO_ANSWER);
+      results.put(node, fleet.isSerfOnly(node) ? Result.ABSENT : Result.NO_ANSWER);
     }
     if (results.isEmpty()) {
       throw new FailedException(
@@ -207,7 +207,7 @@ final class NodeResults {
     ClusterQuery.Answers found =
         fleet.query(
             QueryRequest.builder(Publisher.nameOf(update)).payload(payload).timeout(limit(start)),
-            results.keySet().stream().filter(node -> !fleet.runsNone(node)).toList(),
+            results.keySet().stream().filter(node -> !fleet.isSerfOnly(node)).toList(),
             /* isForAll= */ true);
     found
         .answers()
@@ -250,7 +250,7 @@ final class NodeResults {
         int done = results.size() - missing.size();
         String text = "%d of %d; %s: %s".formatted(done, results.size(), node, result.reason());
         fleet.showProgress(text);
-        if (!isExplained && result.patience().equals(PLANNED) && !StandardStreams.errIsTerminal()) {
+        if (!isExplained && result.defaultTimeout().equals(IN_PROGRESS_TIMEOUT) && !StandardStreams.errIsTerminal()) {
           isExplained = true; // Without a terminal, print the progress once for the pipeline's log.
           invocation.note(SafeText.escape(text));
         }
@@ -267,8 +267,8 @@ final class NodeResults {
     Set<String> missing = ProductNodes.names();
     results.forEach(
         (node, result) -> {
-          Duration patience = invocation.given(TIMEOUT).orElse(result.patience());
-          if (result.isOpen() && patience.compareTo(passed) > 0) {
+          Duration defaultTimeout = invocation.given(TIMEOUT).orElse(result.defaultTimeout());
+          if (result.isPending() && defaultTimeout.compareTo(passed) > 0) {
             missing.add(node);
           }
         });
@@ -289,7 +289,7 @@ final class NodeResults {
   static Duration limit(Duration timeout, Duration passed) {
     Duration left = timeout.minus(passed);
     Duration least = Collections.min(List.of(timeout, POLL_INTERVAL));
-    return left.compareTo(SHORT) > 0 ? Duration.ZERO : Collections.max(List.of(left, least));
+    return left.compareTo(SILENT_TIMEOUT) > 0 ? Duration.ZERO : Collections.max(List.of(left, least));
   }
 
   private void ask(Set<String> nodes, long start) {
@@ -415,14 +415,14 @@ final class NodeResults {
       throw new FailedException(conflict(update));
     }
     if (results.values().stream()
-        .allMatch(one -> done.contains(one) || one.patience().equals(PLANNED))) {
+        .allMatch(one -> done.contains(one) || one.defaultTimeout().equals(IN_PROGRESS_TIMEOUT))) {
       throw new Publication.UnconfirmedException(
           "%d of %d nodes have not applied it yet, and go on without this command; see: %s; or give it a longer --timeout"
               .formatted(open, results.size(), LocalCopy.command("status", update.key())));
     }
     boolean hasFailed =
         results.values().stream()
-            .anyMatch(one -> one.word().equals("stored") && !one.patience().equals(PLANNED));
+            .anyMatch(one -> one.word().equals("stored") && !one.defaultTimeout().equals(IN_PROGRESS_TIMEOUT));
     throw new Publication.UnconfirmedException(
         "%d of %d nodes have not confirmed it; fix what the reasons say, start serf-handler agent on silent nodes, then run: %s%s"
             .formatted(

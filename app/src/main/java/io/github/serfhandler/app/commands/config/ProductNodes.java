@@ -72,7 +72,7 @@ public final class ProductNodes {
   public static final String OLDER = "its serf-handler does not answer this, as older versions do";
 
   /**
-   * The reason shown for a node that is not waited for, see {@link #runsNone}.
+   * The reason shown for a node that is not waited for, see {@link #isSerfOnly}.
    */
   static final String NEVER_RAN = "serf-handler has never run there";
 
@@ -85,19 +85,19 @@ public final class ProductNodes {
   private boolean warned;
 
   /**
-   * The nodes that run only the Serf agent, see {@link #runsNone}; null until first needed.
+   * The nodes that run only the Serf agent, see {@link #isSerfOnly}; null until first needed.
    */
   private @Nullable Set<String> serfOnly;
 
   /**
    * The nodes that have never responded to a query. A superset of {@link #serfOnly}, loaded together with it.
    */
-  private final Set<String> unheard = new HashSet<>();
+  private final Set<String> neverResponded = new HashSet<>();
 
   /**
    * Whether some node supports only the legacy format of messages and signatures.
    */
-  private boolean hasFirstFormat;
+  private boolean hasLegacyNodes;
 
   /** The result of {@link #identity}, once it is known. */
   private Optional<String> identity = Optional.empty();
@@ -266,7 +266,7 @@ public final class ProductNodes {
   Answers ask(String subject, Collection<String> expected, Duration timeout) {
     Answers answers = ask(subject, expected, true, timeout);
     if (timeout.isZero()) { // These nodes stayed silent for the full timeout.
-      answers.silent.stream().filter(unheard::contains).forEach(serfOnly()::add);
+      answers.silent.stream().filter(neverResponded::contains).forEach(serfOnly()::add);
     }
     SortedSet<String> silent = new TreeSet<>(answers.silent);
     silent.removeAll(serfOnly());
@@ -277,9 +277,9 @@ public final class ProductNodes {
    * Queries all nodes for their version of a key before it is changed. If all nodes of the product seem to run only the Serf agent, this still waits for them, because no other node can report the version.
    * @param timeout 0 for the Serf agent's default
    */
-  Answers askBeforeChange(Key key, Duration timeout) {
+  Answers queryBeforeChange(Key key, Duration timeout) {
     SortedSet<String> nodes = of(key.product());
-    if (!serfOnly().containsAll(nodes) && !unheard.containsAll(nodes)) {
+    if (!serfOnly().containsAll(nodes) && !neverResponded.containsAll(nodes)) {
       return ask(key.toString(), nodes, timeout);
     }
     expect(nodes);
@@ -314,10 +314,10 @@ public final class ProductNodes {
     if (first.isEmpty()) {
       return new Answers(statuses, errors, found.busy(), found.silent());
     }
-    hasFirstFormat = true;
+    hasLegacyNodes = true;
     errors.keySet().removeAll(first);
     ClusterQuery.Answers others =
-        query(type.request(LegacyStatusFormat.question(subject)).timeout(timeout), first, false);
+        query(type.request(LegacyStatusFormat.query(subject)).timeout(timeout), first, false);
     statuses.putAll(decode(type, others, errors));
     SortedSet<String> silent = names();
     silent.addAll(found.silent());
@@ -359,7 +359,7 @@ public final class ProductNodes {
   /**
    * Returns whether a node runs only the Serf agent (see {@link SerfOnlyNodes}) and has not responded to any query of this object. {@code status} does not report serf-handler as missing on such a node either.
    */
-  boolean runsNone(String node) {
+  boolean isSerfOnly(String node) {
     return serfOnly().contains(node);
   }
 
@@ -368,13 +368,13 @@ public final class ProductNodes {
    */
   public void expect(Collection<String> nodes) {
     serfOnly().removeAll(nodes);
-    unheard.removeAll(nodes);
+    neverResponded.removeAll(nodes);
   }
 
   /**
    * Returns those of the given nodes that identify themselves within one second as running the first release, which supports only the configuration status query.
    */
-  public Set<String> withFirstVersion(Collection<String> nodes, String product) {
+  public Set<String> legacyNodes(Collection<String> nodes, String product) {
     var request = Queries.Config.STATUS.request(product).timeout(Duration.ofSeconds(1));
     Map<String, Payload> older = new HashMap<>(query(request, nodes, false).answers());
     older.values().removeIf(answer -> !LegacyStatusFormat.isRequested(answer.text()));
@@ -382,15 +382,15 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns the nodes for which {@link #runsNone} is true.
+   * Returns the nodes for which {@link #isSerfOnly} is true.
    */
   Set<String> serfOnly() {
     if (serfOnly == null) {
       KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
       serfOnly = new HashSet<>(SerfOnlyNodes.find(client, self(), catalog, saved));
-      unheard.addAll(serfOnly);
+      neverResponded.addAll(serfOnly);
       if (saved.self().equals(self())) {
-        unheard.addAll(SerfOnlyNodes.candidates(catalog, saved).keySet());
+        neverResponded.addAll(SerfOnlyNodes.candidates(catalog, saved).keySet());
       }
     }
     return serfOnly;
@@ -402,7 +402,7 @@ public final class ProductNodes {
   public SortedMap<String, String> explainMissingAnswers(Collection<String> nodes) {
     SortedMap<String, String> reasons = explainSilence(nodes);
     List<String> alive = new ArrayList<>(reasons.keySet());
-    alive.removeIf(node -> !NO_AGENT.equals(reasons.get(node)) || runsNone(node));
+    alive.removeIf(node -> !NO_AGENT.equals(reasons.get(node)) || isSerfOnly(node));
     if (!alive.isEmpty()) {
       Answers answers = ask("", alive, false, Duration.ZERO);
       alive.removeAll(answers.silent());
@@ -511,7 +511,7 @@ public final class ProductNodes {
     return Factories.signingKey(settings)
         .map(
             key ->
-                hasFirstFormat && settings.get(SettingsTable.CONFIG_FLEET).isEmpty()
+                hasLegacyNodes && settings.get(SettingsTable.CONFIG_FLEET).isEmpty()
                     ? key.withoutFleet()
                     : identity(answers).map(key::forFleet).orElse(key));
   }
@@ -531,7 +531,7 @@ public final class ProductNodes {
   public Publisher.Message send(Update update) throws InterruptedException {
     Publisher publisher = new Publisher(client, Factories.limits(invocation.settings()));
     Publisher.Message message = messageOf(update);
-    if (message.way() == Publisher.Way.ANNOUNCED) {
+    if (message.way() == Publisher.Transport.ANNOUNCED) {
       new LocalCopy(invocation).apply(update, this);
     }
     publisher.send(message);

@@ -86,7 +86,7 @@ public final class Publication {
   /**
    * Timeout of a second query when the command would otherwise fail for lack of a response. On a busy machine, a daemon's first response can take longer than Serf's default timeout.
    */
-  private static final Duration LAST_CHANCE = Duration.ofSeconds(5);
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(5);
 
   private final Invocation invocation;
 
@@ -232,7 +232,7 @@ public final class Publication {
         long unused = known.next.number();
       }
       if (!isRolling) {
-        publication.checkTurns(key, false, known.answers);
+        publication.checkRollingNotRequired(key, false, known.answers);
       }
     }
   }
@@ -282,16 +282,16 @@ public final class Publication {
     }
     Optional<Version> own = local.store().newest(key);
     // Wait for all nodes, because the last to respond may be the one that requires rolling updates.
-    ProductNodes.Answers answers = fleet.askBeforeChange(key, Duration.ZERO).knowing(own);
+    ProductNodes.Answers answers = fleet.queryBeforeChange(key, Duration.ZERO).knowing(own);
     if (own.isEmpty()
         && answers.statuses().isEmpty()
         && !answers.silent().isEmpty()
         && invocation.given(VERSION).isEmpty()) {
-      answers = fleet.askBeforeChange(key, LAST_CHANCE);
+      answers = fleet.queryBeforeChange(key, RETRY_TIMEOUT);
     }
     NextVersion next =
         NextVersion.of(key, own, answers, Factories.trust(settings), invocation::warn);
-    warnOfStore(key, answers);
+    warnIfFromSource(key, answers);
     if (base.isPresent()) {
       next.checkBase(base.get());
     }
@@ -327,7 +327,7 @@ public final class Publication {
       newest.ifPresent(imported::checkReplaces);
     }
     if (!invocation.value(RollingPublication.ROLLING)) {
-      checkTurns(key, content.isEmpty(), answers);
+      checkRollingNotRequired(key, content.isEmpty(), answers);
     }
     long version =
         number.isPresent()
@@ -374,7 +374,7 @@ public final class Publication {
   /**
    * Fails if this node or any responding node requires rolling updates for the key.
    */
-  private void checkTurns(Key key, boolean isDeletion, ProductNodes.Answers answers) {
+  private void checkRollingNotRequired(Key key, boolean isDeletion, ProductNodes.Answers answers) {
     if (invocation.value(ALL_AT_ONCE)) {
       return;
     }
@@ -437,7 +437,7 @@ public final class Publication {
         && signature.flatMap(FleetIdentity::ofSignature).equals(fleet.identity(answers));
   }
 
-  private void warnOfStore(Key key, ProductNodes.Answers answers) {
+  private void warnIfFromSource(Key key, ProductNodes.Answers answers) {
     if (answers.statuses().values().stream()
         .anyMatch(status -> status.key().map(KeyStatus::fromStore).orElse(false))) {
       invocation.warn(

@@ -74,9 +74,9 @@ public final class PublishCommands {
         json.member(Update.VERSION_MEMBER).isPresent()
             ? Optional.of(local.ofNumber(key, Update.number(Update.VERSION_MEMBER, json)))
             : Optional.empty();
-    String name = LocalCopy.withoutEnding(key);
+    String name = LocalCopy.withoutExtension(key);
     if (!name.equals(key.name()) && local.store().newest(key).isEmpty()) {
-      invocation.warn("the file of %s is %s.json%s".formatted(key, key.name(), Nearest.ask(name)));
+      invocation.warn("the file of %s is %s.json%s".formatted(key, key.name(), Nearest.suggestion(name)));
     }
     local.checkSchemas(key, content);
     warnOfChangedNumbers(invocation, key, local.store(), base, content);

@@ -5,8 +5,8 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.rollout.Rollout;
-import io.github.serfhandler.cluster.rollout.Rollout.FailedTurn;
-import io.github.serfhandler.cluster.rollout.Rollout.Turn;
+import io.github.serfhandler.cluster.rollout.Rollout.FailedBatch;
+import io.github.serfhandler.cluster.rollout.Rollout.Batch;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -25,7 +25,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   /**
    * Estimated time that a batch needs in addition to the soak time.
    */
-  private static final Duration EFFORT = Duration.ofSeconds(8);
+  private static final Duration BATCH_OVERHEAD = Duration.ofSeconds(8);
 
   private final Invocation invocation;
   private final ProductNodes fleet;
@@ -73,17 +73,17 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   public void changed(RolloutCoordinator lead) {
     Rollout rollout = lead.rollout();
     announce(lead.update(), rollout);
-    List<Turn> all = rollout.turns();
+    List<Batch> all = rollout.batches();
     all.subList(Math.min(turns, all.size()), all.size())
-        .forEach(turn -> printWorking(lead.update(), turn));
+        .forEach(turn -> printHealthy(lead.update(), turn));
     turns = all.size();
-    if (!hasFailed && rollout.failedTurn().isPresent()) {
+    if (!hasFailed && rollout.failedBatch().isPresent()) {
       hasFailed = true;
-      printFailed(lead.update(), rollout.failedTurn().get());
+      printFailed(lead.update(), rollout.failedBatch().get());
     }
     List<String> back = rollout.returned();
     if (back.size() > returned) {
-      printReturned(new TreeSet<>(back.subList(returned, back.size())));
+      printRolledBack(new TreeSet<>(back.subList(returned, back.size())));
       returned = back.size();
     }
     invocation.out().flush();
@@ -101,7 +101,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
       return;
     }
     isAnnounced = true;
-    long seconds = soak.plus(EFFORT).multipliedBy(rollout.planned()).toSeconds();
+    long seconds = soak.plus(BATCH_OVERHEAD).multipliedBy(rollout.planned()).toSeconds();
     invocation.print(
         "%s: %d nodes accept it; %d turn%s, about %s; Ctrl-C takes it back"
             .formatted(
@@ -112,7 +112,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
                 seconds < 90 ? seconds + " s" : Math.round(seconds / 60.0) + " minutes"));
   }
 
-  private void printWorking(Update update, Turn turn) {
+  private void printHealthy(Update update, Batch turn) {
     long seconds = Duration.ofNanos(turn.took()).toSeconds();
     Collection<String> nodes = new TreeSet<>(turn.nodes());
     if (invocation.value(Rows.FORMAT)) {
@@ -124,27 +124,27 @@ final class RollingOutput implements RolloutCoordinator.Observer {
       print(turn.doubt().isEmpty() ? line : line.put("reason", turn.doubt()));
     } else {
       String doubt = turn.doubt().isEmpty() ? "" : "; but " + turn.doubt();
-      printTurn(turn.number(), nodes, "works after %d s%s".formatted(seconds, doubt));
+      printBatch(turn.number(), nodes, "works after %d s%s".formatted(seconds, doubt));
     }
   }
 
-  private void printFailed(Update update, FailedTurn turn) {
+  private void printFailed(Update update, FailedBatch turn) {
     if (invocation.value(Rows.FORMAT)) {
       print(
           result(update, "failed")
-              .put("turn", turn.turn())
+              .put("turn", turn.batch())
               .put("nodes", JsonArray.ofTexts(List.of(turn.node())))
               .put("reason", turn.reason()));
     } else {
-      printTurn(turn.turn(), List.of(turn.node()), "failed: " + turn.reason());
+      printBatch(turn.batch(), List.of(turn.node()), "failed: " + turn.reason());
     }
   }
 
-  private void printTurn(int number, Collection<String> nodes, String result) {
+  private void printBatch(int number, Collection<String> nodes, String result) {
     invocation.print("turn %-3d %-40s %s".formatted(number, String.join(", ", nodes), result));
   }
 
-  private void printReturned(Collection<String> nodes) {
+  private void printRolledBack(Collection<String> nodes) {
     if (!invocation.value(Rows.FORMAT)) {
       String again =
           before.isPresent() && !before.get().deleted()
@@ -178,10 +178,10 @@ final class RollingOutput implements RolloutCoordinator.Observer {
         "%s was not published: %s"
             .formatted(
                 update,
-                hasFailed ? rollout.failedTurn().map(RollingOutput::place).orElse("") : reason));
+                hasFailed ? rollout.failedBatch().map(RollingOutput::failureLocation).orElse("") : reason));
   }
 
-  private static String place(FailedTurn turn) {
+  private static String failureLocation(FailedBatch turn) {
     return "it failed on %s; see: journalctl -u serf-handler, there".formatted(turn.node());
   }
 

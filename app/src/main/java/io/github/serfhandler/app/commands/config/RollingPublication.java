@@ -66,7 +66,7 @@ final class RollingPublication {
             members -> fleet.serfOnly(),
             update -> new LocalCopy(invocation).offer(update, fleet));
     this.fleet = fleet;
-    this.answers = fleet.askBeforeChange(key, Duration.ZERO);
+    this.answers = fleet.queryBeforeChange(key, Duration.ZERO);
     this.options =
         new RolloutCoordinator.Options(
             invocation.value(SOAK),
@@ -111,7 +111,7 @@ final class RollingPublication {
       RollingPublication publication =
           new RollingPublication(invocation, client, fleet, key, Rollout.TIMEOUT);
       long number = publication.highest(KeyStatus::trying);
-      number = number < 0 ? publication.heard(key) : number;
+      number = number < 0 ? publication.reportedRollout(key) : number;
       if (number < 0) {
         long ended = publication.highest(status -> status.takenBack().orElse(-1L));
         boolean isLast =
@@ -119,7 +119,7 @@ final class RollingPublication {
                 > publication.highest(status -> status.version().map(Version::number).orElse(-1L));
         if (isLast) {
           // If the coordinating command was killed, the end has not been published yet.
-          publication.takeBack(key, ended).publishEnd();
+          publication.rollbackCoordinator(key, ended).publishEnd();
           invocation.print(
               "%s version %d was taken back already: all nodes have the published version; to go back further, add --to=VERSION (%s)"
                   .formatted(key, ended, LocalCopy.command("history", key)));
@@ -128,7 +128,7 @@ final class RollingPublication {
         }
         return isLast;
       }
-      publication.lead(publication.takeBack(key, number), StopSignal.install());
+      publication.lead(publication.rollbackCoordinator(key, number), StopSignal.install());
       invocation.print(
           "%s version %d was on its way and is taken back: all nodes have the published version again"
               .formatted(key, number));
@@ -136,15 +136,15 @@ final class RollingPublication {
     }
   }
 
-  private RolloutCoordinator takeBack(Key key, long number) {
-    return RolloutCoordinator.ofReturn(host, options, output, key, number);
+  private RolloutCoordinator rollbackCoordinator(Key key, long number) {
+    return RolloutCoordinator.ofRollback(host, options, output, key, number);
   }
 
   /**
    * Returns the version number of a rolling update that the responding nodes have heard of; -1 if there is none. A silent node may be the only one that has staged it. In that case the rollback target is the published version, not its predecessor.
    * @throws FailedException if nodes are silent and no other node can report on rolling updates
    */
-  private long heard(Key key) {
+  private long reportedRollout(Key key) {
     SortedSet<String> silent = ProductNodes.names();
     silent.addAll(answers.silent());
     silent.addAll(answers.busy().keySet());
@@ -226,7 +226,7 @@ final class RollingPublication {
         return;
       } catch (SerfConnectionException e) {
         output.unreachable(String.valueOf(e.getMessage()));
-        boolean isLate = System.nanoTime() - begin > RolloutParticipant.SILENCE.toNanos();
+        boolean isLate = System.nanoTime() - begin > RolloutParticipant.PUBLISHER_TIMEOUT.toNanos();
         if (isLate || stop.await(Rollout.ROUND)) {
           throw e;
         }
@@ -241,15 +241,15 @@ final class RollingPublication {
     try {
       for (Optional<Duration> pause = lead.step(); pause.isPresent(); pause = lead.step()) {
         if (stop.await(pause.get())) {
-          int having = lead.rollout().having().size();
+          int having = lead.rollout().stagedNodes().size();
           if (stop.isUrgent()) {
             Duration all =
-                RolloutParticipant.SILENCE.plus(RolloutParticipant.SLOT.multipliedBy(having));
+                RolloutParticipant.PUBLISHER_TIMEOUT.plus(RolloutParticipant.ROLLBACK_INTERVAL.multipliedBy(having));
             throw new FailedException(
                 "%s was not published; the nodes go back to the old version by themselves within %d min"
                     .formatted(lead.update(), all.toMinutes() + 1));
           }
-          stop.allowToFinish(RolloutParticipant.SLOT.multipliedBy(having + 1L));
+          stop.allowToFinish(RolloutParticipant.ROLLBACK_INTERVAL.multipliedBy(having + 1L));
           lead.fail("it was interrupted");
         }
       }

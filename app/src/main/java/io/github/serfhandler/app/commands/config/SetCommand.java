@@ -60,11 +60,11 @@ final class SetCommand {
         if (attempt == 1) {
           first = results;
         } else {
-          requireSame(first, results, base);
+          requireNoConflict(first, results, base);
         }
         List<String> lines = new ArrayList<>();
         if (base.isDeletion()) {
-          lines.add(key + " is a new key" + (base.version().number() == 0 ? local.near(key) : ""));
+          lines.add(key + " is a new key" + (base.version().number() == 0 ? local.keyHint(key) : ""));
         }
         results.forEach(result -> lines.add(result.line()));
         return Publication.run(
@@ -74,7 +74,7 @@ final class SetCommand {
             "%s was not changed: the new content is rejected: %s".formatted(key, e.reason()), e);
       } catch (OutdatedException e) {
         if (attempt == MAX_ATTEMPTS || !local.awaitNewer(key, base.version(), content)) {
-          throw local.behind(key, base.version(), e);
+          throw local.outdatedError(key, base.version(), e);
         }
         invocation.note(
             "somebody else has published %s %s; making the change in that version"
@@ -118,7 +118,7 @@ final class SetCommand {
   /**
    * Fails if a concurrent publisher has set one of the edited fields to a different value.
    */
-  private static void requireSame(
+  private static void requireNoConflict(
       List<FieldEdit.Result> first, List<FieldEdit.Result> now, Update base) {
     for (int i = 0; i < first.size(); i++) {
       Optional<?> before = now.get(i).before();

@@ -258,7 +258,7 @@ final class StatusCommand {
         ? error
         : answers.busy().containsKey(node)
             ? BUSY
-            : !answers.statuses().isEmpty() && fleet.runsNone(node) ? ABSENT : SILENT;
+            : !answers.statuses().isEmpty() && fleet.isSerfOnly(node) ? ABSENT : SILENT;
   }
 
   /**

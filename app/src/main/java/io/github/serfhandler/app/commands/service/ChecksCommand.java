@@ -68,9 +68,9 @@ public final class ChecksCommand {
           "A warning leaves the instance in rotation. To take it out, add \"warning: fails\" to the"
               + " check, or make the check critical (exit status 2 for a program).");
     }
-    agent.silence().ifPresent(invocation::warn);
+    agent.timeoutWarning().ifPresent(invocation::warn);
     if (!isCurrent) {
-      invocation.warn(agent.absence());
+      invocation.warn(agent.notRunningWarning());
     } else if (rows.isEmpty()) {
       invocation.note(
           "this node checks no services; name them in its settings (services), or register them"

@@ -84,7 +84,7 @@ public final class DrainCommands {
 
   private int run() throws IOException, InterruptedException {
     String fault = connect();
-    boolean hasAgent = hasAgent();
+    boolean hasDaemon = hasDaemon();
     DrainRequest order =
         new DrainRequest(
             invocation.argument(0).orElse(null),
@@ -93,7 +93,7 @@ public final class DrainCommands {
             /* mustExist= */ fault.isEmpty() && !(inUse && invocation.value(WAIT)));
     Optional<Outcome> told = agent.order(order);
     Outcome outcome =
-        told.isPresent() ? told.get() : applyToFiles(order, fault.isEmpty(), hasAgent);
+        told.isPresent() ? told.get() : applyToFiles(order, fault.isEmpty(), hasDaemon);
     if (!outcome.unsaved().isEmpty()) {
       invocation.warn("this counts only until serf-handler restarts: " + outcome.unsaved());
     }
@@ -106,9 +106,9 @@ public final class DrainCommands {
     if (outcome.changed().isEmpty()) {
       invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : " is drained"));
     }
-    agent.silence().ifPresent(invocation::warn);
-    if (!hasAgent) {
-      invocation.warn(agent.absence());
+    agent.timeoutWarning().ifPresent(invocation::warn);
+    if (!hasDaemon) {
+      invocation.warn(agent.notRunningWarning());
     }
     for (String one : outcome.downByHand()) {
       invocation.warn(
@@ -118,23 +118,23 @@ public final class DrainCommands {
     }
     if (!isWaiting) {
       if (!fault.isEmpty()) {
-        wait.warnNotUsed(name, fault);
+        wait.warnNotInRotation(name, fault);
       }
       return ExitStatus.DONE;
     }
     // Wait only for the undrained services, because the others may be failing their checks.
     List<String> awaited = inUse && isAll ? outcome.changed() : List.of(outcome.service());
     if (inUse) {
-      return wait.awaitUse(name, awaited, hasAgent);
+      return wait.awaitInRotation(name, awaited, hasDaemon);
     }
-    wait.awaitEndOfUse(name, awaited, hasAgent);
+    wait.awaitOutOfRotation(name, awaited, hasDaemon);
     return ExitStatus.DONE;
   }
 
   /**
    * Applies the request directly to the state files, which an unresponsive daemon reads soon. If no daemon is running, this also sets the Serf tags.
    */
-  private Outcome applyToFiles(DrainRequest order, boolean hasSerf, boolean hasAgent)
+  private Outcome applyToFiles(DrainRequest order, boolean hasSerf, boolean hasDaemon)
       throws IOException, InterruptedException {
     ServiceTags present = new ServiceTags(hasSerf ? client.stats().tags() : Map.of());
     try {
@@ -144,7 +144,7 @@ public final class DrainCommands {
               confDir,
               invocation.settings().value(SettingsTable.SERVICES),
               present,
-              hasSerf && !hasAgent ? client : null);
+              hasSerf && !hasDaemon ? client : null);
       if (!outcome.unsaved().isEmpty()) {
         // Fail, because an unsaved change would be lost when this process exits.
         throw new FailedException(outcome.unsaved());
@@ -224,7 +224,7 @@ public final class DrainCommands {
     }
   }
 
-  private boolean hasAgent() throws IOException {
+  private boolean hasDaemon() throws IOException {
     try {
       return agent.hasLock();
     } catch (AccessDeniedException e) {

@@ -57,12 +57,12 @@ public final class DrainWait {
   /**
    * How long {@code undrain --wait} waits for the Serf agent or the daemon, which may be starting.
    */
-  private static final Duration START = Duration.ofSeconds(5);
+  private static final Duration STARTUP_GRACE = Duration.ofSeconds(5);
 
   /**
    * How long to wait while nodes fail open. All instances may appear to be down only briefly, while another instance's tag is still propagating.
    */
-  private static final Duration KEPT_LIMIT = Duration.ofSeconds(10);
+  private static final Duration FAIL_OPEN_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * Maximum total length of the service names in a query. Omitting the rest is safe, because all services of a node change in the same message.
@@ -125,7 +125,7 @@ public final class DrainWait {
    * Returns whether the Serf agent or the daemon has had enough time to start.
    */
   boolean isStartOverdue() {
-    return hasPassed(START);
+    return hasPassed(STARTUP_GRACE);
   }
 
   private boolean hasPassed(Duration time) {
@@ -142,20 +142,20 @@ public final class DrainWait {
   /**
    * Waits until the services are out of rotation on all nodes.
    * @param name how messages refer to the services
-   * @param hasAgent whether the daemon runs on this node and must therefore respond too
+   * @param hasDaemon whether the daemon runs on this node and must therefore respond too
    * @throws FailedException at the timeout; the message names the nodes
    */
-  void awaitEndOfUse(String name, List<String> awaited, boolean hasAgent)
+  void awaitOutOfRotation(String name, List<String> awaited, boolean hasDaemon)
       throws InterruptedException {
-    SortedMap<String, Reason> open = ask(awaited, hasAgent);
+    SortedMap<String, Reason> open = ask(awaited, hasDaemon);
     while (!open.isEmpty()) {
       boolean isKept = open.values().stream().allMatch(reason -> reason.code() == Code.FAIL_OPEN);
-      if (isOverdue() || (isKept && hasPassed(KEPT_LIMIT))) {
+      if (isOverdue() || (isKept && hasPassed(FAIL_OPEN_TIMEOUT))) {
         warnOfFailedNodes(name);
         throw new FailedException("some nodes still use %s: %s".formatted(name, text(open)));
       }
       pause();
-      open = ask(awaited, hasAgent);
+      open = ask(awaited, hasDaemon);
     }
     warnOfFailedNodes(name);
   }
@@ -178,12 +178,12 @@ public final class DrainWait {
   /**
    * Waits until the services are in rotation on all nodes, and returns the exit status.
    */
-  int awaitUse(String name, List<String> awaited, boolean hasAgent) throws InterruptedException {
+  int awaitInRotation(String name, List<String> awaited, boolean hasDaemon) throws InterruptedException {
     while (true) {
       SortedMap<String, Reason> open = new TreeMap<>();
       String fault = "";
       try {
-        open = ask(awaited, hasAgent);
+        open = ask(awaited, hasDaemon);
         if (open.isEmpty()) {
           standbys.forEach(
               one ->
@@ -194,23 +194,23 @@ public final class DrainWait {
         fault = String.valueOf(e.getMessage());
       }
       if (UnitCommand.hasEnded(System.getenv())) {
-        warnNotUsed(name, "the main process of its unit has ended");
+        warnNotInRotation(name, "the main process of its unit has ended");
         return ExitStatus.DONE; // systemd reports the exit and its cause.
       }
-      hasAgent = hasAgent || agent.isRunning();
+      hasDaemon = hasDaemon || agent.isRunning();
       // Only the daemon announces services, and it does not start with invalid settings.
-      boolean isStuck = !fault.isEmpty() || (!hasAgent && open.containsKey(self));
+      boolean isStuck = !fault.isEmpty() || (!hasDaemon && open.containsKey(self));
       String failure = failure(awaited);
       if (isOverdue() && !failure.isEmpty()) {
         invocation.report(failure + "; see: serf-handler checks");
         return ExitStatus.FAILED;
       } else if (isOverdue() || (isStuck && failure.isEmpty() && isStartOverdue())) {
-        String unserved = fault.isEmpty() ? unserved(open) : "";
-        if (!unserved.isEmpty()) {
-          invocation.report(unserved);
+        String unreachableInstance = fault.isEmpty() ? unreachableInstance(open) : "";
+        if (!unreachableInstance.isEmpty()) {
+          invocation.report(unreachableInstance);
           return ExitStatus.FAILED;
         }
-        warnNotUsed(name, fault.isEmpty() ? text(open) : fault);
+        warnNotInRotation(name, fault.isEmpty() ? text(open) : fault);
         return ExitStatus.DONE;
       }
       pause();
@@ -226,7 +226,7 @@ public final class DrainWait {
         if (awaited.stream().anyMatch(service::is)
             && standbys.stream().noneMatch(service::is)
             && isRecent(check)) {
-          return SafeText.escape(service.place()) + " does not work: " + check.output();
+          return SafeText.escape(service.endpoint()) + " does not work: " + check.output();
         }
       }
     }
@@ -249,7 +249,7 @@ public final class DrainWait {
       if (one.isStandby()
           && awaited.stream()
               .anyMatch(
-                  entry -> entry.equals(LocalServices.ALL) || ServiceTags.isMeant(place, entry))
+                  entry -> entry.equals(LocalServices.ALL) || ServiceTags.matches(place, entry))
           && (isStartOverdue()
               || isOverdue()
               || LocalInstance.all(agent).stream()
@@ -264,7 +264,7 @@ public final class DrainWait {
   /**
    * Describes an instance that none of its consumers can reach; empty if there is no such instance.
    */
-  private String unserved(Map<String, Reason> open) {
+  private String unreachableInstance(Map<String, Reason> open) {
     if (open.values().stream().noneMatch(ConsumerVerdict::isUnreached)) {
       return "";
     }
@@ -285,7 +285,7 @@ public final class DrainWait {
     boolean wouldBeStopped = UnitCommand.isInUnit(System.getenv());
     for (Instance instance : instances) {
       String failure = ConsumerVerdict.failure(instance, uses, open);
-      if (!failure.isEmpty() && (!wouldBeStopped || listensOnLoopbackAlone(instance))) {
+      if (!failure.isEmpty() && (!wouldBeStopped || listensOnLoopbackOnly(instance))) {
         return failure;
       }
     }
@@ -295,7 +295,7 @@ public final class DrainWait {
   /**
    * Returns whether a local instance accepts connections on the loopback address but not on its announced address.
    */
-  public static boolean listensOnLoopbackAlone(Instance instance) {
+  public static boolean listensOnLoopbackOnly(Instance instance) {
     Map<InetAddress, InetSocketAddress> places = new HashMap<>();
     for (InetAddress address : List.of(instance.addr(), InetAddress.getLoopbackAddress())) {
       places.put(address, new InetSocketAddress(address, instance.port()));
@@ -304,7 +304,7 @@ public final class DrainWait {
         && Connections.failures(places, MAX_PAUSE).keySet().equals(Set.of(instance.addr()));
   }
 
-  void warnNotUsed(String name, String reason) {
+  void warnNotInRotation(String name, String reason) {
     invocation.warn("not all nodes use %s yet: %s".formatted(name, reason));
   }
 
@@ -322,7 +322,7 @@ public final class DrainWait {
   /**
    * Returns the nodes that have not yet applied the change, each with the reason.
    */
-  private SortedMap<String, Reason> ask(List<String> awaited, boolean hasAgent) {
+  private SortedMap<String, Reason> ask(List<String> awaited, boolean hasDaemon) {
     SortedMap<String, Reason> open = new TreeMap<>(NaturalOrder.INSTANCE);
     ServiceTags tags = new ServiceTags(client.stats().tags());
     ProductNodes fleet = new ProductNodes(client, invocation);
@@ -339,7 +339,7 @@ public final class DrainWait {
       List<ServiceRegistration> found =
           new ArrayList<>(isAll ? tags.node().services() : tags.services(entry));
       for (ServiceRegistration one : untagged) {
-        if (isAll || ServiceTags.isMeant(one.toString(), entry)) {
+        if (isAll || ServiceTags.matches(one.toString(), entry)) {
           found.add(one);
         }
       }
@@ -383,7 +383,7 @@ public final class DrainWait {
     // Nodes of other products may not run serf-handler, or another program may respond there.
     SortedSet<String> users = fleet.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
     services.forEach(one -> users.addAll(fleet.of(one.product())));
-    if (!hasAgent) {
+    if (!hasDaemon) {
       users.remove(self);
     }
     Set<String> silent = new HashSet<>(expected);
@@ -391,7 +391,7 @@ public final class DrainWait {
     silent.removeAll(answers.keySet());
     SortedMap<String, String> silence = fleet.explainMissingAnswers(silent);
     silent.removeIf(node -> !ProductNodes.OLDER.equals(silence.get(node)));
-    silent.removeAll(fleet.withFirstVersion(silent, services.get(0).product()));
+    silent.removeAll(fleet.legacyNodes(silent, services.get(0).product()));
     // Retry: these nodes responded to the status query, so they may just have been busy.
     if (!silent.isEmpty()) {
       ask(fleet, query, silent);

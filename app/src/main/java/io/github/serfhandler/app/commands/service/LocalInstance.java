@@ -12,12 +12,12 @@ import java.util.Map;
 /**
  * A service of this node, as the {@link AgentClient} has it. Immutable.
  *
- * @param place as in the tag {@code svc}
+ * @param endpoint as in the tag {@code svc}
  * @param source {@code settings}, {@code api} or {@code tags}
  * @param state why it is not in use, or else its status, for people
  * @param failures its checks that fail
  */
-record LocalInstance(String place, String source, String state, List<Failure> failures) {
+record LocalInstance(String endpoint, String source, String state, List<Failure> failures) {
   /**
    * A failing check. Immutable.
    * @param since when it started to fail, in whole seconds
@@ -52,7 +52,7 @@ record LocalInstance(String place, String source, String state, List<Failure> fa
    */
   static String reason(AgentClient agent, String service) {
     return all(agent).stream()
-        .filter(one -> ServiceTags.isMeant(one.place, service))
+        .filter(one -> ServiceTags.matches(one.endpoint, service))
         .map(LocalInstance::state)
         .findFirst()
         .orElse("");
@@ -66,12 +66,12 @@ record LocalInstance(String place, String source, String state, List<Failure> fa
         failures.add(new Failure(since, check.required("output").asText()));
       }
     }
-    String place = json.required("service").asText();
+    String endpoint = json.required("service").asText();
     String reason = json.required("reason").asText();
     return new LocalInstance(
-        place,
+        endpoint,
         json.required("source").asText(),
-        reason.isEmpty() ? place + " is " + json.required("status").asText() : reason,
+        reason.isEmpty() ? endpoint + " is " + json.required("status").asText() : reason,
         failures);
   }
 
@@ -79,6 +79,6 @@ record LocalInstance(String place, String source, String state, List<Failure> fa
    * Returns whether this instance matches a name in the notation of the {@code svc} tag. A name without a port matches any port.
    */
   boolean is(String named) {
-    return !new ServiceTags(Map.of(ServiceTags.SVC, place)).services(named).isEmpty();
+    return !new ServiceTags(Map.of(ServiceTags.SVC, endpoint)).services(named).isEmpty();
   }
 }

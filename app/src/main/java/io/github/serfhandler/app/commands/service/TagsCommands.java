@@ -73,7 +73,7 @@ public final class TagsCommands {
                   results.addAll(results(after, next, entry));
                   after = next;
                 }
-                return requireShort(after);
+                return requireWithinTagLimit(after);
               },
               invocation::warn);
     }
@@ -104,7 +104,7 @@ public final class TagsCommands {
         throw new FailedException(
             "cannot remove %s: it %s"
                 .formatted(
-                    SafeText.escape(own.place()),
+                    SafeText.escape(own.endpoint()),
                     own.source().equals("settings")
                         ? "comes from the settings; remove it there"
                         : "was registered over the HTTP API; deregister it there"));
@@ -149,7 +149,7 @@ public final class TagsCommands {
     return results.isEmpty() ? List.of("unchanged " + entry) : results;
   }
 
-  private static ServiceTags requireShort(ServiceTags tags) {
+  private static ServiceTags requireWithinTagLimit(ServiceTags tags) {
     int size = Node.encodedSize(tags.all());
     if (size > Node.MAX_TAG_BYTES) {
       throw new FailedException(
@@ -177,7 +177,7 @@ public final class TagsCommands {
     }
     ServiceTags kept = after;
     for (LocalInstance own : LocalInstance.announced(agent)) {
-      kept = kept.remove(own.place());
+      kept = kept.remove(own.endpoint());
     }
     JsonObject.Builder tags = JsonObject.builder();
     kept.with(ServiceTags.SVC, String.join(",", kept.entries(ServiceTags.SVC)))

@@ -100,7 +100,7 @@ public final class UnitCommand {
     List<String> argv = new ArrayList<>(List.of("systemctl"));
     argv.addAll(List.of(arguments));
     ProgramResult result =
-        new ProgramRunner().run(Program.of(argv, TIMEOUT), ProgramRunner.NOTHING);
+        new ProgramRunner().run(Program.of(argv, TIMEOUT), ProgramRunner.NO_INPUT);
     return result.output().isEmpty() ? "" : result.output().get(0).strip();
   }
 }

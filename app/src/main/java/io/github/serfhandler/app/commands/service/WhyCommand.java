@@ -59,7 +59,7 @@ import java.util.stream.Collectors;
  */
 public final class WhyCommand {
   private static final int MAX_CONNECTIONS = 20;
-  private static final Duration CONNECTING = Duration.ofSeconds(1);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
   private final Invocation invocation;
   private final Settings settings;
@@ -97,9 +97,9 @@ public final class WhyCommand {
       String service = command.service(invocation.arguments().get(0));
       List<WhyInstance> instances = command.explain(service, invocation.argument(1));
       command.warnings.forEach(invocation::warn);
-      command.agent.silence().ifPresent(invocation::warn);
+      command.agent.timeoutWarning().ifPresent(invocation::warn);
       if (!invocation.value(Rows.FORMAT)) {
-        command.printOtherUsers(service, invocation.argument(1));
+        command.printOtherConsumers(service, invocation.argument(1));
       }
       return command.print(service, instances);
     }
@@ -231,14 +231,14 @@ public final class WhyCommand {
         servers,
         isTold || !isMeantToReach
             ? Map.of()
-            : refusals(snapshot.view().instances(service.product(), service.service())),
+            : connectionErrors(snapshot.view().instances(service.product(), service.service())),
         agentFault);
   }
 
   /**
    * Connects to the first few instances, as their clients would, and returns the connection errors.
    */
-  private Map<Instance, String> refusals(List<Instance> instances) {
+  private Map<Instance, String> connectionErrors(List<Instance> instances) {
     Map<Instance, InetSocketAddress> places = new HashMap<>();
     instances.stream()
         .filter(
@@ -249,13 +249,13 @@ public final class WhyCommand {
                     .isPresent())
         .limit(MAX_CONNECTIONS)
         .forEach(one -> places.put(one, new InetSocketAddress(one.addr(), one.port())));
-    return Connections.failures(places, CONNECTING);
+    return Connections.failures(places, CONNECT_TIMEOUT);
   }
 
   /**
    * Prints the other consumers that cannot reach a service, or its instances on one node.
    */
-  private void printOtherUsers(String service, Optional<String> node) {
+  private void printOtherConsumers(String service, Optional<String> node) {
     String name = ServiceTags.withoutPort(service);
     List<ConsumerReport> users =
         ClusterReport.uses(settings, client, snapshot.catalog(), Set.of(name)).of(name);
@@ -263,7 +263,7 @@ public final class WhyCommand {
         users.stream()
             .filter(use -> !use.node().equals(snapshot.self()))
             .filter(
-                use -> node.isPresent() ? use.unreached().containsKey(node.get()) : !use.isWell())
+                use -> node.isPresent() ? use.unreached().containsKey(node.get()) : !use.reachesAll())
             .map(use -> use.problem(users))
             .toList();
     List<String> lines = CatalogCommands.lines(problems);
@@ -319,7 +319,7 @@ public final class WhyCommand {
     print(one.answer(names + (same.size() == 1 ? " is" : " are")));
     List<String> places = new ArrayList<>();
     for (Step step : one.steps()) {
-      if (step.isPlace() && step.result() == WhyInstance.Result.OK) {
+      if (step.isOutput() && step.result() == WhyInstance.Result.OK) {
         places.add(step.subject());
       } else if (same.size() == 1 || one.faults().contains(step)) {
         print("  %-4s  %s".formatted(step.result().word(), step.text()));

@@ -47,7 +47,7 @@ record WhyFile(
     boolean isCertain,
     String problem,
     Optional<Map<Instance, Problem>> unused) {
-  private static final Pattern PLACE =
+  private static final Pattern ENDPOINT =
       Pattern.compile("(?:[0-9]+(?:\\.[0-9]+){3}|\\[[0-9a-f:.]+]):[0-9]+");
 
   /**
@@ -77,10 +77,10 @@ record WhyFile(
           Set.copyOf(snapshot.view().instances(service.product(), service.service()));
       // Distances are not measured here, so the order of the instances may differ.
       boolean isCurrent = preview.hasSameContent() || spec.renderer().wantsDistances();
-      Set<String> places = isCurrent ? Set.of() : places(preview.before());
+      Set<String> endpoints = isCurrent ? Set.of() : endpoints(preview.before());
       Set<Instance> found = new HashSet<>(instances);
-      found.removeIf(one -> !places.contains(place(one)));
-      boolean hasPlaces = isCurrent || places(with).contains(place(instances.get(0)));
+      found.removeIf(one -> !endpoints.contains(endpoint(one)));
+      boolean hasPlaces = isCurrent || endpoints(with).contains(endpoint(instances.get(0)));
       Optional<Map<Instance, Problem>> unused = Optional.empty();
       String reason = problem;
       if (spec.live().isPresent()) {
@@ -173,17 +173,17 @@ record WhyFile(
   /**
    * Returns the addresses in a file, except those of disabled servers.
    */
-  private static Set<String> places(byte[] file) {
-    Set<String> places = new HashSet<>();
+  private static Set<String> endpoints(byte[] file) {
+    Set<String> endpoints = new HashSet<>();
     for (String line : new String(file, StandardCharsets.ISO_8859_1).split("\n", -1)) {
       if (!line.endsWith(" disabled")) {
-        PLACE.matcher(line).results().forEach(place -> places.add(place.group()));
+        ENDPOINT.matcher(line).results().forEach(endpoint -> endpoints.add(endpoint.group()));
       }
     }
-    return places;
+    return endpoints;
   }
 
-  private static String place(Instance instance) {
+  private static String endpoint(Instance instance) {
     String literal = Addresses.text(instance.addr());
     return (literal.indexOf(':') < 0 ? literal : "[" + literal + "]") + ":" + instance.port();
   }

@@ -31,12 +31,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record WhyInstance(String name, List<Step> steps) {
   /**
-   * Suffix for the reason of an instance that is in rotation only because the service fails open, see {@link RotationCount#staysInUse}.
+   * Suffix for the reason of an instance that is in rotation only because the service fails open, see {@link RotationCount#failsOpen}.
    */
-  public static final String STAYS = "; it stays in use, as all others are out of service, too";
+  public static final String FAIL_OPEN_SUFFIX = "; it stays in use, as all others are out of service, too";
 
   private static final String HAPROXY = "HAProxy";
-  private static final String START = "start it: systemctl start serf-handler";
+  private static final String START_REMEDY = "start it: systemctl start serf-handler";
   private static final Set<Result> USED = Set.of(Result.OK, Result.WARN);
 
   /**
@@ -62,14 +62,14 @@ public record WhyInstance(String name, List<Step> steps) {
   /**
    * A step on the way. Immutable.
    *
-   * @param isPlace whether it is a place where the instance is used, and not a condition for that
+   * @param isOutput whether it is a place where the instance is used, and not a condition for that
    * @param finding what was found: a sentence, which the subject of a place begins
    * @param remedy what mends it, with a command at its end; may be empty
    * @param namesSubject whether the finding already begins with the subject
    */
   record Step(
       Result result,
-      boolean isPlace,
+      boolean isOutput,
       String subject,
       String finding,
       String remedy,
@@ -78,7 +78,7 @@ public record WhyInstance(String name, List<Step> steps) {
      * Returns the finding as a complete sentence.
      */
     String text() {
-      return isPlace && !namesSubject ? subject + " " + finding : finding;
+      return isOutput && !namesSubject ? subject + " " + finding : finding;
     }
   }
 
@@ -88,8 +88,8 @@ public record WhyInstance(String name, List<Step> steps) {
    * @param silent the nodes on which serf-handler has run before but does not respond
    * @param files the generated files that list services
    * @param servers the enabled discovery interfaces, {@code DNS} and {@code HTTP API}
-   * @param refusals the connection errors of the instances that this node probed
-   * @param agentFault why no daemon keeps these outputs up to date; empty if one does
+   * @param connectionErrors the connection errors of the instances that this node probed
+   * @param daemonProblem why no daemon keeps these outputs up to date; empty if one does
    */
   record Knowledge(
       Snapshot snapshot,
@@ -97,8 +97,8 @@ public record WhyInstance(String name, List<Step> steps) {
       Set<String> silent,
       List<WhyFile> files,
       List<String> servers,
-      Map<Instance, String> refusals,
-      String agentFault) {}
+      Map<Instance, String> connectionErrors,
+      String daemonProblem) {}
 
   public WhyInstance {
     steps = List.copyOf(steps);
@@ -125,7 +125,7 @@ public record WhyInstance(String name, List<Step> steps) {
     boolean isSeen = known.snapshot.subscription().sees(service.product(), service.service());
     steps.add(ofProduct(service, isSeen, known.snapshot));
     if (isSeen) {
-      addPlaces(steps, service, instance, known);
+      addOutputSteps(steps, service, instance, known);
     }
     return new WhyInstance(service + " on " + node.name(), steps);
   }
@@ -199,11 +199,11 @@ public record WhyInstance(String name, List<Step> steps) {
         && known.snapshot.withFailed().instances(service.product(), service.service()).size() > 1) {
       reason += "; it is excluded from fail-open, as it has never been healthy or has failed alone";
     }
-    boolean isUsed = RotationCount.staysInUse(service, catalog);
+    boolean isUsed = RotationCount.failsOpen(service, catalog);
     return condition(
         isUsed ? Result.WARN : Result.FAIL,
         "service",
-        reason + (isUsed ? STAYS : ""),
+        reason + (isUsed ? FAIL_OPEN_SUFFIX : ""),
         remedy(node, service, why));
   }
 
@@ -240,7 +240,7 @@ public record WhyInstance(String name, List<Step> steps) {
         remedy);
   }
 
-  private static void addPlaces(
+  private static void addOutputSteps(
       List<Step> steps, ServiceRegistration service, Instance instance, Knowledge known) {
     boolean isWanted =
         known.snapshot.view().instances(service.product(), service.service()).contains(instance);
@@ -249,7 +249,7 @@ public record WhyInstance(String name, List<Step> steps) {
           condition(Result.FAIL, "view", "this node leaves it out", "see: serf-handler doctor"));
     }
     for (WhyFile file : known.files) {
-      Step step = ofFile(file, instance, isWanted, known.agentFault);
+      Step step = ofFile(file, instance, isWanted, known.daemonProblem);
       if (step != null) {
         steps.add(step);
       }
@@ -257,7 +257,7 @@ public record WhyInstance(String name, List<Step> steps) {
     if (!isWanted) {
       return;
     }
-    String refusal = known.refusals.get(instance);
+    String refusal = known.connectionErrors.get(instance);
     if (refusal != null) {
       steps.add(
           place(
@@ -293,12 +293,12 @@ public record WhyInstance(String name, List<Step> steps) {
     }
     for (String server : known.servers) {
       steps.add(
-          known.agentFault.isEmpty()
+          known.daemonProblem.isEmpty()
               ? place(Result.OK, server, "answers with it", "")
-              : place(Result.FAIL, server, "does not answer", START));
+              : place(Result.FAIL, server, "does not answer", START_REMEDY));
     }
-    if (!known.agentFault.isEmpty()) {
-      steps.add(condition(Result.WARN, "agent", known.agentFault, START));
+    if (!known.daemonProblem.isEmpty()) {
+      steps.add(condition(Result.WARN, "agent", known.daemonProblem, START_REMEDY));
     }
   }
 
@@ -310,7 +310,7 @@ public record WhyInstance(String name, List<Step> steps) {
    * Returns the step for one file; null if the file correctly omits the instance.
    */
   private static @Nullable Step ofFile(
-      WhyFile file, Instance instance, boolean isWanted, String agentFault) {
+      WhyFile file, Instance instance, boolean isWanted, String daemonProblem) {
     if (!file.hasService()) {
       return file.isNamed() && isWanted
           ? place(Result.SKIP, file.name(), "does not show this service", "")
@@ -318,11 +318,11 @@ public record WhyInstance(String name, List<Step> steps) {
     }
     String reason = file.problem();
     if (reason.isEmpty() && !file.isCurrent()) {
-      reason = agentFault.isEmpty() ? "it is updated within seconds" : "nothing updates it";
+      reason = daemonProblem.isEmpty() ? "it is updated within seconds" : "nothing updates it";
     }
     String remedy =
-        !agentFault.isEmpty()
-            ? START
+        !daemonProblem.isEmpty()
+            ? START_REMEDY
             : file.isCurrent()
                 ? "fix what the reason says; serf-handler tries again"
                 : "see what it should be: serf-handler render --dry-run";
@@ -334,7 +334,7 @@ public record WhyInstance(String name, List<Step> steps) {
             ? place(Result.OK, HAPROXY, "uses it", "")
             : new Step(
                 Result.FAIL,
-                /* isPlace= */ true,
+                /* isOutput= */ true,
                 HAPROXY,
                 unused.text() + because,
                 unused.remedy().isEmpty() ? remedy : unused.remedy(),
@@ -368,9 +368,9 @@ public record WhyInstance(String name, List<Step> steps) {
     return steps.stream().map(Step::result).max(Result::compareTo).orElse(Result.OK);
   }
 
-  private Optional<Step> first(Result result, boolean isPlace) {
+  private Optional<Step> first(Result result, boolean isOutput) {
     return steps.stream()
-        .filter(step -> step.result == result && step.isPlace == isPlace)
+        .filter(step -> step.result == result && step.isOutput == isOutput)
         .findFirst();
   }
 
@@ -410,7 +410,7 @@ public record WhyInstance(String name, List<Step> steps) {
       return "%s not used: %s".formatted(they, end.get().finding);
     } else if (place.isPresent()) {
       boolean isUsedSomewhere =
-          steps.stream().anyMatch(step -> step.isPlace && USED.contains(step.result));
+          steps.stream().anyMatch(step -> step.isOutput && USED.contains(step.result));
       return "%s not used%s: %s"
           .formatted(they, isUsedSomewhere ? " everywhere" : "", place.get().text());
     }

@@ -72,12 +72,12 @@ public final class FormerNames {
   /**
    * A deprecated name that is still accepted.
    * @param name a variable, a flag with {@code --}, or a key of the settings file
-   * @param today what replaces it
+   * @param replacement what replaces it
    */
-  public record FormerName(String name, String today) {
+  public record FormerName(String name, String replacement) {
     @Override
     public String toString() {
-      return name + " (" + today + ")";
+      return name + " (" + replacement + ")";
     }
   }
 
@@ -139,13 +139,13 @@ public final class FormerNames {
       Setting<List<KeyLayout>> keys = SettingsTable.WATCH_KEYS;
       List<KeyLayout> patterns =
           prefixes.get().stream()
-              .flatMap(prefix -> settings.value(keys).stream().map(each -> below(prefix, each)))
+              .flatMap(prefix -> settings.value(keys).stream().map(each -> withPrefix(prefix, each)))
               .toList();
       Origin origin = settings.origin(ETCD_PREFIXES);
       String text = keys.type().format(patterns);
       values.put(keys, new Value(patterns, origin, text));
-      String today = patterns.size() == 1 ? text : "[" + text.replace("\n", ", ") + "]";
-      used.add(new FormerName(name(ETCD_PREFIXES, origin), "now watch.keys: " + today));
+      String replacement = patterns.size() == 1 ? text : "[" + text.replace("\n", ", ") + "]";
+      used.add(new FormerName(name(ETCD_PREFIXES, origin), "now watch.keys: " + replacement));
     }
     if (settings.get(ETCD_LOCK).isPresent()) {
       used.add(new FormerName(name(ETCD_LOCK, settings.origin(ETCD_LOCK)), ETCD_LOCK.summary()));
@@ -153,13 +153,13 @@ public final class FormerNames {
   }
 
   private static String name(Setting<?> setting, Origin origin) {
-    return origin.source() == Origin.Source.FILE ? setting.key() : origin.place();
+    return origin.source() == Origin.Source.FILE ? setting.key() : origin.location();
   }
 
   /**
    * Prepends a prefix to a key pattern, collapsing a double slash between them.
    */
-  private static KeyLayout below(String prefix, KeyLayout layout) {
+  private static KeyLayout withPrefix(String prefix, KeyLayout layout) {
     if (layout.head().startsWith(prefix)) {
       return layout; // The pattern already includes the prefix.
     }

@@ -29,7 +29,7 @@ public final class ListenAddress {
   /**
    * The address settings, in the order in which the daemon opens them.
    */
-  private static final List<Setting<InetSocketAddress>> PLACES =
+  private static final List<Setting<InetSocketAddress>> ADDRESS_SETTINGS =
       List.of(
           SettingsTable.RPC_ADDR,
           SettingsTable.PEER_LISTEN,
@@ -43,15 +43,15 @@ public final class ListenAddress {
    */
   static List<String> conflicts(Settings settings) {
     List<String> found = new ArrayList<>();
-    for (int i = 1; i < PLACES.size(); i++) {
-      Setting<InetSocketAddress> place = PLACES.get(i);
-      for (Setting<InetSocketAddress> earlier : PLACES.subList(0, i)) {
-        if (settings.get(place).isPresent()
+    for (int i = 1; i < ADDRESS_SETTINGS.size(); i++) {
+      Setting<InetSocketAddress> setting = ADDRESS_SETTINGS.get(i);
+      for (Setting<InetSocketAddress> earlier : ADDRESS_SETTINGS.subList(0, i)) {
+        if (settings.get(setting).isPresent()
             && settings.get(earlier).isPresent()
-            && isSame(settings.value(place), settings.value(earlier))) {
+            && isSame(settings.value(setting), settings.value(earlier))) {
           found.add(
               "%s: %s: %s is the port of %s as well; use another one"
-                  .formatted(settings.origin(place), place, settings.text(place), earlier));
+                  .formatted(settings.origin(setting), setting, settings.text(setting), earlier));
         }
       }
     }
@@ -61,16 +61,16 @@ public final class ListenAddress {
   /** Returns one line for each address that nothing can listen at as things are now. */
   static List<String> unusable(Settings settings) {
     List<String> found = new ArrayList<>();
-    for (Setting<InetSocketAddress> place : PLACES.subList(1, PLACES.size())) {
+    for (Setting<InetSocketAddress> setting : ADDRESS_SETTINGS.subList(1, ADDRESS_SETTINGS.size())) {
       settings
-          .get(place)
+          .get(setting)
           .flatMap(ListenAddress::problem)
           .ifPresent(
               problem ->
                   found.add(
                       "%s: %s: %s: %s"
                           .formatted(
-                              settings.origin(place), place, settings.text(place), problem)));
+                              settings.origin(setting), setting, settings.text(setting), problem)));
     }
     return found;
   }

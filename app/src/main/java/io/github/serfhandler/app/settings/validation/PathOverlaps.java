@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Finds settings whose files and directories conflict. {@link Harm} lists all harmful combinations; any other is allowed. Symbolic links and {@code ..} are resolved.
+ * Finds settings whose files and directories conflict. {@link Conflict} lists all harmful combinations; any other is allowed. Symbolic links and {@code ..} are resolved.
  * <p>For example, if {@code conf_dir} is inside a Git checkout that is used as {@code watch.dir}, the files that serf-handler writes are published as configuration.
  * @param faults conflicts that would destroy a file; they prevent startup
  * @param warnings conflicts that cause unexpected behaviour
@@ -66,7 +66,7 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
   /**
    * How one path is positioned relative to another.
    */
-  private enum Place {
+  private enum Relation {
     SAME,
     WITHIN,
     /**
@@ -112,83 +112,83 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
    */
   // The sets are created by Set.of, so they are immutable.
   @SuppressWarnings("ImmutableEnumChecker")
-  private enum Harm {
+  private enum Conflict {
     TWO_WRITERS(
         Set.of(Use.RENDERED, Use.WRITTEN),
-        Place.SAME,
+        Relation.SAME,
         Set.of(Use.RENDERED, Use.WRITTEN, Use.USUAL),
         /* isFault= */ true,
         "is written for %s as well; use another path"),
     LOST_INPUT(
         Set.of(Use.WRITTEN),
-        Place.SAME,
+        Relation.SAME,
         Set.of(Use.READ),
         /* isFault= */ true,
         "is the file of %s, which would be lost; use another path"),
     LOST_TEMPLATE(
         Set.of(Use.RENDERED),
-        Place.SAME,
+        Relation.SAME,
         Set.of(Use.REPLACED),
         /* isFault= */ true,
         "would replace its own template; use another path"),
     IN_STATE(
         Set.of(Use.RENDERED, Use.WRITTEN, Use.FOLLOWED),
-        Place.WITHIN,
+        Relation.WITHIN,
         Set.of(Use.STATE),
         /* isFault= */ false,
         "is in the directory .serf-handler of %s, which is only for serf-handler itself; use another path"),
     LOST_FILES(
         Set.of(Use.FOLLOWED),
-        Place.SAME,
+        Relation.SAME,
         Set.of(Use.KEPT),
         /* isFault= */ true,
         "is %s as well, whose files serf-handler writes; follow another directory"),
     WRITTEN_KEY(
         Set.of(Use.RENDERED, Use.WRITTEN),
-        Place.KEY,
+        Relation.KEY,
         Set.of(Use.KEPT),
         /* isFault= */ false,
         "is the place in %s of the configuration %s; if that is published, one replaces the other. Use another path"),
     FOLLOWED_PRODUCT(
         Set.of(Use.FOLLOWED),
-        Place.PRODUCT,
+        Relation.PRODUCT,
         Set.of(Use.KEPT),
         /* isFault= */ false,
         "is in %s, where serf-handler writes the configuration of the product %s; follow another directory"),
     PUBLISHED_FILE(
         Set.of(Use.RENDERED, Use.WRITTEN, Use.READ),
-        Place.KEY,
+        Relation.KEY,
         Set.of(Use.FOLLOWED),
         /* isFault= */ false,
         "is in %s, so that it is published as the configuration %s; use another directory"),
     PUBLISHED_FILES(
         Set.of(Use.KEPT, Use.DEFINITIONS),
-        Place.PRODUCT,
+        Relation.PRODUCT,
         Set.of(Use.FOLLOWED),
         /* isFault= */ false,
         "is in %s, so that its files are published as configuration of the product %s; use another directory"),
     MIXED_SERVICES(
         Set.of(Use.DEFINITIONS),
-        Place.SAME,
+        Relation.SAME,
         Set.of(Use.KEPT, Use.FOLLOWED),
         /* isFault= */ false,
         "is %s as well, whose files are no definitions of services; use another directory"),
     READ_AS_SERVICES(
         Set.of(Use.RENDERED),
-        Place.JSON,
+        Relation.JSON,
         Set.of(Use.DEFINITIONS),
         /* isFault= */ false,
         "is in %s, so that it is read as a definition of services; use another path");
 
     final Set<Use> uses;
-    final Place place;
+    final Relation relation;
     final Set<Use> others;
     final boolean isFault;
     final String text;
 
-    Harm(Set<Use> uses, Place place, Set<Use> others, boolean isFault, String text) {
+    Conflict(Set<Use> uses, Relation relation, Set<Use> others, boolean isFault, String text) {
       this.uses = uses;
-      this.place = place;
+      this.relation = relation;
       this.others = others;
       this.isFault = isFault;
       this.text = text;
@@ -212,11 +212,11 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
   /**
    * Compares all paths in the settings.
    * @param files the files to write
-   * @param followed the watched directory; empty for none
+   * @param watchedDir the watched directory; empty for none
    */
-  public static PathOverlaps of(Settings settings, List<FileSpec> files, Optional<Path> followed) {
+  public static PathOverlaps of(Settings settings, List<FileSpec> files, Optional<Path> watchedDir) {
     List<Used> all = new ArrayList<>();
-    followed.ifPresent(path -> add(all, SettingsTable.WATCH_DIR, path, Use.FOLLOWED));
+    watchedDir.ifPresent(path -> add(all, SettingsTable.WATCH_DIR, path, Use.FOLLOWED));
     for (FileSpec file : files) {
       add(
           all,
@@ -268,14 +268,14 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
   private static PathOverlaps compare(Settings settings, List<Used> all) {
     List<String> faults = new ArrayList<>();
     List<String> warnings = new ArrayList<>();
-    for (Harm harm : Harm.values()) {
+    for (Conflict harm : Conflict.values()) {
       for (int i = 0; i < all.size(); i++) {
         Used one = all.get(i);
         for (int j = 0; j < all.size(); j++) {
           Used other = all.get(j);
           boolean isCounted = j < i && harm.isBetween(other, one);
           if (i != j && !isCounted && harm.isBetween(one, other)) {
-            harm.place
+            harm.relation
                 .of(one.path, other.path)
                 .map(name -> message(settings, harm, one, other, name))
                 .ifPresent((harm.isFault ? faults : warnings)::add);
@@ -286,7 +286,7 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
     return new PathOverlaps(faults, warnings);
   }
 
-  private static String message(Settings settings, Harm harm, Used one, Used other, String name) {
+  private static String message(Settings settings, Conflict harm, Used one, Used other, String name) {
     String text = harm.text.formatted(other.setting, name);
     return "%s: %s: %s %s".formatted(settings.origin(one.setting), one.setting, one.typed, text);
   }

@@ -46,12 +46,12 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
 
   /**
    * Checks that no file would be lost.
-   * @param followed the watched directory; empty for none
+   * @param watchedDir the watched directory; empty for none
    * @throws SettingsException if a file would be lost
    */
-  public static void requireHarmless(
-      Settings settings, List<FileSpec> files, Optional<Path> followed) {
-    List<String> faults = PathOverlaps.of(settings, files, followed).faults();
+  public static void requireNoFileLoss(
+      Settings settings, List<FileSpec> files, Optional<Path> watchedDir) {
+    List<String> faults = PathOverlaps.of(settings, files, watchedDir).faults();
     if (!faults.isEmpty()) {
       throw new SettingsException(faults);
     }
@@ -61,7 +61,7 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
    * Checks that there are no faults or failures.
    * @throws SettingsException if there are any
    */
-  public void requireWorking() {
+  public void requireNoFailures() {
     if (!faults.isEmpty() || !failures.isEmpty()) {
       List<String> all = new ArrayList<>(faults);
       all.addAll(failures);

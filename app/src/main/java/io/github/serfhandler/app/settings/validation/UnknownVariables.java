@@ -25,7 +25,7 @@ public final class UnknownVariables {
   /**
    * Valid variables that are not settings. The launcher reads the first two, and the others are passed to scripts.
    */
-  private static final List<String> OTHERS =
+  private static final List<String> NON_SETTING_VARIABLES =
       List.of("JAVA_HOME", "HEAP", "PAYLOAD", "PAYLOAD_BASE64", "MEMBERS");
 
   private UnknownVariables() {}
@@ -56,7 +56,7 @@ public final class UnknownVariables {
     }
     // Index the variables by the part after the prefix, including those like SERF_RPC_ADDR that have a different prefix.
     Map<String, String> known = new HashMap<>();
-    OTHERS.forEach(name -> known.put(name, PREFIX + name));
+    NON_SETTING_VARIABLES.forEach(name -> known.put(name, PREFIX + name));
     for (Setting<?> setting : SettingsTable.ALL) {
       known.put(setting.key().replace('.', '_').toUpperCase(Locale.ROOT), setting.variable());
     }
@@ -70,7 +70,7 @@ public final class UnknownVariables {
       if (meant.isPresent() || !onlyMisspelt) {
         lines.add(
             "the variable %s has no effect%s"
-                .formatted(SafeText.escape(name), meant.map(Nearest::ask).orElse("")));
+                .formatted(SafeText.escape(name), meant.map(Nearest::suggestion).orElse("")));
       }
     }
     return lines;

@@ -30,11 +30,11 @@ class HealthyWaitTest {
 
   @Test
   void needsConnectionsFromTheTimeInWhichAllIsWell() {
-    assertThat(wait.proof(0)).contains(Duration.ZERO);
+    assertThat(wait.maxCheckAge(0)).contains(Duration.ZERO);
     assertThat(wait.isOver(WELL.with(List.of(Problem.warning(Kind.NODE, "x"))), SECOND)).isFalse();
-    assertThat(wait.proof(2 * SECOND)).isEmpty();
+    assertThat(wait.maxCheckAge(2 * SECOND)).isEmpty();
     assertThat(wait.isOver(WELL, 7 * SECOND)).as("nobody was asked to connect").isFalse();
-    assertThat(wait.proof(8 * SECOND)).contains(Duration.ofSeconds(7));
+    assertThat(wait.maxCheckAge(8 * SECOND)).contains(Duration.ofSeconds(7));
     assertThat(wait.isOver(report(false, "lb1"), 8 * SECOND)).isFalse();
     assertThat(wait.isOver(report(true), 9 * SECOND)).isFalse();
     assertThat(wait.isOver(WELL, 10 * SECOND)).isTrue();
@@ -48,7 +48,7 @@ class HealthyWaitTest {
 
   @Test
   void failsAtTheTimeoutIfAConnectionHasFailed() {
-    assertThat(HealthyWait.result(WELL).isWell()).isTrue();
-    assertThat(HealthyWait.result(report(true)).isWell()).isFalse();
+    assertThat(HealthyWait.result(WELL).isHealthy()).isTrue();
+    assertThat(HealthyWait.result(report(true)).isHealthy()).isFalse();
   }
 }

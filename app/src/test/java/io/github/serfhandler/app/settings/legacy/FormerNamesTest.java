@@ -49,7 +49,7 @@ class FormerNamesTest {
     for (FormerName former : settings.formerNames()) {
       Setting<?> setting =
           SettingsTable.ALL.stream()
-              .filter(each -> former.today().equals("now " + each.variable()))
+              .filter(each -> former.replacement().equals("now " + each.variable()))
               .findFirst()
               .orElseThrow();
       assertThat(settings.text(setting)).as(former.name()).isEqualTo(VALUES.get(former.name()));

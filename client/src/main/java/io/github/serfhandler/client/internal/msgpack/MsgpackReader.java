@@ -80,8 +80,8 @@ public final class MsgpackReader {
     }
     return switch (first) {
       case NIL -> 0;
-      case MAP16 -> elements(big(2), what);
-      case MAP32 -> elements(big(4), what);
+      case MAP16 -> elements(readBigEndian(2), what);
+      case MAP32 -> elements(readBigEndian(4), what);
       default -> throw unexpected("a map", what, first);
     };
   }
@@ -96,8 +96,8 @@ public final class MsgpackReader {
     }
     return switch (first) {
       case NIL -> 0;
-      case ARRAY16 -> elements(big(2), what);
-      case ARRAY32 -> elements(big(4), what);
+      case ARRAY16 -> elements(readBigEndian(2), what);
+      case ARRAY32 -> elements(readBigEndian(4), what);
       default -> throw unexpected("a list", what, first);
     };
   }
@@ -151,8 +151,8 @@ public final class MsgpackReader {
   public double number(String what) throws IOException {
     int first = next();
     return switch (first) {
-      case FLOAT32 -> Float.intBitsToFloat((int) big(4));
-      case FLOAT64 -> Double.longBitsToDouble(big(8));
+      case FLOAT32 -> Float.intBitsToFloat((int) readBigEndian(4));
+      case FLOAT64 -> Double.longBitsToDouble(readBigEndian(8));
       default -> {
         long value = number(first, what);
         // Only a large uint64 does not fit into a long. Losing its lowest bit is harmless in a double.
@@ -194,23 +194,23 @@ public final class MsgpackReader {
       case UINT64, INT64, FLOAT64 -> discard(8);
       case FIXEXT8 -> discard(9);
       case FIXEXT16 -> discard(17);
-      case BIN8, STR8 -> discard(big(1));
-      case BIN16, STR16 -> discard(big(2));
-      case BIN32, STR32 -> discard(stringBytes(big(4), what));
-      case EXT8 -> discard(1 + big(1));
-      case EXT16 -> discard(1 + big(2));
-      case EXT32 -> discard(1L + stringBytes(big(4), what));
+      case BIN8, STR8 -> discard(readBigEndian(1));
+      case BIN16, STR16 -> discard(readBigEndian(2));
+      case BIN32, STR32 -> discard(stringBytes(readBigEndian(4), what));
+      case EXT8 -> discard(1 + readBigEndian(1));
+      case EXT16 -> discard(1 + readBigEndian(2));
+      case EXT32 -> discard(1L + stringBytes(readBigEndian(4), what));
       case ARRAY16 -> {
-        return elements(big(2), what);
+        return elements(readBigEndian(2), what);
       }
       case ARRAY32 -> {
-        return elements(big(4), what);
+        return elements(readBigEndian(4), what);
       }
       case MAP16 -> {
-        return 2L * elements(big(2), what);
+        return 2L * elements(readBigEndian(2), what);
       }
       case MAP32 -> {
-        return 2L * elements(big(4), what);
+        return 2L * elements(readBigEndian(4), what);
       }
       default -> throw unexpected("a value", what, first);
     }
@@ -224,13 +224,13 @@ public final class MsgpackReader {
       return (byte) first;
     }
     return switch (first) {
-      case UINT8 -> big(1);
-      case UINT16 -> big(2);
-      case UINT32 -> big(4);
-      case UINT64, INT64 -> big(8);
-      case INT8 -> (byte) big(1);
-      case INT16 -> (short) big(2);
-      case INT32 -> (int) big(4);
+      case UINT8 -> readBigEndian(1);
+      case UINT16 -> readBigEndian(2);
+      case UINT32 -> readBigEndian(4);
+      case UINT64, INT64 -> readBigEndian(8);
+      case INT8 -> (byte) readBigEndian(1);
+      case INT16 -> (short) readBigEndian(2);
+      case INT32 -> (int) readBigEndian(4);
       default -> throw unexpected("an integer", what, first);
     };
   }
@@ -242,9 +242,9 @@ public final class MsgpackReader {
     }
     return switch (first) {
       case NIL -> 0;
-      case STR8, BIN8 -> stringBytes(big(1), what);
-      case STR16, BIN16 -> stringBytes(big(2), what);
-      case STR32, BIN32 -> stringBytes(big(4), what);
+      case STR8, BIN8 -> stringBytes(readBigEndian(1), what);
+      case STR16, BIN16 -> stringBytes(readBigEndian(2), what);
+      case STR32, BIN32 -> stringBytes(readBigEndian(4), what);
       default -> throw unexpected(wanted, what, first);
     };
   }
@@ -278,7 +278,7 @@ public final class MsgpackReader {
   }
 
   /** Reads an unsigned big-endian integer of 1 to 8 bytes; 8 bytes may give a negative long. */
-  private long big(int width) throws IOException {
+  private long readBigEndian(int width) throws IOException {
     require(width);
     long value = 0;
     for (int i = 0; i < width; i++) {

@@ -43,11 +43,11 @@ public final class MsgpackWriter {
   }
 
   public MsgpackWriter nil() {
-    return one(NIL);
+    return writeByte(NIL);
   }
 
   public MsgpackWriter bool(boolean value) {
-    return one(value ? TRUE : FALSE);
+    return writeByte(value ? TRUE : FALSE);
   }
 
   /**
@@ -82,7 +82,7 @@ public final class MsgpackWriter {
   public MsgpackWriter string(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     if (bytes.length >= 32 && bytes.length < 256) {
-      big(STR8, bytes.length, 1);
+      writeBigEndian(STR8, bytes.length, 1);
     } else {
       head(bytes.length, FIXSTR, 32, STR16);
     }
@@ -91,9 +91,9 @@ public final class MsgpackWriter {
 
   public MsgpackWriter binary(byte[] bytes) {
     if (bytes.length < 1 << 8) {
-      big(BIN8, bytes.length, 1);
+      writeBigEndian(BIN8, bytes.length, 1);
     } else {
-      big(BIN16, bytes.length, 2);
+      writeBigEndian(BIN16, bytes.length, 2);
     }
     return raw(bytes);
   }
@@ -101,43 +101,43 @@ public final class MsgpackWriter {
   /** Writes bytes in the old format of MessagePack, which has neither "str 8" nor binary types. */
   public MsgpackWriter oldRaw(byte[] bytes) {
     int length = bytes.length;
-    return (length < 1 << 16 ? head(length, FIXSTR, 32, STR16) : big(STR32, length, 4)).raw(bytes);
+    return (length < 1 << 16 ? head(length, FIXSTR, 32, STR16) : writeBigEndian(STR32, length, 4)).raw(bytes);
   }
 
   /** Writes an unsigned integer in nine bytes, so that the size does not depend on the value. */
   public MsgpackWriter uint64(long value) {
-    return big(UINT64, value, 8);
+    return writeBigEndian(UINT64, value, 8);
   }
 
   /** Writes an integer from 0 to 2^64-1; above 2^63-1 as the negative long with the same bits. */
   public MsgpackWriter unsigned(long value) {
     if (value < 0 || value >= 1L << 32) {
-      return big(UINT64, value, 8);
+      return writeBigEndian(UINT64, value, 8);
     } else if (value < 128) {
-      return one((int) value);
+      return writeByte((int) value);
     } else if (value < 1 << 8) {
-      return big(UINT8, value, 1);
+      return writeBigEndian(UINT8, value, 1);
     } else if (value < 1 << 16) {
-      return big(UINT16, value, 2);
+      return writeBigEndian(UINT16, value, 2);
     }
-    return big(UINT32, value, 4);
+    return writeBigEndian(UINT32, value, 4);
   }
 
   /**
    * Writes a header with a length. Two bytes suffice, because a greater length would exceed the request size limit.
    */
   private MsgpackWriter head(int count, int fix, int fixEnd, int two) {
-    return count < fixEnd ? one(fix | count) : big(two, count, 2);
+    return count < fixEnd ? writeByte(fix | count) : writeBigEndian(two, count, 2);
   }
 
-  private MsgpackWriter one(int b) {
-    room(1);
+  private MsgpackWriter writeByte(int b) {
+    ensureCapacity(1);
     buffer[size++] = (byte) b;
     return this;
   }
 
-  private MsgpackWriter big(int first, long value, int width) {
-    room(1 + width);
+  private MsgpackWriter writeBigEndian(int first, long value, int width) {
+    ensureCapacity(1 + width);
     buffer[size++] = (byte) first;
     for (int shift = 8 * (width - 1); shift >= 0; shift -= 8) {
       buffer[size++] = (byte) (value >>> shift);
@@ -146,13 +146,13 @@ public final class MsgpackWriter {
   }
 
   private MsgpackWriter raw(byte[] bytes) {
-    room(bytes.length);
+    ensureCapacity(bytes.length);
     System.arraycopy(bytes, 0, buffer, size, bytes.length);
     size += bytes.length;
     return this;
   }
 
-  private void room(int more) {
+  private void ensureCapacity(int more) {
     long needed = (long) size + more;
     if (needed > maxBytes) {
       throw new IllegalArgumentException(

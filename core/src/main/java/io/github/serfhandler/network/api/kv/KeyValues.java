@@ -68,7 +68,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyValues implements AutoCloseable {
   private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
-  private static final int MAX_ANSWER_BYTES = 8 * 1024 * 1024;
+  private static final int MAX_RESPONSE_BYTES = 8 * 1024 * 1024;
 
   /**
    * The longest time that a write waits to become visible to reads.
@@ -98,7 +98,7 @@ public final class KeyValues implements AutoCloseable {
   private record Pair(Key key, Optional<Version> version) {}
 
   private final ConfigStore store;
-  private final boolean showsKeys;
+  private final boolean isEnabled;
   private final ConfigIndex index;
   private final IndexedData<SortedMap<String, Pair>> pairs;
   private final KeyWriter writer = new KeyWriter(this);
@@ -156,16 +156,16 @@ public final class KeyValues implements AutoCloseable {
   /**
    * Whether the initial scan of the files has finished.
    */
-  private volatile boolean isRead;
+  private volatile boolean isLoaded;
 
   /**
    * Creates the API and starts the thread that scans for changes.
    * @param index the index of the configuration store; closed with this object
-   * @param showsKeys false to disable the key-value API
+   * @param isEnabled false to disable the key-value API
    */
-  public KeyValues(ConfigIndex index, boolean showsKeys, Executor executor, System.Logger log) {
+  public KeyValues(ConfigIndex index, boolean isEnabled, Executor executor, System.Logger log) {
     this.store = index.store();
-    this.showsKeys = showsKeys;
+    this.isEnabled = isEnabled;
     this.index = index;
     index.follow(worker::signal);
     this.pairs =
@@ -300,14 +300,14 @@ public final class KeyValues implements AutoCloseable {
   /**
    * Fails with status 403 if the key-value API is disabled.
    */
-  void requireShown() {
-    if (!showsKeys) {
+  void requireEnabled() {
+    if (!isEnabled) {
       throw new HttpException(403, "the API has no key-value pairs; set api.kv: on");
     }
   }
 
   /** Returns the keys whose names begin with a prefix. */
-  List<Key> below(String prefix) {
+  List<Key> keysWithPrefix(String prefix) {
     return pairs.read(ALL).data().subMap(prefix, prefix + Character.MAX_VALUE).values().stream()
         .map(Pair::key)
         .distinct()
@@ -367,7 +367,7 @@ public final class KeyValues implements AutoCloseable {
   /**
    * Saves the names of this node's products for the next process.
    */
-  private void keepOwnProducts() {
+  private void saveOwnProducts() {
     Set<String> own = ownProducts;
     if (own != null) {
       JsonArray names = JsonArray.ofTexts(own.stream().sorted().toList());
@@ -391,7 +391,7 @@ public final class KeyValues implements AutoCloseable {
   }
 
   private long refresh() throws InterruptedException {
-    keepOwnProducts();
+    saveOwnProducts();
     Set<String> shown = products;
     if (shown == null) {
       try {
@@ -410,16 +410,16 @@ public final class KeyValues implements AutoCloseable {
           .forEach(
               (name, state) -> {
                 Key key = new Key(product, name);
-                if (isShown(key, state)) {
+                if (isServed(key, state)) {
                   found.add(new Pair(key, state.shown()));
                 }
               });
     }
-    if (showsKeys) {
+    if (isEnabled) {
       updatePairs(found);
       completeWritten();
     }
-    isRead = true;
+    isLoaded = true;
     listener.accept(index, refreshed);
     return REFRESH_NANOS;
   }
@@ -427,7 +427,7 @@ public final class KeyValues implements AutoCloseable {
   /**
    * Returns whether a key is served: it is published, or it might be because its history file is unreadable. Per-instance metadata is omitted, because applications do not expect it among their configuration.
    */
-  private boolean isShown(Key key, KeyState state) {
+  private boolean isServed(Key key, KeyState state) {
     if (NodeMetadata.isKey(key.name())) {
       return false;
     }
@@ -502,7 +502,7 @@ public final class KeyValues implements AutoCloseable {
    */
   private CompletionStage<ServerResponse> get(ServerRequest request) {
     BlockingQuery wait = BlockingQuery.of(request);
-    if (showsKeys && !isRead) {
+    if (isEnabled && !isLoaded) {
       // With a 404, clients would assume that all keys were deleted.
       throw new HttpException(500, "the configuration is being read; try again");
     }
@@ -514,7 +514,7 @@ public final class KeyValues implements AutoCloseable {
     if (key.isEmpty() && !many) {
       throw new HttpException(400, "Missing key name; add it to the path, or ?recurse");
     }
-    if (showsKeys
+    if (isEnabled
         && slash > 0
         && isProduct(name.substring(0, slash))
         && !isReadable(name.substring(0, slash), sender)
@@ -543,8 +543,8 @@ public final class KeyValues implements AutoCloseable {
     SortedMap<String, Pair> shown = request.sender().allowed() ? found : own(found);
     requireReadable(request.sender(), key, many, shown);
     Map<String, String> headers = ConsulApi.headers(now);
-    if (shown.isEmpty() && !(showsKeys && key.isEmpty() && request.query().containsKey("keys"))) {
-      String reason = showsKeys ? "" : "keys are not shown here; set api.kv: on\n";
+    if (shown.isEmpty() && !(isEnabled && key.isEmpty() && request.query().containsKey("keys"))) {
+      String reason = isEnabled ? "" : "keys are not shown here; set api.kv: on\n";
       return new ServerResponse(404, "application/json", headers, reason.getBytes(UTF_8));
     }
     if (request.query().containsKey("keys")) {
@@ -620,7 +620,7 @@ public final class KeyValues implements AutoCloseable {
       out.ascii(",\"LockIndex\":0,\"CreateIndex\":").ascii(changed);
       out.ascii(",\"ModifyIndex\":").ascii(changed).ascii('}');
       before = ',';
-      if (out.length() > MAX_ANSWER_BYTES) {
+      if (out.length() > MAX_RESPONSE_BYTES) {
         throw new HttpException(500, "these are too many values at once; use a longer prefix");
       }
     }

@@ -64,7 +64,7 @@ final class KeyWriter implements AutoCloseable {
         List.of(mapping.key()),
         Optional.of(value.without(Update.VERSION_MEMBER)),
         newest -> {
-          requireBase(value, newest);
+          requireCurrentBase(value, newest);
           return condition.test(newest);
         });
   }
@@ -83,7 +83,7 @@ final class KeyWriter implements AutoCloseable {
   /**
    * Rejects a value whose {@code _version} field is older than the newest version, because it was edited from a stale copy.
    */
-  private static void requireBase(JsonObject value, Optional<Version> newest) {
+  private static void requireCurrentBase(JsonObject value, Optional<Version> newest) {
     if (newest.isPresent()
         && value.member(Update.VERSION_MEMBER).isPresent()
         && newest.get().number() > Update.number(Update.VERSION_MEMBER, value)) {
@@ -103,7 +103,7 @@ final class KeyWriter implements AutoCloseable {
       Key key = keys.find(name).or(() -> keys.configuration(name)).orElseGet(() -> plainKey(name));
       return write(List.of(key), Optional.empty(), condition(request, name));
     }
-    List<Key> all = keys.below(name);
+    List<Key> all = keys.keysWithPrefix(name);
     if (name.indexOf('/') < 0 || name.equals("config/")) {
       if (name.isEmpty() || !all.stream().allMatch(PlainPair::isKey)) {
         throw new HttpException(400, "name the product whose keys are deleted, as shop/");
@@ -114,7 +114,7 @@ final class KeyWriter implements AutoCloseable {
 
   private void requireSupported(ServerRequest request) {
     request.sender().requireToken();
-    keys.requireShown();
+    keys.requireEnabled();
     for (String lock : List.of("acquire", "release")) {
       if (request.query().containsKey(lock)) {
         throw new HttpException(501, lock + ": there are no sessions and locks; ?cas=N works");
