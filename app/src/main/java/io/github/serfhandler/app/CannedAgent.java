@@ -13,8 +13,11 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A fake Serf agent for {@link TrainingRun} that reports a cluster of three members with fixed responses. It uses no lambdas, because their classes would enlarge the class archive.
- * <p>It does not parse requests. It searches each one for a command name and derives the sequence number by counting, since a client sends one request at a time and numbers them from 1.
+ * A fake Serf agent for {@link TrainingRun} that reports a cluster of three members with fixed
+ * responses. It uses no lambdas, because their classes would enlarge the class archive.
+ *
+ * <p>It does not parse requests. It searches each one for a command name and derives the sequence
+ * number by counting, since a client sends one request at a time and numbers them from 1.
  */
 final class CannedAgent extends Thread {
   private final ServerSocket listener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
@@ -32,7 +35,8 @@ final class CannedAgent extends Thread {
   }
 
   /**
-   * Makes this process exit, as if on a signal, after the member list has been read this many more times.
+   * Makes this process exit, as if on a signal, after the member list has been read this many more
+   * times.
    */
   void exitAfter(int reads) {
     readsLeft.set(reads);
@@ -49,9 +53,7 @@ final class CannedAgent extends Thread {
     }
   }
 
-  /**
-   * Serves one client. Like the thread that creates it, this is a daemon thread.
-   */
+  /** Serves one client. Like the thread that creates it, this is a daemon thread. */
   private final class Connection extends Thread {
     private final Socket socket;
 

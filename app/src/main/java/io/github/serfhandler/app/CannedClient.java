@@ -12,12 +12,11 @@ import java.net.Socket;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Sends fixed requests to the HTTP API and the DNS server during a {@link TrainingRun}, as applications and dashboards do. Afterwards it makes this process exit, as if on a signal.
+ * Sends fixed requests to the HTTP API and the DNS server during a {@link TrainingRun}, as
+ * applications and dashboards do. Afterwards it makes this process exit, as if on a signal.
  */
 final class CannedClient extends Thread {
-  /**
-   * The method, path and body of each HTTP request.
-   */
+  /** The method, path and body of each HTTP request. */
   private static final String[][] REQUESTS = {
     {"PUT", "/v1/agent/service/register", "{'Name':'api','Port':81,'Check':{'TTL':'9s'}}"},
     {"PUT", "/v1/agent/check/pass/service:api", ""},
@@ -33,9 +32,7 @@ final class CannedClient extends Thread {
     {"GET", "/ui/data/state", ""},
   };
 
-  /**
-   * A DNS query for the SRV records of {@code mysql.service.p.serf}.
-   */
+  /** A DNS query for the SRV records of {@code mysql.service.p.serf}. */
   private static final String DNS_QUERY =
       "\0\1\1\0\0\1\0\0\0\0\0\0" + "\5mysql\7service\1p\4serf\0" + "\0\41\0\1";
 
@@ -44,16 +41,15 @@ final class CannedClient extends Thread {
   private static final long PAUSE_NANOS = 50_000_000;
 
   /**
-   * Number of connection attempts, one minute in total. On a busy machine the daemon needs many seconds to start listening.
+   * Number of connection attempts, one minute in total. On a busy machine the daemon needs many
+   * seconds to start listening.
    */
   private static final int TRIES = 1200;
 
   private final int port;
   private final int dnsPort;
 
-  /**
-   * Creates a client for the API and DNS ports on the loopback interface.
-   */
+  /** Creates a client for the API and DNS ports on the loopback interface. */
   CannedClient(int port, int dnsPort) {
     this.port = port;
     this.dnsPort = dnsPort;

@@ -26,9 +26,12 @@ public final class SerfHandlerProgram {
   private SerfHandlerProgram() {}
 
   /**
-   * Runs the command given by the arguments, then halts the process with the command's exit status. Other threads are terminated, and no shutdown hook runs.
+   * Runs the command given by the arguments, then halts the process with the command's exit status.
+   * Other threads are terminated, and no shutdown hook runs.
+   *
    * @param args the command-line arguments
-   * @param providers register their handlers before those of {@code --handlers}; they are called again when {@code agent} reloads its settings
+   * @param providers register their handlers before those of {@code --handlers}; they are called
+   *     again when {@code agent} reloads its settings
    */
   public static void run(String[] args, HandlerProvider... providers) {
     // Other locales may use non-ASCII digits, and Java loads no locale data for this one.
@@ -41,7 +44,8 @@ public final class SerfHandlerProgram {
             ? new PrintStream(OutputStream.nullOutputStream())
             : StandardStreams.err();
     int status = cli(List.of(providers), err).run(args);
-    // After a signal, System.exit would deadlock with the shutdown hook, which waits for this thread.
+    // After a signal, System.exit would deadlock with the shutdown hook, which waits for this
+    // thread.
     Runtime.getRuntime().halt(status);
   }
 
@@ -55,7 +59,9 @@ public final class SerfHandlerProgram {
   }
 
   /**
-   * Returns whether the Serf agent started this process to handle a query. In that case standard error becomes part of the response ({@code invokeEventScript} in Serf's {@code invoke.go}), so nothing may be written to it.
+   * Returns whether the Serf agent started this process to handle a query. In that case standard
+   * error becomes part of the response ({@code invokeEventScript} in Serf's {@code invoke.go}), so
+   * nothing may be written to it.
    */
   private static boolean answersQuery(String[] args, Map<String, String> environment) {
     return args.length > 0

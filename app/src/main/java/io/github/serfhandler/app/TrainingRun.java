@@ -11,18 +11,19 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * Runs the commands that must start quickly against a {@link CannedAgent}, so that the JVM can record the classes they load in a class archive. Their input comes from {@code scripts/make-archive}. Exits with status 1 if a command fails.
+ * Runs the commands that must start quickly against a {@link CannedAgent}, so that the JVM can
+ * record the classes they load in a class archive. Their input comes from {@code
+ * scripts/make-archive}. Exits with status 1 if a command fails.
  */
 final class TrainingRun {
-  /**
-   * Number of member list reads after which the daemon has written its files and polled again.
-   */
+  /** Number of member list reads after which the daemon has written its files and polled again. */
   private static final int MEMBER_READS = 8;
 
   private TrainingRun() {}
 
   /**
-   * Runs the training named by the first argument: {@code event} (includes {@code members}), {@code agent} (includes {@code etcd}), or {@code ports} (the daemon with the API and DNS enabled).
+   * Runs the training named by the first argument: {@code event} (includes {@code members}), {@code
+   * agent} (includes {@code etcd}), or {@code ports} (the daemon with the API and DNS enabled).
    */
   public static void main(String[] args) throws IOException {
     String command = args[0];
@@ -33,7 +34,8 @@ final class TrainingRun {
     try {
       new Socket(InetAddress.getLoopbackAddress(), port).close();
     } catch (IOException e) {
-      // The loopback interface may be down during an image build. Every command would then wait for the Serf agent.
+      // The loopback interface may be down during an image build. Every command would then wait for
+      // the Serf agent.
       Runtime.getRuntime().halt(1);
     }
     // An installed program reads a settings file at every start.

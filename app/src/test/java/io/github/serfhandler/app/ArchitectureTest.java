@@ -39,14 +39,13 @@ class ArchitectureTest {
     }
   }
 
-  /**
-   * A deprecated parameter type that programs compiled against an earlier release refer to.
-   */
+  /** A deprecated parameter type that programs compiled against an earlier release refer to. */
   @SuppressWarnings("deprecation")
   private static final Class<?> FORMER_BUFFER = io.github.serfhandler.render.Utf8Buffer.class;
 
   /**
-   * The foundation packages do not depend on the higher layers, and no other layer depends on {@code app}.
+   * The foundation packages do not depend on the higher layers, and no other layer depends on
+   * {@code app}.
    */
   @ArchTest
   static final ArchRule LAYERS_USE_ONLY_LOWER_LAYERS =
@@ -82,9 +81,7 @@ class ArchitectureTest {
     return Stream.of(names).map(name -> ROOT + name + "..").toArray(String[]::new);
   }
 
-  /**
-   * The client is a standalone library.
-   */
+  /** The client is a standalone library. */
   @ArchTest
   static final ArchRule THE_CLIENT_USES_NO_OTHER_PACKAGE =
       classes()
@@ -108,7 +105,8 @@ class ArchitectureTest {
       slices().matching(ROOT + "app.(*)..").should().beFreeOfCycles();
 
   /**
-   * Only the listed classes may read unmasked check output. Each of them either keeps it inside the daemon or checks who reads it.
+   * Only the listed classes may read unmasked check output. Each of them either keeps it inside the
+   * daemon or checks who reads it.
    */
   @ArchTest
   static final ArchRule CHECK_OUTPUT_IS_MASKED_FOR_ALL_OTHER_CLASSES =
@@ -153,7 +151,8 @@ class ArchitectureTest {
           .accessTargetWhere(targetOwner(type(ConfigStore.class)).and(target(name("<init>"))));
 
   /**
-   * Each listed class keeps the store that it creates, and a process uses only one of these classes.
+   * Each listed class keeps the store that it creates, and a process uses only one of these
+   * classes.
    */
   @ArchTest
   static final ArchRule A_PROCESS_HAS_ONE_CONFIG_STORE =

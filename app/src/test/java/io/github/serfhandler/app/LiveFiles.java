@@ -20,7 +20,8 @@ public final class LiveFiles {
   private LiveFiles() {}
 
   /**
-   * Returns the regular files below a folder whose names match, sorted. Ignores files that disappear.
+   * Returns the regular files below a folder whose names match, sorted. Ignores files that
+   * disappear.
    */
   public static List<Path> below(Path folder, Predicate<String> named) {
     List<Path> found = new ArrayList<>();

@@ -91,7 +91,8 @@ class MainIT {
   }
 
   /**
-   * Persian has its own digits. The locale is set by Java properties because it may not be installed on the system.
+   * Persian has its own digits. The locale is set by Java properties because it may not be
+   * installed on the system.
    */
   @Test
   void printsAsciiDigitsInAnyLocale() {

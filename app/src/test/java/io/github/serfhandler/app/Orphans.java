@@ -8,8 +8,12 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Stops the programs that tests have started when this JVM is killed. Otherwise an orphaned daemon would retry the address of its Serf agent forever, and disturb a later run that gets that address. Thread-safe.
- * <p>A shell reads lines from a pipe, each with the IDs of all running programs. When the kernel closes the pipe, the shell signals the processes in the last line.
+ * Stops the programs that tests have started when this JVM is killed. Otherwise an orphaned daemon
+ * would retry the address of its Serf agent forever, and disturb a later run that gets that
+ * address. Thread-safe.
+ *
+ * <p>A shell reads lines from a pipe, each with the IDs of all running programs. When the kernel
+ * closes the pipe, the shell signals the processes in the last line.
  */
 final class Orphans {
   private static final String SCRIPT =
@@ -24,9 +28,7 @@ final class Orphans {
 
   private Orphans() {}
 
-  /**
-   * Registers a process to be stopped when this JVM exits.
-   */
+  /** Registers a process to be stopped when this JVM exits. */
   static synchronized void prevent(Process process) {
     String id = String.valueOf(process.pid());
     RUNNING.add(id);
@@ -34,9 +36,7 @@ final class Orphans {
     CompletableFuture<Void> unused = process.onExit().thenRun(() -> ended(id));
   }
 
-  /**
-   * Unregisters a process that has exited, because its ID may be reused.
-   */
+  /** Unregisters a process that has exited, because its ID may be reused. */
   private static synchronized void ended(String id) {
     RUNNING.remove(id);
     tell();

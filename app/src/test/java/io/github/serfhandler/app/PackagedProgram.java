@@ -37,9 +37,7 @@ public final class PackagedProgram {
     return read(err);
   }
 
-  /**
-   * Returns the program's log lines that have this level.
-   */
+  /** Returns the program's log lines that have this level. */
   public List<String> logged(String level) {
     return err().lines().filter(line -> line.contains("Z " + level)).toList();
   }
@@ -50,9 +48,7 @@ public final class PackagedProgram {
     return this;
   }
 
-  /**
-   * Waits until this daemon receives user events. Events sent before then are lost.
-   */
+  /** Waits until this daemon receives user events. Events sent before then are lost. */
   public void awaitEvents(SerfNode node) {
     Waiting.until(
         "the first user event",
@@ -84,7 +80,9 @@ public final class PackagedProgram {
   }
 
   /**
-   * Waits without a time limit for the process to exit, and returns its status. Use it for a process with so many steps that no limit fits all machines. The test needs a {@code Timeout} in case the process hangs.
+   * Waits without a time limit for the process to exit, and returns its status. Use it for a
+   * process with so many steps that no limit fits all machines. The test needs a {@code Timeout} in
+   * case the process hangs.
    */
   public int awaitStatus() throws InterruptedException {
     return process.waitFor();
@@ -108,16 +106,12 @@ public final class PackagedProgram {
     }
   }
 
-  /**
-   * Sends SIGTERM, waits for the process to exit and returns its status.
-   */
+  /** Sends SIGTERM, waits for the process to exit and returns its status. */
   public int terminate() {
     return signal("TERM").status();
   }
 
-  /**
-   * Returns the Serf agents that the program has started.
-   */
+  /** Returns the Serf agents that the program has started. */
   public List<ProcessHandle> serfAgents() {
     return process
         .descendants()

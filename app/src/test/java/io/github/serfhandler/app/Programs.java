@@ -60,7 +60,8 @@ public final class Programs
   private boolean forClass;
 
   /**
-   * Returns the temporary folder. It is created lazily because JUnit also instantiates this extension for tests that it skips.
+   * Returns the temporary folder. It is created lazily because JUnit also instantiates this
+   * extension for tests that it skips.
    */
   private Path folder() {
     try {
@@ -87,7 +88,8 @@ public final class Programs
   }
 
   /**
-   * Runs the program until it exits, after changes to its command, directory, environment or streams.
+   * Runs the program until it exits, after changes to its command, directory, environment or
+   * streams.
    */
   public PackagedProgram run(Consumer<ProcessBuilder> changes, String... args) {
     PackagedProgram program = start(changes, args);
@@ -144,7 +146,8 @@ public final class Programs
   }
 
   /**
-   * Deletes the shared memory files that libfaketime leaves behind when a program is killed. They would make {@code faketime} fail.
+   * Deletes the shared memory files that libfaketime leaves behind when a program is killed. They
+   * would make {@code faketime} fail.
    */
   private static void tidyAfterFaketime(Process ended) {
     for (String name : List.of("faketime_shm_", "sem.faketime_sem_")) {
@@ -169,7 +172,8 @@ public final class Programs
   }
 
   /**
-   * A class data archive recorded from a daemon that uses the features common to most tests. It reduces the CPU time of a start to 60 %.
+   * A class data archive recorded from a daemon that uses the features common to most tests. It
+   * reduces the CPU time of a start to 60 %.
    */
   private static final class ClassArchive {
     static final Path FILE = make();
@@ -237,7 +241,8 @@ public final class Programs
   }
 
   /**
-   * Returns whether the launcher removes this environment variable, or the variable selects another agent.
+   * Returns whether the launcher removes this environment variable, or the variable selects another
+   * agent.
    */
   private static boolean couldChangeTheRun(String variable) {
     return variable.startsWith("SERF_")

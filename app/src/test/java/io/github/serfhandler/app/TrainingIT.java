@@ -39,7 +39,8 @@ class TrainingIT {
   @TempDir Path folder;
 
   /**
-   * The classes that the training run loads, by command. Cached because a training run starts Java three times.
+   * The classes that the training run loads, by command. Cached because a training run starts Java
+   * three times.
    */
   private static final Map<String, Set<String>> TRAINED = new HashMap<>();
 
@@ -229,7 +230,8 @@ class TrainingIT {
   }
 
   /**
-   * Returns the project's classes in a class loading log, except lambdas, which have no stable names.
+   * Returns the project's classes in a class loading log, except lambdas, which have no stable
+   * names.
    */
   private Set<String> classes(String name) throws IOException {
     try (Stream<String> lines = Files.lines(folder.resolve(name))) {

@@ -28,9 +28,7 @@ public final class UserJar {
   private final Map<String, byte[]> entries = new TreeMap<>();
   private final Path folder;
 
-  /**
-   * Starts an empty jar whose build files go into a new folder below {@code parent}.
-   */
+  /** Starts an empty jar whose build files go into a new folder below {@code parent}. */
   public UserJar(Path parent) {
     try {
       this.folder = Files.createTempDirectory(parent, "build");
@@ -76,16 +74,12 @@ public final class UserJar {
     return this;
   }
 
-  /**
-   * Adds the service file that lists the handler providers.
-   */
+  /** Adds the service file that lists the handler providers. */
   public UserJar naming(String... lines) {
     return withFile(SERVICE, String.join("\n", lines));
   }
 
-  /**
-   * Adds the service file that lists the configuration source providers.
-   */
+  /** Adds the service file that lists the configuration source providers. */
   public UserJar namingStores(String... lines) {
     return withFile(
         "META-INF/services/" + ConfigSourceProvider.class.getName(), String.join("\n", lines));

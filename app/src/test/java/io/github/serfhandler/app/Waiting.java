@@ -12,7 +12,8 @@ public final class Waiting {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /**
-   * A long timeout for commands that query other nodes, because on a slow machine the nodes may not respond within the default 1.6 s. The commands still exit as soon as the last response arrives.
+   * A long timeout for commands that query other nodes, because on a slow machine the nodes may not
+   * respond within the default 1.6 s. The commands still exit as soon as the last response arrives.
    */
   public static final String PATIENT = "--timeout=100s";
 

@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Measures the memory and CPU time of the daemon, both idle and with 100 member changes per second. The baseline is a client that only reads the same data. Confined to one thread.
+ * Measures the memory and CPU time of the daemon, both idle and with 100 member changes per second.
+ * The baseline is a client that only reads the same data. Confined to one thread.
  */
 final class AgentProcess {
   private static final int CHANGES_A_SECOND = 100;

@@ -28,7 +28,8 @@ import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 
 /**
- * Measures responses per second of the server's CPU time, a figure that other programs on the machine barely affect. Four clients send requests concurrently. Confined to one thread.
+ * Measures responses per second of the server's CPU time, a figure that other programs on the
+ * machine barely affect. Four clients send requests concurrently. Confined to one thread.
  */
 final class AnswerRate {
   private static final int CLIENTS = 4;
@@ -44,7 +45,9 @@ final class AnswerRate {
 
   /**
    * Measures an HTTP request. The rate should be above {@code goal}, unless that is NaN.
-   * @param encoding the encoding that the client accepts: {@code gzip}, like Go clients, or {@code identity}
+   *
+   * @param encoding the encoding that the client accepts: {@code gzip}, like Go clients, or {@code
+   *     identity}
    */
   void http(String what, InetSocketAddress address, String path, String encoding, double goal)
       throws IOException, InterruptedException {
@@ -71,6 +74,7 @@ final class AnswerRate {
 
   /**
    * Measures a DNS query over UDP.
+   *
    * @param payload the maximum response size in bytes; 512 for a query without EDNS
    */
   void dns(String what, InetSocketAddress address, String name, int type, int payload, double goal)

@@ -20,7 +20,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Measures the time from a tag change to the response to a blocking request, and to the update of the file on the same node. Confined to one thread.
+ * Measures the time from a tag change to the response to a blocking request, and to the update of
+ * the file on the same node. Confined to one thread.
  */
 final class ApiDelay {
   /** The interval between reads of the file in ms, which limits the precision. */
@@ -47,7 +48,8 @@ final class ApiDelay {
     double[] answers = new double[rounds];
     double[] later = new double[rounds];
     Random random = new Random(1);
-    // Set tags on another thread, because the call returns long after the Serf agent shows the new tags.
+    // Set tags on another thread, because the call returns long after the Serf agent shows the new
+    // tags.
     ExecutorService setter = Executors.newSingleThreadExecutor();
     try (MeasuredProcess agent =
             MeasuredProcess.start(

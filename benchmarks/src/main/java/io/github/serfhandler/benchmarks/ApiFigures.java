@@ -125,9 +125,7 @@ final class ApiFigures {
         "memory for 500 requests that wait", "MiB", new Figures(agent.residentMiB() - before), 10);
   }
 
-  /**
-   * Measures the response rates of a server. Goals apply only to serf-handler.
-   */
+  /** Measures the response rates of a server. Goals apply only to serf-handler. */
   private void rates(
       String server,
       MeasuredProcess program,

@@ -33,9 +33,7 @@ final class Arrivals implements AutoCloseable {
     }
   }
 
-  /**
-   * Starts a new round, in which each client waits for an event that contains this text.
-   */
+  /** Starts a new round, in which each client waits for an event that contains this text. */
   void expect(String text) {
     readers.clear();
     for (EventStream stream : streams) {

@@ -26,6 +26,7 @@ public final class Benchmarks {
 
   /**
    * Returns all benchmarks by name, in order.
+   *
    * @param quick whether to return only those of a quick run
    */
   private static Map<String, Step> all(boolean quick) {

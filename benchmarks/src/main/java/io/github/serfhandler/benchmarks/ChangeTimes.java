@@ -40,14 +40,15 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * Measures how a change propagates through real nodes, each with a Serf agent and {@code serf-handler agent}: from a check, a registration or a drain on the first node to HAProxy, files, the HTTP API and DNS on the last. One row per stage shows where the time is spent. Confined to one thread.
+ * Measures how a change propagates through real nodes, each with a Serf agent and {@code
+ * serf-handler agent}: from a check, a registration or a drain on the first node to HAProxy, files,
+ * the HTTP API and DNS on the last. One row per stage shows where the time is spent. Confined to
+ * one thread.
  */
 final class ChangeTimes {
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
-  /**
-   * The pause between two changes, so that a file update is not delayed by the previous one.
-   */
+  /** The pause between two changes, so that a file update is not delayed by the previous one. */
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
   private static final String HAPROXY = "the last node's HAProxy";
@@ -76,21 +77,15 @@ final class ChangeTimes {
   private final List<MeasuredProcess> programs = new ArrayList<>();
   private final List<Application> applications = new ArrayList<>();
 
-  /**
-   * A blocking request to the last node that waits for the next change.
-   */
+  /** A blocking request to the last node that waits for the next change. */
   private CompletableFuture<?> query = new CompletableFuture<>();
 
-  /**
-   * An observation point: reads a value that a change replaces.
-   */
+  /** An observation point: reads a value that a change replaces. */
   private interface Place {
     Object read() throws IOException, InterruptedException;
   }
 
-  /**
-   * Creates a benchmark that writes its files below {@code folder}.
-   */
+  /** Creates a benchmark that writes its files below {@code folder}. */
   ChangeTimes(Path folder, Report report, int nodes) {
     this.folder = folder.resolve(String.valueOf(nodes)).toAbsolutePath();
     this.report = report;
@@ -256,7 +251,8 @@ final class ChangeTimes {
   }
 
   /**
-   * An instance of a service. Each instance fails only once, because serf-handler dampens flapping instances.
+   * An instance of a service. Each instance fails only once, because serf-handler dampens flapping
+   * instances.
    */
   private static final class Application implements AutoCloseable {
     private final HttpServer server;
@@ -290,9 +286,7 @@ final class ChangeTimes {
               .replace("PORT", String.valueOf(port())));
     }
 
-    /**
-     * Makes the check fail, and returns the time of the first failing response.
-     */
+    /** Makes the check fail, and returns the time of the first failing response. */
     long fail() {
       works = false;
       return failure.join();
@@ -304,9 +298,7 @@ final class ChangeTimes {
     }
   }
 
-  /**
-   * Records, over several rounds, how long a change takes to appear at each observation point.
-   */
+  /** Records, over several rounds, how long a change takes to appear at each observation point. */
   private final class Times {
     private final String change;
     private final Map<String, Place> places;
@@ -326,9 +318,7 @@ final class ChangeTimes {
       }
     }
 
-    /**
-     * Waits until all observation points show the change that started at {@code begin}.
-     */
+    /** Waits until all observation points show the change that started at {@code begin}. */
     void after(long begin) throws IOException, InterruptedException {
       Map<String, Place> left = new LinkedHashMap<>(places);
       while (!left.isEmpty()) {
@@ -348,9 +338,7 @@ final class ChangeTimes {
       }
     }
 
-    /**
-     * Waits until an observation point shows its value from before the change again.
-     */
+    /** Waits until an observation point shows its value from before the change again. */
     void awaitReturn(String name) throws IOException, InterruptedException {
       Place place = Objects.requireNonNull(places.get(name));
       long begin = System.nanoTime();

@@ -13,7 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A fake Serf agent whose members change at a steady rate. Each change moves a service of one member to another port and counts as a join in {@code stats}. Members are encoded when they change, not for each response, so that the fake agent uses little CPU time. Thread-safe.
+ * A fake Serf agent whose members change at a steady rate. Each change moves a service of one
+ * member to another port and counts as a join in {@code stats}. Members are encoded when they
+ * change, not for each response, so that the fake agent uses little CPU time. Thread-safe.
  */
 final class Churn implements AutoCloseable {
   private final FakeAgent fake;

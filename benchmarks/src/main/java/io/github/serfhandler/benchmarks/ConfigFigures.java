@@ -23,7 +23,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the update rate with 5,000 configuration keys, and the resources that a daemon needs to index them. Confined to one thread.
+ * Measures the update rate with 5,000 configuration keys, and the resources that a daemon needs to
+ * index them. Confined to one thread.
  */
 final class ConfigFigures {
   private static final int KEYS = 5_000;
@@ -100,9 +101,7 @@ final class ConfigFigures {
     }
   }
 
-  /**
-   * Returns an update with about 150 bytes of content.
-   */
+  /** Returns an update with about 150 bytes of content. */
   private static Update update(int key, int version) {
     JsonObject content =
         JsonObject.builder()

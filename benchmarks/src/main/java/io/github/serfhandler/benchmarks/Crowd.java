@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Members of a simulated cluster, as the client returns them. Each runs one service; there are ten services per product and twenty members per service. Each list consists of new objects, like a response from the Serf agent. Confined to one thread.
+ * Members of a simulated cluster, as the client returns them. Each runs one service; there are ten
+ * services per product and twenty members per service. Each list consists of new objects, like a
+ * response from the Serf agent. Confined to one thread.
  */
 public final class Crowd {
   private static final int SERVICES = 10;
@@ -32,9 +34,7 @@ public final class Crowd {
     return products;
   }
 
-  /**
-   * Returns the members unchanged since the previous call.
-   */
+  /** Returns the members unchanged since the previous call. */
   public List<Member> same() {
     // The first member of a service appears in every file, also in hosts files with slots.
     int touched = changes / 2 * 79 * INSTANCES % size;

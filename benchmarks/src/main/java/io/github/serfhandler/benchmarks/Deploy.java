@@ -23,7 +23,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures the time from a user event to the first instruction of its handler in the daemon on the same node. The measurement starts at the RPC command, sent either directly or by our client, or at the fork of {@code serf event deploy}. Confined to one thread.
+ * Measures the time from a user event to the first instruction of its handler in the daemon on the
+ * same node. The measurement starts at the RPC command, sent either directly or by our client, or
+ * at the fork of {@code serf event deploy}. Confined to one thread.
  */
 final class Deploy {
   private static final int RUNS = 200;

@@ -8,7 +8,8 @@ import java.time.Duration;
 import java.util.Random;
 
 /**
- * Measures the time from {@code etcdctl put} to the renamed file on five nodes that receive the value from {@code watch etcd}, and the resource usage of that watcher. Confined to one thread.
+ * Measures the time from {@code etcdctl put} to the renamed file on five nodes that receive the
+ * value from {@code watch etcd}, and the resource usage of that watcher. Confined to one thread.
  */
 final class EtcdFigures {
   private static final int NODES = 5;
@@ -87,9 +88,7 @@ final class EtcdFigures {
     fleet.etcd().put("/p/key" + key, value(key, change));
   }
 
-  /**
-   * Returns a value of about 100 bytes.
-   */
+  /** Returns a value of about 100 bytes. */
   static String value(int key, String change) {
     return "{\"change\":\""
         + change

@@ -110,12 +110,11 @@ final class EtcdFleet implements AutoCloseable {
 
   /**
    * A running {@code watch} command.
+   *
    * @param conf its configuration directory
    */
   record Watcher(MeasuredProcess program, Path conf) {
-    /**
-     * Returns a counter of the watcher, which saves its counters every 2 s.
-     */
+    /** Returns a counter of the watcher, which saves its counters every 2 s. */
     long counter(String name) throws IOException {
       Optional<JsonObject> row =
           status().map(s -> s.required("sources").asArray().elements().get(0).asObject());
@@ -123,7 +122,8 @@ final class EtcdFleet implements AutoCloseable {
     }
 
     /**
-     * Returns the last source revision that the watcher has received. The watcher saves it every 2 s.
+     * Returns the last source revision that the watcher has received. The watcher saves it every 2
+     * s.
      */
     long revision() throws IOException {
       return counter("revision");

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Measures the memory and CPU time of an idle {@code watch etcd}, compared with {@code watch dir}, which has no HTTP client and no lock, and with {@code agent}. All four processes run at the same time. Confined to one thread.
+ * Measures the memory and CPU time of an idle {@code watch etcd}, compared with {@code watch dir},
+ * which has no HTTP client and no lock, and with {@code agent}. All four processes run at the same
+ * time. Confined to one thread.
  */
 final class EtcdIdle {
   private static final int FEW = 5;

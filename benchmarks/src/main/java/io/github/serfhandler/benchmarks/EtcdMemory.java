@@ -63,9 +63,7 @@ final class EtcdMemory {
             fleet.events()));
   }
 
-  /**
-   * Runs one round and returns the watcher's peak resident memory.
-   */
+  /** Runs one round and returns the watcher's peak resident memory. */
   private double round(EtcdFleet.Watcher watcher, EtcdWrites puts, int first)
       throws IOException, InterruptedException {
     List<Double> memory = new ArrayList<>();

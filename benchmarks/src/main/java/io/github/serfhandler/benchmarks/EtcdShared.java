@@ -10,15 +10,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Measures the impact of {@code watch etcd} on other clients of the same etcd: their slowest put after 300,000 earlier puts, with and without a watcher. Confined to one thread.
+ * Measures the impact of {@code watch etcd} on other clients of the same etcd: their slowest put
+ * after 300,000 earlier puts, with and without a watcher. Confined to one thread.
  */
 final class EtcdShared {
   private static final int WRITES = 300_000;
   private static final int KEYS = 20_000;
 
-  /**
-   * Long enough for the watcher to run several of its checks.
-   */
+  /** Long enough for the watcher to run several of its checks. */
   private static final Duration TIME = Duration.ofSeconds(20);
 
   private final Path folder;

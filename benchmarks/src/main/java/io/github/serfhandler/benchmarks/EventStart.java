@@ -29,9 +29,7 @@ final class EventStart {
   private final Path folder;
   private final Report report;
 
-  /**
-   * Creates a benchmark that writes its files to {@code folder}.
-   */
+  /** Creates a benchmark that writes its files to {@code folder}. */
   EventStart(Path folder, Report report) {
     this.folder = folder;
     this.report = report;
@@ -111,7 +109,8 @@ final class EventStart {
   }
 
   /**
-   * Runs the three programs in rotating order, so that load on the machine affects all of them equally.
+   * Runs the three programs in rotating order, so that load on the machine affects all of them
+   * equally.
    */
   private void compare(String what, List<MeasuredProcess.Call> calls, Step before)
       throws IOException, InterruptedException {

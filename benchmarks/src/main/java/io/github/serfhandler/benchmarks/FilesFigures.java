@@ -8,7 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Measures writing nine files, one in each format, with 10,000 instances of 500 services. Runs {@link FilesProgram} with the daemon's JVM flags and heap size. Confined to one thread.
+ * Measures writing nine files, one in each format, with 10,000 instances of 500 services. Runs
+ * {@link FilesProgram} with the daemon's JVM flags and heap size. Confined to one thread.
  */
 final class FilesFigures {
   private final Path folder;

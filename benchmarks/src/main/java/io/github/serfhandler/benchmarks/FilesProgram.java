@@ -127,7 +127,8 @@ public final class FilesProgram {
   }
 
   /**
-   * Submits a pass, waits until the files are written, and returns the reason for any work that is still pending.
+   * Submits a pass, waits until the files are written, and returns the reason for any work that is
+   * still pending.
    */
   private static String follow(ManagedFiles files, PassResult pass) {
     files.offer(pass.snapshot());
@@ -157,9 +158,7 @@ public final class FilesProgram {
     change.report("the same by ManagedFiles, without programs", 100);
   }
 
-  /**
-   * Measures each step separately.
-   */
+  /** Measures each step separately. */
   private void parts() throws Exception {
     Crowd crowd = new Crowd(INSTANCES);
     ProductSubscription all = ProductSubscription.of(crowd.products(), List.of());

@@ -38,6 +38,7 @@ final class Fleetwide {
 
   /**
    * Creates a benchmark that writes its files to {@code folder}.
+   *
    * @param nodes the number of Serf agents
    * @param handled how many of them run {@code serf-handler agent}
    */

@@ -24,7 +24,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Measures two latencies on one node: from a tag change over RPC to the renamed file, and from storing published configuration to the file generated from it. {@link Fleetwide} measures the other nodes. Confined to one thread.
+ * Measures two latencies on one node: from a tag change over RPC to the renamed file, and from
+ * storing published configuration to the file generated from it. {@link Fleetwide} measures the
+ * other nodes. Confined to one thread.
  */
 final class Latency {
   private final Path folder;

@@ -8,9 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/**
- * Measures the resident memory and CPU time of idle processes. Confined to one thread.
- */
+/** Measures the resident memory and CPU time of idle processes. Confined to one thread. */
 final class Load {
   private final Report report;
   private final Map<String, Long> processes = new LinkedHashMap<>();
@@ -21,9 +19,7 @@ final class Load {
     this.report = report;
   }
 
-  /**
-   * Adds a process to measure.
-   */
+  /** Adds a process to measure. */
   Load of(String name, long pid) {
     processes.put(name, pid);
     return this;
@@ -61,9 +57,7 @@ final class Load {
     }
   }
 
-  /**
-   * Returns the CPU time of a measured process.
-   */
+  /** Returns the CPU time of a measured process. */
   Figures processor(String name) {
     return Objects.requireNonNull(processor.get(name));
   }

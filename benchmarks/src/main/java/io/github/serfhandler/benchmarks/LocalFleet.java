@@ -10,7 +10,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members of a simulated cluster, each with two services, and a fake Serf agent that returns them. A real cluster with 10,000 members does not fit on one machine. The response is encoded only once, so that the fake agent uses little CPU time.
+ * Members of a simulated cluster, each with two services, and a fake Serf agent that returns them.
+ * A real cluster with 10,000 members does not fit on one machine. The response is encoded only
+ * once, so that the fake agent uses little CPU time.
  */
 public final class LocalFleet {
   /** All products, as a value of {@code --products}. */
@@ -23,9 +25,7 @@ public final class LocalFleet {
     return agent(IntStream.range(0, size).mapToObj(LocalFleet::member).toList());
   }
 
-  /**
-   * Returns a fake Serf agent with these members. The first one is the local node.
-   */
+  /** Returns a fake Serf agent with these members. The first one is the local node. */
   static FakeAgent agent(List<FakeMember> fleet) {
     List<Map<String, @Nullable Object>> members = new ArrayList<>();
     for (FakeMember member : fleet) {
@@ -51,7 +51,8 @@ public final class LocalFleet {
   }
 
   /**
-   * Returns the tags of a member. There are ten products, and each node runs two services of one of them.
+   * Returns the tags of a member. There are ten products, and each node runs two services of one of
+   * them.
    */
   static Map<String, String> tags(int i) {
     String product = "product" + i % 10;

@@ -40,9 +40,7 @@ final class MeasuredProcess implements AutoCloseable {
     return start(folder, argv);
   }
 
-  /**
-   * Starts one of our programs with the daemon's JVM flags and heap size.
-   */
+  /** Starts one of our programs with the daemon's JVM flags and heap size. */
   static MeasuredProcess java(Path folder, Class<?> program, String... args) throws IOException {
     return start(folder, JavaCommand.resident(program, args));
   }
@@ -93,9 +91,7 @@ final class MeasuredProcess implements AutoCloseable {
     end(Duration.ofMinutes(1));
   }
 
-  /**
-   * Waits up to {@code longest} for the program to exit successfully.
-   */
+  /** Waits up to {@code longest} for the program to exit successfully. */
   void end(Duration longest) throws IOException, InterruptedException {
     if (!process.waitFor(longest.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
       throw new IOException("the run failed: " + Files.readString(log));
@@ -136,9 +132,7 @@ final class MeasuredProcess implements AutoCloseable {
     throw new IOException("no " + name);
   }
 
-  /**
-   * Returns the CPU time used so far, in seconds.
-   */
+  /** Returns the CPU time used so far, in seconds. */
   double cpuSeconds() throws IOException {
     return cpuSeconds(process.pid());
   }

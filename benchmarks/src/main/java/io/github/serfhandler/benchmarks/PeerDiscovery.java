@@ -130,9 +130,7 @@ final class PeerDiscovery {
         Double.NaN);
   }
 
-  /**
-   * Returns the {@code svc} tag for ten instances, the first of which has this port.
-   */
+  /** Returns the {@code svc} tag for ten instances, the first of which has this port. */
   private static String svc(int port) {
     StringJoiner entries = new StringJoiner(",");
     entries.add("product1/web:" + port);

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Measures how long {@code config publish --rolling} takes until a good version is healthy on all nodes, and how many queries it sends. The nodes are real. Their application needs 4 s to restart after a configuration change, and then has to pass a check. Confined to one thread.
+ * Measures how long {@code config publish --rolling} takes until a good version is healthy on all
+ * nodes, and how many queries it sends. The nodes are real. Their application needs 4 s to restart
+ * after a configuration change, and then has to pass a check. Confined to one thread.
  */
 final class RolloutTime {
   private static final Duration LONGEST = Duration.ofMinutes(10);
@@ -27,6 +29,7 @@ final class RolloutTime {
 
   /**
    * Creates a benchmark that writes its files below {@code folder}.
+   *
    * @param nodes the number of nodes; every tenth has a different service
    * @param limit the goal in seconds
    */

@@ -22,9 +22,7 @@ final class Starts {
     this.runs = report.rounds(5, 15);
   }
 
-  /**
-   * Measures the time from the start of {@code agent} to its first files.
-   */
+  /** Measures the time from the start of {@code agent} to its first files. */
   void agent() throws IOException {
     try (SerfCluster cluster = SerfCluster.create()) {
       SerfNode node =
@@ -48,7 +46,8 @@ final class Starts {
   }
 
   /**
-   * Measures one run of {@code members}, as from cron: first without existing files, then without a change.
+   * Measures one run of {@code members}, as from cron: first without existing files, then without a
+   * change.
    */
   void members() throws IOException, InterruptedException {
     for (int size : new int[] {3, 100, 10_000}) {

@@ -35,17 +35,13 @@ public class DifferenceBenchmark {
     return byName;
   }
 
-  /**
-   * Compares two lists in which no member has changed.
-   */
+  /** Compares two lists in which no member has changed. */
   @Benchmark
   public List<MemberEvent> none() {
     return MemberDifference.between(before, same);
   }
 
-  /**
-   * Compares two lists between which one member has left.
-   */
+  /** Compares two lists between which one member has left. */
   @Benchmark
   public List<MemberEvent> oneLeft() {
     return MemberDifference.between(before, after);

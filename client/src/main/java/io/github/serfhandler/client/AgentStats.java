@@ -4,8 +4,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Statistics of a Serf agent. Immutable. A number that the Serf agent does not report is returned as -1.
- * @param sections all values as strings, by section ({@code agent}, {@code runtime}, {@code serf}, {@code tags}, {@code event_handlers})
+ * Statistics of a Serf agent. Immutable. A number that the Serf agent does not report is returned
+ * as -1.
+ *
+ * @param sections all values as strings, by section ({@code agent}, {@code runtime}, {@code serf},
+ *     {@code tags}, {@code event_handlers})
  */
 public record AgentStats(Map<String, Map<String, String>> sections) {
 
@@ -63,23 +66,17 @@ public record AgentStats(Map<String, Map<String, String>> sections) {
     return number("query_time");
   }
 
-  /**
-   * Number of join and leave messages queued for broadcast.
-   */
+  /** Number of join and leave messages queued for broadcast. */
   public long intentQueue() {
     return number("intent_queue");
   }
 
-  /**
-   * Number of user events queued for broadcast. Publishers should slow down while it grows.
-   */
+  /** Number of user events queued for broadcast. Publishers should slow down while it grows. */
   public long eventQueue() {
     return number("event_queue");
   }
 
-  /**
-   * Number of queries queued for broadcast.
-   */
+  /** Number of queries queued for broadcast. */
   public long queryQueue() {
     return number("query_queue");
   }

@@ -35,15 +35,14 @@ public final class EventFilter {
     return new EventFilter(terms);
   }
 
-  /**
-   * Returns a filter that selects everything, including event types unknown to this library.
-   */
+  /** Returns a filter that selects everything, including event types unknown to this library. */
   public static EventFilter all() {
     return new EventFilter(Set.of("*"));
   }
 
   /**
    * Selects all member events.
+   *
    * @deprecated Use {@link #parse}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -52,7 +51,8 @@ public final class EventFilter {
   }
 
   /**
-   * Selects member events of the given types. Use {@code parse("member-join,member-leave")} instead.
+   * Selects member events of the given types. Use {@code parse("member-join,member-leave")}
+   * instead.
    */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter memberEvents(MemberEvent.Type... types) {
@@ -62,41 +62,31 @@ public final class EventFilter {
     return parse(Arrays.stream(types).map(MemberEvent.Type::word).collect(Collectors.joining(",")));
   }
 
-  /**
-   * Selects all user events. Use {@code parse("user")} instead.
-   */
+  /** Selects all user events. Use {@code parse("user")} instead. */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter userEvents() {
     return parse("user");
   }
 
-  /**
-   * Selects the user events with this name. Use {@code parse("user:" + name)} instead.
-   */
+  /** Selects the user events with this name. Use {@code parse("user:" + name)} instead. */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter userEvents(String name) {
     return named("user:", name);
   }
 
-  /**
-   * Selects all queries. Use {@code parse("query")} instead.
-   */
+  /** Selects all queries. Use {@code parse("query")} instead. */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter queries() {
     return parse("query");
   }
 
-  /**
-   * Selects the queries with this name. Use {@code parse("query:" + name)} instead.
-   */
+  /** Selects the queries with this name. Use {@code parse("query:" + name)} instead. */
   @Deprecated(since = "0.1", forRemoval = false)
   public static EventFilter queries(String name) {
     return named("query:", name);
   }
 
-  /**
-   * Returns the union of two filters. Use {@code parse(one + "," + other)} instead.
-   */
+  /** Returns the union of two filters. Use {@code parse(one + "," + other)} instead. */
   @Deprecated(since = "0.1", forRemoval = false)
   public EventFilter or(EventFilter other) {
     return parse(this + "," + other);
@@ -111,7 +101,8 @@ public final class EventFilter {
   }
 
   /**
-   * Returns whether an event matches this filter, by Serf's rules ({@code Invoke} in the Serf agent's {@code event_handler.go}). A {@link StreamGap} is not a Serf event and never matches.
+   * Returns whether an event matches this filter, by Serf's rules ({@code Invoke} in the Serf
+   * agent's {@code event_handler.go}). A {@link StreamGap} is not a Serf event and never matches.
    */
   public boolean delivers(SerfEvent event) {
     if (event instanceof StreamGap) {
@@ -143,7 +134,8 @@ public final class EventFilter {
   }
 
   /**
-   * Returns whether a term selects this event or query by name, as {@code user:deploy} does and {@code user} does not.
+   * Returns whether a term selects this event or query by name, as {@code user:deploy} does and
+   * {@code user} does not.
    */
   public boolean names(SerfEvent event) {
     return (event instanceof UserEvent user && terms.contains("user:" + user.name()))

@@ -11,12 +11,18 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Waits until a Serf agent is not handling any event, so that a stream can be closed without crashing it; see {@link EventStream}. Thread-safe.
- * <p>The Serf agent handles events sequentially: it logs an event, then runs the scripts and feeds the streams in any order. This class therefore sends a query to the local node only and waits until the stream delivers it, at which point all older events are done. If the log shows that the Serf agent has started on a newer event in the meantime, it retries. ADR 7 has the measurements.
+ * Waits until a Serf agent is not handling any event, so that a stream can be closed without
+ * crashing it; see {@link EventStream}. Thread-safe.
+ *
+ * <p>The Serf agent handles events sequentially: it logs an event, then runs the scripts and feeds
+ * the streams in any order. This class therefore sends a query to the local node only and waits
+ * until the stream delivers it, at which point all older events are done. If the log shows that the
+ * Serf agent has started on a newer event in the meantime, it retries. ADR 7 has the measurements.
  */
 final class IdleMoment {
   /**
-   * Maximum number of attempts. It is limited because each query is also gossiped to the other nodes, which drop it.
+   * Maximum number of attempts. It is limited because each query is also gossiped to the other
+   * nodes, which drop it.
    */
   private static final int MAX_QUERIES = 20;
 
@@ -26,22 +32,20 @@ final class IdleMoment {
   static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * Timeout of the query. The Serf agent rejects later responses, but delivers the query regardless.
+   * Timeout of the query. The Serf agent rejects later responses, but delivers the query
+   * regardless.
    */
   private static final Duration QUERY_TIMEOUT = Duration.ofMillis(10);
 
-  /**
-   * How long to wait for the query's own log line, which the Serf agent has already written.
-   */
+  /** How long to wait for the query's own log line, which the Serf agent has already written. */
   private static final Duration FIRST_LINE_TIMEOUT = Duration.ofMillis(200);
 
-  /**
-   * How long to wait for any further log line.
-   */
+  /** How long to wait for any further log line. */
   private static final Duration NEXT_LINE_TIMEOUT = Duration.ofMillis(2);
 
   /**
-   * The text that the Serf agent logs before it handles an event ({@code Agent.eventLoop} in agent.go, 0.9.4).
+   * The text that the Serf agent logs before it handles an event ({@code Agent.eventLoop} in
+   * agent.go, 0.9.4).
    */
   private static final String EVENT_LOG_PREFIX = "agent: Received event: ";
 
@@ -65,16 +69,16 @@ final class IdleMoment {
     notifyAll();
   }
 
-  /**
-   * Cancels the wait.
-   */
+  /** Cancels the wait. */
   synchronized void cancel() {
     cancelled = true;
     notifyAll();
   }
 
   /**
-   * Runs an action while the Serf agent is idle. Does nothing if it does not become idle within the limit, does not respond, or has no script handlers; the crash has never been observed without them.
+   * Runs an action while the Serf agent is idle. Does nothing if it does not become idle within the
+   * limit, does not respond, or has no script handlers; the crash has never been observed without
+   * them.
    */
   void run(Duration limit, Runnable action) {
     long end = System.nanoTime() + limit.toNanos();
@@ -121,9 +125,7 @@ final class IdleMoment {
     return !cancelled;
   }
 
-  /**
-   * Returns whether the query is the last event that the Serf agent has started to handle.
-   */
+  /** Returns whether the query is the last event that the Serf agent has started to handle. */
   private static boolean isNewestEvent(LogStream log) {
     boolean newest = true;
     Duration pollTimeout = FIRST_LINE_TIMEOUT;

@@ -4,8 +4,10 @@ import java.util.Map;
 
 /**
  * The result of a keyring command. Immutable. Keys are secret, so {@link #toString()} omits them.
+ *
  * @param messages errors and remarks by node name
- * @param keys installed keys (base64) with the number of nodes that have each; set only by {@code list-keys}
+ * @param keys installed keys (base64) with the number of nodes that have each; set only by {@code
+ *     list-keys}
  * @param nodes number of nodes that the Serf agent knows
  * @param responses number of nodes that responded
  * @param errors number of nodes that responded with an error
@@ -18,9 +20,7 @@ public record KeyResponse(
     keys = Map.copyOf(keys);
   }
 
-  /**
-   * Returns whether all nodes responded without an error.
-   */
+  /** Returns whether all nodes responded without an error. */
   public boolean complete() {
     return errors == 0 && responses == nodes;
   }

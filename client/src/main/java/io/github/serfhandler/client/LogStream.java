@@ -4,8 +4,14 @@ import io.github.serfhandler.client.internal.Replies;
 import io.github.serfhandler.client.internal.RpcCommand;
 
 /**
- * A stream of a Serf agent's log. It starts with up to 512 older lines, which are repeated after a reconnection. Thread-safe. Unlike an event stream, it can be closed at any time, because the Serf agent removes log streams under a lock ({@code log_writer.go}, Serf 0.9.4).
- * <p>Keep reading while a log stream is open. If the Serf agent cannot send a line, it logs that it dropped the line, which produces another line to send ({@code HandleLog} in {@code ipc_log_stream.go}). A client at level WARN or below that is stopped or swapped out may therefore make the Serf agent use a whole CPU core.
+ * A stream of a Serf agent's log. It starts with up to 512 older lines, which are repeated after a
+ * reconnection. Thread-safe. Unlike an event stream, it can be closed at any time, because the Serf
+ * agent removes log streams under a lock ({@code log_writer.go}, Serf 0.9.4).
+ *
+ * <p>Keep reading while a log stream is open. If the Serf agent cannot send a line, it logs that it
+ * dropped the line, which produces another line to send ({@code HandleLog} in {@code
+ * ipc_log_stream.go}). A client at level WARN or below that is stopped or swapped out may therefore
+ * make the Serf agent use a whole CPU core.
  */
 @SuppressWarnings("deprecation") // The deprecated supertypes exist for backward compatibility.
 public final class LogStream extends SerfStream<LogStream.LogEvent> implements EarlierCalls.Log {

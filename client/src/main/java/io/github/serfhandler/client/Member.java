@@ -6,7 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A member of the cluster as the Serf agent sees it. Immutable.
- * @param name the node's name, which is unique in the cluster and may contain any characters; a real Serf agent never reports an empty one
+ *
+ * @param name the node's name, which is unique in the cluster and may contain any characters; a
+ *     real Serf agent never reports an empty one
  * @param addr its address (v4-mapped v6 addresses are converted to v4); null if missing or invalid
  * @param port its gossip port, 0 to 65535; not the port of any service
  * @param tags its tags, in no particular order

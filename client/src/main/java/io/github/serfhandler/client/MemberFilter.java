@@ -55,7 +55,9 @@ public record MemberFilter(Map<String, String> tags, Set<MemberStatus> statuses,
   }
 
   /**
-   * Validates a regular expression both alone and inside the group that will enclose it. For example, {@code a)(b} would compile inside the group and match something else.
+   * Validates a regular expression both alone and inside the group that will enclose it. For
+   * example, {@code a)(b} would compile inside the group and match something else.
+   *
    * @throws IllegalArgumentException if the expression is invalid
    */
   static void check(String what, String regex) {

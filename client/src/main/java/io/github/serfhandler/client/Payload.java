@@ -4,7 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The content of an event, a query or a response: arbitrary bytes, compared by value. Immutable. {@link #toString()} shows only the size, because payloads may be secret.
+ * The content of an event, a query or a response: arbitrary bytes, compared by value. Immutable.
+ * {@link #toString()} shows only the size, because payloads may be secret.
  */
 public final class Payload {
   /** The empty payload; Serf does not distinguish it from a missing one. */

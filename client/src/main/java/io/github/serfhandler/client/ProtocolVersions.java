@@ -13,8 +13,6 @@ public record ProtocolVersions(
     int delegateMin,
     int delegateMax,
     int delegateCur) {
-  /**
-   * The versions of a member that did not report any.
-   */
+  /** The versions of a member that did not report any. */
   public static final ProtocolVersions UNKNOWN = new ProtocolVersions(0, 0, 0, 0, 0, 0);
 }

@@ -13,6 +13,7 @@ public final class QueryOutcome extends QueryStream {
 
   /**
    * Creates a result.
+   *
    * @param acks nodes that acknowledged the query, if requested
    * @param answers responses by node
    * @param missing expected nodes that did not respond before the timeout
@@ -45,16 +46,12 @@ public final class QueryOutcome extends QueryStream {
     return acks;
   }
 
-  /**
-   * Returns the responses by node.
-   */
+  /** Returns the responses by node. */
   public Map<String, Payload> answers() {
     return answers;
   }
 
-  /**
-   * Returns the expected nodes that did not respond before the timeout.
-   */
+  /** Returns the expected nodes that did not respond before the timeout. */
   public Set<String> missing() {
     return done.missing();
   }

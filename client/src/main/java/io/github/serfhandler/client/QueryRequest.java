@@ -23,9 +23,7 @@ public record QueryRequest(
     QueryEnd end,
     Optional<Set<String>> expected,
     Duration repeatAfter) {
-  /**
-   * Bytes available for the payload and the node filter under Serf's default query size limit.
-   */
+  /** Bytes available for the payload and the node filter under Serf's default query size limit. */
   private static final int MAX_PAYLOAD_AND_FILTER_BYTES = 700;
 
   /**
@@ -39,9 +37,7 @@ public record QueryRequest(
     expected = expected.map(Set::copyOf);
   }
 
-  /**
-   * Creates a query that is never repeated.
-   */
+  /** Creates a query that is never repeated. */
   public QueryRequest(
       String name,
       Payload payload,
@@ -66,7 +62,8 @@ public record QueryRequest(
   }
 
   /**
-   * Returns whether this payload and a filter with these node names fit into one query under Serf's default limits.
+   * Returns whether this payload and a filter with these node names fit into one query under Serf's
+   * default limits.
    */
   public static boolean hasRoom(Payload payload, Collection<String> names) {
     int size = payload.size();
@@ -77,7 +74,8 @@ public record QueryRequest(
   }
 
   /**
-   * Returns the retry of this query for the nodes that have not responded, with responses relayed by other nodes.
+   * Returns the retry of this query for the nodes that have not responded, with responses relayed
+   * by other nodes.
    */
   QueryRequest retryFor(Set<String> silent, Duration rest) {
     boolean isFiltered = !filterNodes.isEmpty() || hasRoom(payload, silent);
@@ -99,9 +97,7 @@ public record QueryRequest(
     return builder(name).build();
   }
 
-  /**
-   * Returns a builder for a query with this name, which must not be empty.
-   */
+  /** Returns a builder for a query with this name, which must not be empty. */
   public static Builder builder(String name) {
     return new Builder(name);
   }
@@ -127,7 +123,8 @@ public record QueryRequest(
     }
 
     /**
-     * Sets the payload; empty by default. With Serf's defaults, the limit is about 900 bytes minus the length of the names.
+     * Sets the payload; empty by default. With Serf's defaults, the limit is about 900 bytes minus
+     * the length of the names.
      */
     @CanIgnoreReturnValue
     public Builder payload(Payload payload) {
@@ -135,9 +132,7 @@ public record QueryRequest(
       return this;
     }
 
-    /**
-     * Sends the query only to these nodes instead of all. Each name adds to the query's size.
-     */
+    /** Sends the query only to these nodes instead of all. Each name adds to the query's size. */
     @CanIgnoreReturnValue
     public Builder filterNodes(Collection<String> names) {
       this.filterNodes = List.copyOf(names);
@@ -156,7 +151,8 @@ public record QueryRequest(
     }
 
     /**
-     * Sets the timeout. The default of zero selects the Serf agent's timeout: 3.2 s for up to 9 nodes, 6.4 s for up to 99, and 9.6 s for up to 999.
+     * Sets the timeout. The default of zero selects the Serf agent's timeout: 3.2 s for up to 9
+     * nodes, 6.4 s for up to 99, and 9.6 s for up to 999.
      */
     @CanIgnoreReturnValue
     public Builder timeout(Duration timeout) {
@@ -167,9 +163,7 @@ public record QueryRequest(
       return this;
     }
 
-    /**
-     * Sets the number of other nodes that relay a copy of each response, 0 to 255; default 0.
-     */
+    /** Sets the number of other nodes that relay a copy of each response, 0 to 255; default 0. */
     @CanIgnoreReturnValue
     public Builder relayFactor(int nodes) {
       if (nodes < 0 || nodes > 255) {
@@ -180,7 +174,8 @@ public record QueryRequest(
     }
 
     /**
-     * Sets whether each matching node acknowledges receipt of the query, even if it has no handler for it; default false.
+     * Sets whether each matching node acknowledges receipt of the query, even if it has no handler
+     * for it; default false.
      */
     @CanIgnoreReturnValue
     public Builder requestAck(boolean requestAck) {
@@ -188,9 +183,7 @@ public record QueryRequest(
       return this;
     }
 
-    /**
-     * Sets when the query stops waiting; default {@link QueryEnd#ANSWERS}.
-     */
+    /** Sets when the query stops waiting; default {@link QueryEnd#ANSWERS}. */
     @CanIgnoreReturnValue
     public Builder end(QueryEnd end) {
       this.end = end;
@@ -205,7 +198,10 @@ public record QueryRequest(
     }
 
     /**
-     * Repeats the query once for the expected nodes that are still silent after this time, because gossip can lose a query or a response. Responses to either attempt are accepted. Use this only for queries that a node may safely receive twice. The default of zero disables the retry.
+     * Repeats the query once for the expected nodes that are still silent after this time, because
+     * gossip can lose a query or a response. Responses to either attempt are accepted. Use this
+     * only for queries that a node may safely receive twice. The default of zero disables the
+     * retry.
      */
     @CanIgnoreReturnValue
     public Builder repeatAfter(Duration time) {

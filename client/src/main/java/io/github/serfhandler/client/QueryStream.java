@@ -6,7 +6,9 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the results of a query, which are already complete when {@link SerfClient#query} returns. Not thread-safe.
+ * Iterates over the results of a query, which are already complete when {@link SerfClient#query}
+ * returns. Not thread-safe.
+ *
  * @deprecated Use {@link QueryOutcome}.
  */
 @Deprecated(since = "0.1", forRemoval = false)
@@ -16,7 +18,8 @@ public sealed class QueryStream implements AutoCloseable permits QueryOutcome {
   QueryStream() {}
 
   /**
-   * Returns the next acknowledgement or response. After the last one, it always returns {@link QueryResult.Done}.
+   * Returns the next acknowledgement or response. After the last one, it always returns {@link
+   * QueryResult.Done}.
    */
   public QueryResult next() {
     QueryOutcome outcome = collect();

@@ -16,8 +16,12 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
- * Sends one query and collects its results, repeating the query once on the same connection if the request asks for that. Used once, by one thread.
- * <p>Unlike closing an event stream, ending a query before its timeout is safe for the Serf agent: {@code queryResponseStream.Stream} ({@code ipc_query_response_stream.go}, Serf 0.9.4) returns at its first failed send and logs one line.
+ * Sends one query and collects its results, repeating the query once on the same connection if the
+ * request asks for that. Used once, by one thread.
+ *
+ * <p>Unlike closing an event stream, ending a query before its timeout is safe for the Serf agent:
+ * {@code queryResponseStream.Stream} ({@code ipc_query_response_stream.go}, Serf 0.9.4) returns at
+ * its first failed send and logs one line.
  */
 final class RunningQuery {
   /**
@@ -32,14 +36,10 @@ final class RunningQuery {
   private final Set<String> acks = new HashSet<>();
   private final Map<String, Payload> answers = new HashMap<>();
 
-  /**
-   * The sequence number of the first query request on the connection.
-   */
+  /** The sequence number of the first query request on the connection. */
   private long first;
 
-  /**
-   * Number of sent queries that the Serf agent has not yet ended.
-   */
+  /** Number of sent queries that the Serf agent has not yet ended. */
   private int running;
 
   /** Creates a query on its own connection, which the caller closes. */

@@ -2,7 +2,10 @@ package io.github.serfhandler.client;
 
 /**
  * Makes untrusted text safe for a terminal, a log or a file. Stateless.
- * <p>Each member of a cluster chooses its own name and tags. A line break in them could forge a line, an escape sequence could control the terminal, and invisible characters or direction marks could disguise the real name.
+ *
+ * <p>Each member of a cluster chooses its own name and tags. A line break in them could forge a
+ * line, an escape sequence could control the terminal, and invisible characters or direction marks
+ * could disguise the real name.
  */
 public final class SafeText {
   private SafeText() {}
@@ -62,9 +65,7 @@ public final class SafeText {
     return isSafe(text) ? text : escape(text, false);
   }
 
-  /**
-   * Quotes the text like {@link #quote(String, int)}, with a limit of 80 characters.
-   */
+  /** Quotes the text like {@link #quote(String, int)}, with a limit of 80 characters. */
   public static String quote(String text) {
     return quote(text, 80);
   }
@@ -81,7 +82,9 @@ public final class SafeText {
   }
 
   /**
-   * Truncates a text to at most {@code maxChars} characters and appends {@code ...} if it was longer. It is cut at a word boundary unless that would remove half of the allowed length or more.
+   * Truncates a text to at most {@code maxChars} characters and appends {@code ...} if it was
+   * longer. It is cut at a word boundary unless that would remove half of the allowed length or
+   * more.
    */
   public static String shorten(String text, int maxChars) {
     if (text.length() <= maxChars) {
@@ -92,9 +95,7 @@ public final class SafeText {
     return (blank > maxChars / 2 ? text.substring(0, blank) : cut(text, maxChars)) + "...";
   }
 
-  /**
-   * Replaces each unsafe character with the given one.
-   */
+  /** Replaces each unsafe character with the given one. */
   public static String replace(String text, char replacement) {
     if (isSafe(text)) {
       return text;

@@ -25,11 +25,29 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A client for the RPC protocol of a Serf agent (protocol version 1; Serf 0.8 to 0.10). Thread-safe.
- * <p><b>Threads.</b> A command runs on the calling thread, which writes the request and reads the reply. Commands that may take seconds (join, leave, force-leave, tags, keys) share one persistent connection and all others share a second one, so that a slow join never delays {@link #members()}. Commands on the same connection run sequentially. Each stream has its own connection and daemon thread, and each query has its own connection.
- * <p><b>Timeouts.</b> Every command completes within {@link SerfClientOptions#commandTimeout}, including the wait for other commands; some commands have a longer minimum, as documented there. A query additionally waits for its responses. An interrupted thread returns from a command within about 100 ms, or within the connect timeout during a TCP connect, and its interrupt flag stays set. These timeouts do not cover host name resolution.
- * <p><b>Lost connections.</b> A failed command closes its connection, unless the Serf agent itself reported the error. The next command reconnects, even after a restart of the Serf agent. No command is sent twice; {@link SerfException#retrySafe} says whether the caller may retry.
- * <p><b>Errors.</b> Every command may throw {@link SerfConnectionException}, {@link SerfAuthException}, {@link SerfInterruptedException}, {@link SerfClosedException} and, if the Serf agent rejects it, {@link SerfCommandException}. An invalid argument or a request over 64 KiB causes an {@link IllegalArgumentException} before anything is sent.
+ * A client for the RPC protocol of a Serf agent (protocol version 1; Serf 0.8 to 0.10).
+ * Thread-safe.
+ *
+ * <p><b>Threads.</b> A command runs on the calling thread, which writes the request and reads the
+ * reply. Commands that may take seconds (join, leave, force-leave, tags, keys) share one persistent
+ * connection and all others share a second one, so that a slow join never delays {@link
+ * #members()}. Commands on the same connection run sequentially. Each stream has its own connection
+ * and daemon thread, and each query has its own connection.
+ *
+ * <p><b>Timeouts.</b> Every command completes within {@link SerfClientOptions#commandTimeout},
+ * including the wait for other commands; some commands have a longer minimum, as documented there.
+ * A query additionally waits for its responses. An interrupted thread returns from a command within
+ * about 100 ms, or within the connect timeout during a TCP connect, and its interrupt flag stays
+ * set. These timeouts do not cover host name resolution.
+ *
+ * <p><b>Lost connections.</b> A failed command closes its connection, unless the Serf agent itself
+ * reported the error. The next command reconnects, even after a restart of the Serf agent. No
+ * command is sent twice; {@link SerfException#retrySafe} says whether the caller may retry.
+ *
+ * <p><b>Errors.</b> Every command may throw {@link SerfConnectionException}, {@link
+ * SerfAuthException}, {@link SerfInterruptedException}, {@link SerfClosedException} and, if the
+ * Serf agent rejects it, {@link SerfCommandException}. An invalid argument or a request over 64 KiB
+ * causes an {@link IllegalArgumentException} before anything is sent.
  */
 public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   private final SerfClientOptions options;
@@ -37,7 +55,11 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   private final CommandConnection slow;
 
   /**
-   * The locks that serialize the start of queries, one per Serf agent address, shared by all clients in this process. Two queries that start concurrently can get the same Lamport time, and the responses to one of them are then lost ({@code Serf.Query} in {@code serf/serf.go} of 0.9.4 reads and advances the clock in two steps). Key commands take the lock too, because Serf implements them as queries.
+   * The locks that serialize the start of queries, one per Serf agent address, shared by all
+   * clients in this process. Two queries that start concurrently can get the same Lamport time, and
+   * the responses to one of them are then lost ({@code Serf.Query} in {@code serf/serf.go} of 0.9.4
+   * reads and advances the clock in two steps). Key commands take the lock too, because Serf
+   * implements them as queries.
    */
   private static final Map<String, CommandLock> QUERY_STARTS = new ConcurrentHashMap<>();
 
@@ -54,9 +76,7 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
         QUERY_STARTS.computeIfAbsent(Texts.address(options.address()), CommandLock::new);
   }
 
-  /**
-   * Creates a client that connects on its first command. This method never fails.
-   */
+  /** Creates a client that connects on its first command. This method never fails. */
   public static SerfClient open(SerfClientOptions options) {
     return new SerfClient(options);
   }
@@ -74,7 +94,8 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   }
 
   /**
-   * Returns all members that the Serf agent knows, including those that have failed or left, in no particular order.
+   * Returns all members that the Serf agent knows, including those that have failed or left, in no
+   * particular order.
    */
   public List<Member> members() {
     return quick.execute(RpcCommand.MEMBERS, SerfClient::noBody, Replies::members);
@@ -117,16 +138,19 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
         RpcCommand.GET_COORDINATE, w -> w.map(1).string("Node").string(name), Replies::coordinate);
   }
 
-  /**
-   * Sends a user event without coalescing; see {@link #event(String, Payload, boolean)}.
-   */
+  /** Sends a user event without coalescing; see {@link #event(String, Payload, boolean)}. */
   public void event(String name, Payload payload) {
     event(name, payload, false);
   }
 
   /**
-   * Sends a user event to the whole cluster, including the local node. Not idempotent. With Serf's defaults, the name and payload together are limited to about 476 bytes, and gossip carries about 10 such events per second.
-   * @param coalesce whether nodes may deliver only the newest of several events with this name that arrive within seconds, even if their payloads differ; this is the default of {@code serf event}
+   * Sends a user event to the whole cluster, including the local node. Not idempotent. With Serf's
+   * defaults, the name and payload together are limited to about 476 bytes, and gossip carries
+   * about 10 such events per second.
+   *
+   * @param coalesce whether nodes may deliver only the newest of several events with this name that
+   *     arrive within seconds, even if their payloads differ; this is the default of {@code serf
+   *     event}
    * @throws SerfCommandException usually with {@link SerfCommandException.Reason#TOO_LARGE}
    */
   public void event(String name, Payload payload, boolean coalesce) {
@@ -141,7 +165,9 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   }
 
   /**
-   * Marks a failed node as left. The Serf agent waits up to 5 s for the broadcast. Not idempotent. An unknown node is not an error, and a node that is alive rejoins automatically.
+   * Marks a failed node as left. The Serf agent waits up to 5 s for the broadcast. Not idempotent.
+   * An unknown node is not an error, and a node that is alive rejoins automatically.
+   *
    * @param prune whether to remove the node from the member list immediately instead of after a day
    */
   public void forceLeave(String node, boolean prune) {
@@ -153,10 +179,13 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   }
 
   /**
-   * Joins other Serf agents. The local Serf agent tries the addresses in order, for up to 10 s each. Idempotent.
+   * Joins other Serf agents. The local Serf agent tries the addresses in order, for up to 10 s
+   * each. Idempotent.
+   *
    * @param addresses one or more gossip addresses, as {@code host} or {@code host:port}
    * @param replay whether to receive user events from before the join
-   * @return the number of Serf agents joined; failures for the others appear only in the Serf agent's log
+   * @return the number of Serf agents joined; failures for the others appear only in the Serf
+   *     agent's log
    * @throws SerfJoinException if none was joined; its message has the reason for each address
    */
   public int join(List<String> addresses, boolean replay) {
@@ -172,8 +201,12 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   }
 
   /**
-   * Changes the tags of the local node. The Serf agent waits up to 5 s for the broadcast. Idempotent. Two programs that change the tags of one Serf agent concurrently can undo each other's changes. The Serf agent discards tags set this way on SIGHUP.
-   * @throws SerfCommandException with {@link SerfCommandException.Reason#TOO_LARGE} if all tags of the node together would encode to more than 512 bytes
+   * Changes the tags of the local node. The Serf agent waits up to 5 s for the broadcast.
+   * Idempotent. Two programs that change the tags of one Serf agent concurrently can undo each
+   * other's changes. The Serf agent discards tags set this way on SIGHUP.
+   *
+   * @throws SerfCommandException with {@link SerfCommandException.Reason#TOO_LARGE} if all tags of
+   *     the node together would encode to more than 512 bytes
    */
   public void setTags(TagChange change) {
     run(
@@ -187,9 +220,7 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
                 .strings(change.delete()));
   }
 
-  /**
-   * Makes the Serf agent leave the cluster gracefully and exit within seconds. Not idempotent.
-   */
+  /** Makes the Serf agent leave the cluster gracefully and exit within seconds. Not idempotent. */
   public void leave() {
     run(slow, RpcCommand.LEAVE, SerfClient::noBody);
   }
@@ -203,6 +234,7 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
 
   /**
    * Adds an encryption key to the keyring of every node. Idempotent.
+   *
    * @param key base64 of 16, 24 or 32 bytes
    * @throws SerfKeyException if it did not succeed on every node
    */
@@ -211,14 +243,16 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   }
 
   /**
-   * Makes every node encrypt with this key, which must be installed. The key format and errors are those of {@link #installKey}.
+   * Makes every node encrypt with this key, which must be installed. The key format and errors are
+   * those of {@link #installKey}.
    */
   public KeyResponse useKey(String key) {
     return keys(RpcCommand.USE_KEY, key);
   }
 
   /**
-   * Removes this key, which must not be in use, from every keyring. The key format and errors are those of {@link #installKey}.
+   * Removes this key, which must not be in use, from every keyring. The key format and errors are
+   * those of {@link #installKey}.
    */
   public KeyResponse removeKey(String key) {
     return keys(RpcCommand.REMOVE_KEY, key);
@@ -226,6 +260,7 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
 
   /**
    * Returns the keys on the keyrings of all nodes.
+   *
    * @throws SerfKeyException if a node did not respond, or gossip is not encrypted
    */
   public KeyResponse listKeys() {
@@ -256,18 +291,24 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
     }
   }
 
-  /**
-   * Sends a query and keeps all responses; see {@link #query(QueryRequest, BiPredicate)}.
-   */
+  /** Sends a query and keeps all responses; see {@link #query(QueryRequest, BiPredicate)}. */
   @Override
   public QueryOutcome query(QueryRequest request) {
     return query(request, (node, answer) -> true);
   }
 
   /**
-   * Sends a query to the cluster and waits until its {@link QueryEnd} condition is met or it times out. Not idempotent. Unless the request names the expected nodes, this first reads the alive members that match its filters. An interrupt or {@link #close} ends the wait, but the nodes still handle the query.
-   * <p>Queries are started one at a time, and key commands run one at a time, because a Serf agent that starts two at once can mix up their responses.
-   * @param filter receives each node's response on arrival and returns whether to keep it. A node whose response is dropped is treated as silent. Any member can send responses under any name, enough to exhaust the memory.
+   * Sends a query to the cluster and waits until its {@link QueryEnd} condition is met or it times
+   * out. Not idempotent. Unless the request names the expected nodes, this first reads the alive
+   * members that match its filters. An interrupt or {@link #close} ends the wait, but the nodes
+   * still handle the query.
+   *
+   * <p>Queries are started one at a time, and key commands run one at a time, because a Serf agent
+   * that starts two at once can mix up their responses.
+   *
+   * @param filter receives each node's response on arrival and returns whether to keep it. A node
+   *     whose response is dropped is treated as silent. Any member can send responses under any
+   *     name, enough to exhaust the memory.
    */
   public QueryOutcome query(QueryRequest request, BiPredicate<String, Payload> filter) {
     Set<String> expected =
@@ -285,7 +326,8 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   }
 
   /**
-   * Returns the alive members that a query's filters select. Query filters match any part of a tag, whereas members-filtered matches the whole tag, so each expression is padded with wildcards.
+   * Returns the alive members that a query's filters select. Query filters match any part of a tag,
+   * whereas members-filtered matches the whole tag, so each expression is padded with wildcards.
    */
   private Set<String> matching(QueryRequest request) {
     Map<String, String> tags = new TreeMap<>(request.filterTags());
@@ -310,7 +352,8 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   }
 
   /**
-   * Opens a stream of events, with a custom timeout for the commands that {@link IdleMoment} sends when the stream is closed.
+   * Opens a stream of events, with a custom timeout for the commands that {@link IdleMoment} sends
+   * when the stream is closed.
    */
   EventStream stream(EventFilter filter, Duration limit) {
     IdleMoment idle = new IdleMoment(options, limit);
@@ -354,7 +397,8 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   }
 
   /**
-   * Closes all connections, including those of open streams and queries. Running commands fail with {@link SerfClosedException}. Idempotent; takes at most as long as {@link EventStream#close}.
+   * Closes all connections, including those of open streams and queries. Running commands fail with
+   * {@link SerfClosedException}. Idempotent; takes at most as long as {@link EventStream#close}.
    */
   @Override
   public void close() {

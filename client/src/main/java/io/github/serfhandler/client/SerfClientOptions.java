@@ -23,7 +23,8 @@ public record SerfClientOptions(
   private static final int DEFAULT_QUEUE_CAPACITY = 4096;
 
   /**
-   * Creates options with the default stream behavior: a queue of 4096 records and automatic reconnection.
+   * Creates options with the default stream behavior: a queue of 4096 records and automatic
+   * reconnection.
    */
   public SerfClientOptions(
       InetSocketAddress address,
@@ -34,9 +35,7 @@ public record SerfClientOptions(
     this(address, authKey, agentUid, connectTimeout, commandTimeout, DEFAULT_QUEUE_CAPACITY, true);
   }
 
-  /**
-   * Returns the default options: the Serf agent at 127.0.0.1:7373, without an auth key.
-   */
+  /** Returns the default options: the Serf agent at 127.0.0.1:7373, without an auth key. */
   public static SerfClientOptions defaults() {
     return builder().build();
   }
@@ -67,6 +66,7 @@ public record SerfClientOptions(
 
   /**
    * Returns a source of random numbers.
+   *
    * @deprecated Streams use a built-in backoff.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -74,9 +74,7 @@ public record SerfClientOptions(
     return Math::random;
   }
 
-  /**
-   * Returns a description that never contains the auth key.
-   */
+  /** Returns a description that never contains the auth key. */
   @Override
   public String toString() {
     return "SerfClientOptions[%s, %s, connectTimeout %s, commandTimeout %s]"
@@ -100,7 +98,8 @@ public record SerfClientOptions(
     private Builder() {}
 
     /**
-     * Sets the RPC address; default 127.0.0.1:7373. A host name is resolved again on every connect, even if the address is already resolved.
+     * Sets the RPC address; default 127.0.0.1:7373. A host name is resolved again on every connect,
+     * even if the address is already resolved.
      */
     @CanIgnoreReturnValue
     public Builder address(InetSocketAddress address) {
@@ -108,16 +107,15 @@ public record SerfClientOptions(
       return this;
     }
 
-    /**
-     * Sets the RPC address from a host and port; see {@link #address(InetSocketAddress)}.
-     */
+    /** Sets the RPC address from a host and port; see {@link #address(InetSocketAddress)}. */
     @CanIgnoreReturnValue
     public Builder address(String host, int port) {
       return address(InetSocketAddress.createUnresolved(host, port));
     }
 
     /**
-     * Sets the auth key, which is the Serf agent's {@code rpc_auth}. The default of {@code ""} means none.
+     * Sets the auth key, which is the Serf agent's {@code rpc_auth}. The default of {@code ""}
+     * means none.
      */
     @CanIgnoreReturnValue
     public Builder authKey(String authKey) {
@@ -126,7 +124,8 @@ public record SerfClientOptions(
     }
 
     /**
-     * Sets the user ID of the Serf agent; default none. On this machine, the auth key is sent only to a process that belongs to root, to this process's user, or to this user.
+     * Sets the user ID of the Serf agent; default none. On this machine, the auth key is sent only
+     * to a process that belongs to root, to this process's user, or to this user.
      */
     @CanIgnoreReturnValue
     public Builder agentUid(int uid) {
@@ -134,9 +133,7 @@ public record SerfClientOptions(
       return this;
     }
 
-    /**
-     * Sets the total timeout for connecting, the handshake and authentication; default 3 s.
-     */
+    /** Sets the total timeout for connecting, the handshake and authentication; default 3 s. */
     @CanIgnoreReturnValue
     public Builder connectTimeout(Duration timeout) {
       this.connectTimeout = positive("connectTimeout", timeout);
@@ -144,7 +141,10 @@ public record SerfClientOptions(
     }
 
     /**
-     * Sets the timeout for a whole command, which covers waiting for other commands on the same connection, connecting, and the complete reply; default 10 s. Commands that make the Serf agent wait have a minimum: 15 s per address for join, 20 s for leave, 30 s for key commands, and 10 s for tags and force-leave.
+     * Sets the timeout for a whole command, which covers waiting for other commands on the same
+     * connection, connecting, and the complete reply; default 10 s. Commands that make the Serf
+     * agent wait have a minimum: 15 s per address for join, 20 s for leave, 30 s for key commands,
+     * and 10 s for tags and force-leave.
      */
     @CanIgnoreReturnValue
     public Builder commandTimeout(Duration timeout) {
@@ -152,9 +152,7 @@ public record SerfClientOptions(
       return this;
     }
 
-    /**
-     * Sets the maximum number of records that a stream buffers for its consumer; default 4096.
-     */
+    /** Sets the maximum number of records that a stream buffers for its consumer; default 4096. */
     @CanIgnoreReturnValue
     public Builder queueCapacity(int records) {
       if (records < 1) {
@@ -164,9 +162,7 @@ public record SerfClientOptions(
       return this;
     }
 
-    /**
-     * Makes streams end when they lose their connection. By default they reconnect.
-     */
+    /** Makes streams end when they lose their connection. By default they reconnect. */
     @CanIgnoreReturnValue
     public Builder noReconnect() {
       this.reconnects = false;
@@ -175,6 +171,7 @@ public record SerfClientOptions(
 
     /**
      * Makes streams reconnect. The argument is ignored in favor of the built-in backoff.
+     *
      * @deprecated This is the default.
      */
     @Deprecated(since = "0.1", forRemoval = false)
@@ -197,6 +194,7 @@ public record SerfClientOptions(
 
     /**
      * Has no effect.
+     *
      * @deprecated Streams use a built-in backoff.
      */
     @Deprecated(since = "0.1", forRemoval = false)

@@ -1,7 +1,8 @@
 package io.github.serfhandler.client;
 
 /**
- * The Serf agent rejected the command. The connection stays open. Programs should branch on {@link #reason()}; the Serf agent's error text is meant for people.
+ * The Serf agent rejected the command. The connection stays open. Programs should branch on {@link
+ * #reason()}; the Serf agent's error text is meant for people.
  */
 public class SerfCommandException extends SerfException {
   private static final long serialVersionUID = 1L;
@@ -12,35 +13,23 @@ public class SerfCommandException extends SerfException {
     TOO_LARGE,
     /** The agent does not have the command or has disabled it; nothing was done. */
     UNSUPPORTED,
-    /**
-     * The query has ended, or this node has already responded to it.
-     */
+    /** The query has ended, or this node has already responded to it. */
     TOO_LATE,
     /** Any other reason; see {@link #agentText()}. */
     OTHER,
-    /**
-     * Never returned; {@link #OTHER} is used instead.
-     */
+    /** Never returned; {@link #OTHER} is used instead. */
     @Deprecated(since = "0.1", forRemoval = false)
     INVALID,
-    /**
-     * Never returned; {@link #TOO_LATE} is used instead.
-     */
+    /** Never returned; {@link #TOO_LATE} is used instead. */
     @Deprecated(since = "0.1", forRemoval = false)
     ALREADY_ANSWERED,
-    /**
-     * Never returned; {@link #OTHER} is used instead.
-     */
+    /** Never returned; {@link #OTHER} is used instead. */
     @Deprecated(since = "0.1", forRemoval = false)
     NOT_BROADCAST,
-    /**
-     * Never returned; {@link #OTHER} is used instead.
-     */
+    /** Never returned; {@link #OTHER} is used instead. */
     @Deprecated(since = "0.1", forRemoval = false)
     LEAVING,
-    /**
-     * Never returned; a {@link SerfKeyException} with {@link #OTHER} is thrown instead.
-     */
+    /** Never returned; a {@link SerfKeyException} with {@link #OTHER} is thrown instead. */
     @Deprecated(since = "0.1", forRemoval = false)
     NODES_FAILED
   }

@@ -3,7 +3,10 @@ package io.github.serfhandler.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unchecked base class of this library's exceptions. The subclasses differ in how the caller can react. The message is one line for users, with the operation, the Serf agent's address, the value and the remedy. It never contains a secret.
+ * The unchecked base class of this library's exceptions. The subclasses differ in how the caller
+ * can react. The message is one line for users, with the operation, the Serf agent's address, the
+ * value and the remedy. It never contains a secret.
+ *
  * <p>Invalid arguments are reported by an {@link IllegalArgumentException} before anything is sent.
  */
 public abstract class SerfException extends RuntimeException {

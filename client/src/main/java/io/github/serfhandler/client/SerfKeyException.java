@@ -14,9 +14,7 @@ public final class SerfKeyException extends SerfCommandException {
     this.response = response;
   }
 
-  /**
-   * Returns the responses of the nodes.
-   */
+  /** Returns the responses of the nodes. */
   public KeyResponse response() {
     return response;
   }

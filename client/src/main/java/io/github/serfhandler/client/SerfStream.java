@@ -31,8 +31,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered stream of the records that a Serf agent sends until the stream is closed. Thread-safe; several threads may take records, and each record goes to exactly one of them.
- * <p>One daemon thread reads from the network into a queue that holds at most 4 MiB and, by default, 4096 records. If the consumer is too slow, the newest records are dropped, a {@link StreamGap} replaces them, and {@link #dropped} counts them. After a lost connection the stream reconnects with a backoff from 20 ms to 200 ms, and a {@link StreamGap} indicates that an unknown number of records is missing.
+ * An ordered stream of the records that a Serf agent sends until the stream is closed. Thread-safe;
+ * several threads may take records, and each record goes to exactly one of them.
+ *
+ * <p>One daemon thread reads from the network into a queue that holds at most 4 MiB and, by
+ * default, 4096 records. If the consumer is too slow, the newest records are dropped, a {@link
+ * StreamGap} replaces them, and {@link #dropped} counts them. After a lost connection the stream
+ * reconnects with a backoff from 20 ms to 200 ms, and a {@link StreamGap} indicates that an unknown
+ * number of records is missing.
+ *
  * @param <T> a record or a {@link StreamGap}
  */
 public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
@@ -52,9 +59,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     T read(MsgpackReader in, int connection) throws IOException;
   }
 
-  /**
-   * A queued record with its wire size, which is 0 for a gap.
-   */
+  /** A queued record with its wire size, which is 0 for a gap. */
   private record Queued<T>(T item, long bytes) {}
 
   private final SerfClientOptions options;
@@ -79,9 +84,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
 
   private volatile boolean connected;
 
-  /**
-   * Why the stream has ended; null while it is open.
-   */
+  /** Why the stream has ended; null while it is open. */
   @GuardedBy("this")
   private @Nullable SerfException end;
 
@@ -107,7 +110,8 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   }
 
   /**
-   * Subscribes on the calling thread, then starts the reader thread. Closes the stream if that fails.
+   * Subscribes on the calling thread, then starts the reader thread. Closes the stream if that
+   * fails.
    */
   void start() {
     boolean started = false;
@@ -139,7 +143,8 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   }
 
   /**
-   * Waits for the next record like {@link #take}, but returns empty after a timeout. A timeout of zero does not wait.
+   * Waits for the next record like {@link #take}, but returns empty after a timeout. A timeout of
+   * zero does not wait.
    */
   public synchronized Optional<T> poll(Duration wait) {
     long nanos = Deadline.nanos(wait);
@@ -164,7 +169,8 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   }
 
   /**
-   * Iterates over the records until the stream is closed. Other failures are thrown as in {@link #take}.
+   * Iterates over the records until the stream is closed. Other failures are thrown as in {@link
+   * #take}.
    */
   @Override
   public Iterator<T> iterator() {
@@ -195,9 +201,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     };
   }
 
-  /**
-   * Returns whether the stream is connected to the Serf agent, as far as is known.
-   */
+  /** Returns whether the stream is connected to the Serf agent, as far as is known. */
   public boolean connected() {
     return connected;
   }
@@ -208,7 +212,8 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   }
 
   /**
-   * Closes the stream. Waiting threads get a {@link SerfClosedException}, and unconsumed records are lost. Idempotent; takes up to about 200 ms if the Serf agent hangs.
+   * Closes the stream. Waiting threads get a {@link SerfClosedException}, and unconsumed records
+   * are lost. Idempotent; takes up to about 200 ms if the Serf agent hangs.
    */
   @Override
   public void close() {
@@ -236,9 +241,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     return end == null;
   }
 
-  /**
-   * Returns whether to deliver a record to consumers. Called by the reader thread.
-   */
+  /** Returns whether to deliver a record to consumers. Called by the reader thread. */
   boolean isForConsumers(T item) {
     return true;
   }
@@ -277,9 +280,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     notifyAll();
   }
 
-  /**
-   * Responds to a query, and waits until the Serf agent accepts the response.
-   */
+  /** Responds to a query, and waits until the Serf agent accepts the response. */
   void respond(QueryEvent query, Payload answer) {
     Connection on;
     synchronized (this) {
@@ -341,7 +342,8 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
         }
         open = null;
       }
-      // A short-lived subscription does not reset the backoff, because the Serf agent may accept it and then send invalid data.
+      // A short-lived subscription does not reset the backoff, because the Serf agent may accept it
+      // and then send invalid data.
       delay = System.nanoTime() - begin > MAX_RETRY_NANOS ? FIRST_RETRY_NANOS : delay;
       LockSupport.parkNanos(delay - ThreadLocalRandom.current().nextLong(delay / 2));
       delay = Math.min(2 * delay, MAX_RETRY_NANOS);
@@ -349,7 +351,8 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   }
 
   /**
-   * Waits for the reader thread to end, because a thread blocked in a socket read delays the JVM's exit by about 300 ms.
+   * Waits for the reader thread to end, because a thread blocked in a socket read delays the JVM's
+   * exit by about 300 ms.
    */
   private void join() {
     try {
@@ -360,7 +363,8 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   }
 
   /**
-   * The subscription on one connection. One thread reads. Any thread may respond to a query, and the reader thread hands it the Serf agent's reply.
+   * The subscription on one connection. One thread reads. Any thread may respond to a query, and
+   * the reader thread hands it the Serf agent's reply.
    */
   private final class Connection {
     final int number;
@@ -375,7 +379,11 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     }
 
     /**
-     * Subscribes, and waits until the Serf agent has registered the stream. The Serf agent replies to {@code stream} and {@code monitor} before it registers them ({@code handleStream}, {@code handleMonitor} in {@code ipc.go}, Serf 0.9.4), so events could be missed. It reads the next command only after registering, so this method sends a no-op as a barrier: {@code stop} for request 0, which does not exist.
+     * Subscribes, and waits until the Serf agent has registered the stream. The Serf agent replies
+     * to {@code stream} and {@code monitor} before it registers them ({@code handleStream}, {@code
+     * handleMonitor} in {@code ipc.go}, Serf 0.9.4), so events could be missed. It reads the next
+     * command only after registering, so this method sends a no-op as a barrier: {@code stop} for
+     * request 0, which does not exist.
      */
     void open() {
       Deadline deadline = Deadline.in(options.commandTimeout());
@@ -426,7 +434,8 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     }
 
     /**
-     * Reads a stream record or the reply to a command, and returns its sequence number. Only a header with the subscription's sequence number is followed by a body.
+     * Reads a stream record or the reply to a command, and returns its sequence number. Only a
+     * header with the subscription's sequence number is followed by a body.
      */
     private long readOne(@Nullable Deadline deadline) throws IOException {
       Reply reply = wire.next(deadline);

@@ -3,7 +3,9 @@ package io.github.serfhandler.client;
 import io.github.serfhandler.client.LogStream.LogEvent;
 
 /**
- * Marks the position of missing records in a stream. Immutable. A consumer that keeps state must reload it, for example with {@link SerfClient#members()}.
+ * Marks the position of missing records in a stream. Immutable. A consumer that keeps state must
+ * reload it, for example with {@link SerfClient#members()}.
+ *
  * @param reason why records are missing
  * @param lost number of missing records; -1 if unknown
  */

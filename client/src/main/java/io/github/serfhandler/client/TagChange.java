@@ -7,6 +7,7 @@ import java.util.TreeSet;
 
 /**
  * The tags to set and delete on the local Serf agent. All other tags are kept. Immutable.
+ *
  * @param set new values by tag name; a value may be empty, but a name may not
  * @param delete names of tags to delete; missing ones are ignored
  */

@@ -17,9 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/**
- * Tests the commands that have a single response, against real Serf agents.
- */
+/** Tests the commands that have a single response, against real Serf agents. */
 class CommandsRealAgentIT {
 
   private static final String ODD_VALUE = "a=b,c:d\t\"é\" ";

@@ -111,9 +111,7 @@ class EventStreamTest {
     assertThat(name(stream.take())).isEqualTo("next");
   }
 
-  /**
-   * Events queued for a slow consumer must not exhaust its memory.
-   */
+  /** Events queued for a slow consumer must not exhaust its memory. */
   @Test
   void limitsTheBytesThatWait() {
     EventStream stream = client.stream(EventFilter.all());

@@ -21,9 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Tests invalid and unusual responses.
- */
+/** Tests invalid and unusual responses. */
 class FramesFakeAgentTest {
 
   private final FakeAgent agent =

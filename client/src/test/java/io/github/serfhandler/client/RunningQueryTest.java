@@ -243,7 +243,8 @@ class RunningQueryTest {
   }
 
   /**
-   * The responses to both queries arrive on one connection, even while the second query is starting.
+   * The responses to both queries arrive on one connection, even while the second query is
+   * starting.
    */
   @Test
   void asksTheSilentNodesOnceMore() {
@@ -294,9 +295,7 @@ class RunningQueryTest {
     Awaitility.await().until(() -> agent.connected() == 0);
   }
 
-  /**
-   * Sends a query with a separate client, as another part of the process would.
-   */
+  /** Sends a query with a separate client, as another part of the process would. */
   private QueryOutcome query(QueryRequest request) {
     try (SerfClient other = SerfClient.open(options().build())) {
       return other.query(request);

@@ -13,7 +13,8 @@ class StreamEndIT {
   @RegisterExtension static final SerfCluster serf = SerfCluster.create();
 
   /**
-   * The agent runs its scripts either before or after it writes to the streams, and the order varies between runs.
+   * The agent runs its scripts either before or after it writes to the streams, and the order
+   * varies between runs.
    */
   @Test
   void theAgentSurvivesWhileAScriptRuns() {

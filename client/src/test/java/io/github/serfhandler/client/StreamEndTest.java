@@ -19,9 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests the steps that a stream takes before closing so that the Serf agent does not crash.
- */
+/** Tests the steps that a stream takes before closing so that the Serf agent does not crash. */
 @Timeout(600)
 class StreamEndTest {
   private final FakeAgent agent = FakeAgent.start();

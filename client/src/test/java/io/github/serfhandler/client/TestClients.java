@@ -7,19 +7,13 @@ import java.time.Duration;
 /** Client settings for tests, with timeouts that suit slow machines. Stateless. */
 final class TestClients {
 
-  /**
-   * The timeout for expected responses, long enough for a slow machine.
-   */
+  /** The timeout for expected responses, long enough for a slow machine. */
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /**
-   * The timeout for responses that never arrive.
-   */
+  /** The timeout for responses that never arrive. */
   static final Duration SHORT_TIMEOUT = Duration.ofMillis(250);
 
-  /**
-   * The timeout for clients that get some responses but not others.
-   */
+  /** The timeout for clients that get some responses but not others. */
   static final Duration MEDIUM_TIMEOUT = Duration.ofSeconds(3);
 
   private TestClients() {}

@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests Serf agents that respond late or not at all.
- */
+/** Tests Serf agents that respond late or not at all. */
 class TimeoutsFakeAgentTest {
 
   private final FakeAgent agent = FakeAgent.start();

@@ -21,9 +21,12 @@ import java.util.TreeSet;
 public final class Catalog {
   /**
    * The instances of one service, each list ordered by node.
+   *
    * @param up the healthy instances on alive nodes
    * @param down the instances on alive nodes that are down and eligible for fail-open
-   * @param excluded the instances on alive nodes that stay out of rotation regardless of the others, because they are {@linkplain ServiceRegistration#starting excluded from fail-open} or in maintenance
+   * @param excluded the instances on alive nodes that stay out of rotation regardless of the
+   *     others, because they are {@linkplain ServiceRegistration#starting excluded from fail-open}
+   *     or in maintenance
    * @param failed the instances on failed nodes
    */
   record Instances(
@@ -71,7 +74,8 @@ public final class Catalog {
   }
 
   /**
-   * Adds a node's problems, products and services. This is a separate method so that the JIT compiles it early.
+   * Adds a node's problems, products and services. This is a separate method so that the JIT
+   * compiles it early.
    */
   private void add(
       Node node, boolean isAlive, List<TagProblem> allProblems, Set<String> allProducts) {
@@ -107,7 +111,8 @@ public final class Catalog {
   }
 
   /**
-   * Returns the catalog of these members, or this catalog if they have not changed. Only the tags of changed members are parsed.
+   * Returns the catalog of these members, or this catalog if they have not changed. Only the tags
+   * of changed members are parsed.
    */
   public Catalog update(List<Member> members) {
     Map<String, Node> next = new LinkedHashMap<>(members.size() * 2);
@@ -139,9 +144,7 @@ public final class Catalog {
     return new Catalog(next, almostSorted);
   }
 
-  /**
-   * Returns a copy in which the given nodes replace those with the same names.
-   */
+  /** Returns a copy in which the given nodes replace those with the same names. */
   public Catalog with(List<Node> changed) {
     if (changed.isEmpty()) {
       return this;
@@ -154,7 +157,8 @@ public final class Catalog {
   }
 
   /**
-   * Parses a member's tags, reusing the result for another member with identical tags, which is common in a large cluster.
+   * Parses a member's tags, reusing the result for another member with identical tags, which is
+   * common in a large cluster.
    */
   private static Node read(Member member, Map<Map<String, String>, Node> known) {
     Node same = known.get(member.tags());
@@ -168,7 +172,8 @@ public final class Catalog {
           /* isRecorded= */ false);
     }
     Node node = TagReader.read(member);
-    // Do not share node-specific results: problems contain the node's name, and down entries may contain its address.
+    // Do not share node-specific results: problems contain the node's name, and down entries may
+    // contain its address.
     if (node.problems().isEmpty() && !member.tags().containsKey("down")) {
       known.put(member.tags(), node);
     }
@@ -206,7 +211,11 @@ public final class Catalog {
   }
 
   /**
-   * Returns whether a service fails open: it has several instances on alive nodes, and all of them are down. They then stay in rotation, because a failing shared database or a faulty check must not empty the generated files. Instances that their nodes {@linkplain ServiceRegistration#starting exclude} and instances in maintenance are neither counted nor kept in rotation. The result depends only on the members, so all nodes agree.
+   * Returns whether a service fails open: it has several instances on alive nodes, and all of them
+   * are down. They then stay in rotation, because a failing shared database or a faulty check must
+   * not empty the generated files. Instances that their nodes {@linkplain
+   * ServiceRegistration#starting exclude} and instances in maintenance are neither counted nor kept
+   * in rotation. The result depends only on the members, so all nodes agree.
    */
   public boolean isAllDown(String product, String service) {
     return isAllDown(instances(product, service));
@@ -258,23 +267,17 @@ public final class Catalog {
     }
   }
 
-  /**
-   * Returns the number of failed members, regardless of their services.
-   */
+  /** Returns the number of failed members, regardless of their services. */
   int failed() {
     return failed;
   }
 
-  /**
-   * Returns the number of alive members, including this node.
-   */
+  /** Returns the number of alive members, including this node. */
   int alive() {
     return alive;
   }
 
-  /**
-   * Returns the number of members that have left gracefully or are leaving.
-   */
+  /** Returns the number of members that have left gracefully or are leaving. */
   int left() {
     return nodes.size() - alive - failed;
   }

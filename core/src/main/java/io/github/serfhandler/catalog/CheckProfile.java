@@ -7,15 +7,18 @@ import io.github.serfhandler.util.Addresses;
 import java.util.Optional;
 
 /**
- * The properties of an instance's health checks that other nodes need, apart from its state. Immutable. These fields travel only in the service record of the instance's node, and older releases ignore them.
- * @param isUdp whether the instance is checked over UDP and not over TCP, so that consumers must not probe it over TCP
+ * The properties of an instance's health checks that other nodes need, apart from its state.
+ * Immutable. These fields travel only in the service record of the instance's node, and older
+ * releases ignore them.
+ *
+ * @param isUdp whether the instance is checked over UDP and not over TCP, so that consumers must
+ *     not probe it over TCP
  * @param detectionSeconds how long its checks need to detect a failure; 0 if that is unknown
- * @param isStandby whether it belongs to an active/standby service and is out of rotation only because its own check fails
+ * @param isStandby whether it belongs to an active/standby service and is out of rotation only
+ *     because its own check fails
  */
 public record CheckProfile(boolean isUdp, int detectionSeconds, boolean isStandby) {
-  /**
-   * The profile of an instance without checks or without a service record.
-   */
+  /** The profile of an instance without checks or without a service record. */
   public static final CheckProfile NONE = new CheckProfile(false, 0, false);
 
   /** The limit of {@link #detectionSeconds}: one day. */

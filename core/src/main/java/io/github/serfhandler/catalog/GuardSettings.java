@@ -4,17 +4,18 @@ import java.time.Duration;
 
 /**
  * Settings of the {@link MassLossGuard}. Immutable.
+ *
  * @param enabled whether the guard retains any instances
  * @param window the maximum time between two failures that are treated as one loss
- * @param fraction a failure affects most nodes if more than this fraction of all nodes is lost; from 0 (inclusive) to 1 (exclusive)
- * @param minimum the minimum number of lost nodes, or lost instances of one service, that is a mass loss; 1 or more
+ * @param fraction a failure affects most nodes if more than this fraction of all nodes is lost;
+ *     from 0 (inclusive) to 1 (exclusive)
+ * @param minimum the minimum number of lost nodes, or lost instances of one service, that is a mass
+ *     loss; 1 or more
  * @param hold the maximum time for which the guard retains an instance; at least the window
  */
 public record GuardSettings(
     boolean enabled, Duration window, double fraction, int minimum, Duration hold) {
-  /**
-   * The maximum window and hold time.
-   */
+  /** The maximum window and hold time. */
   public static final Duration MAX = Duration.ofDays(365);
 
   /**
@@ -23,9 +24,7 @@ public record GuardSettings(
   public static final GuardSettings DEFAULT =
       new GuardSettings(true, Duration.ofSeconds(30), 0.5, 2, Duration.ofMinutes(10));
 
-  /**
-   * Settings that disable the guard.
-   */
+  /** Settings that disable the guard. */
   public static final GuardSettings OFF =
       new GuardSettings(false, DEFAULT.window, DEFAULT.fraction, DEFAULT.minimum, DEFAULT.hold);
 

@@ -6,39 +6,30 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The state that {@link MassLossGuard} carries from one discovery pass to the next, possibly across processes. Immutable. Times have millisecond precision.
- * @param alive the services of the last pass, without retained instances but including instances that were out of rotation
+ * The state that {@link MassLossGuard} carries from one discovery pass to the next, possibly across
+ * processes. Immutable. Times have millisecond precision.
+ *
+ * @param alive the services of the last pass, without retained instances but including instances
+ *     that were out of rotation
  * @param losses the instances that disappeared and may still be retained, in order
  * @param joins the instances that joined a service within the last window
  * @param wave the most recent series of node losses in the cluster
  */
 public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave wave) {
 
-  /**
-   * The initial state, before any discovery pass.
-   */
+  /** The initial state, before any discovery pass. */
   public static final GuardState EMPTY =
       new GuardState(View.EMPTY, List.of(), List.of(), Wave.NONE);
 
-  /**
-   * The reason why an instance disappeared.
-   */
+  /** The reason why an instance disappeared. */
   public enum Cause {
-    /**
-     * The instance's node has failed.
-     */
+    /** The instance's node has failed. */
     FAILED("failed", "its node failed together with others"),
-    /**
-     * The local Serf agent was restarted and does not know the instance's node.
-     */
+    /** The local Serf agent was restarted and does not know the instance's node. */
     FORGOTTEN("forgotten", "the restarted Serf agent of this node has not found its node again"),
-    /**
-     * The instance's node has left gracefully, perhaps to restart.
-     */
+    /** The instance's node has left gracefully, perhaps to restart. */
     LEFT("left", "its Serf agent left, perhaps to restart"),
-    /**
-     * The instance's node is alive, but its tags have stopped describing the instance.
-     */
+    /** The instance's node is alive, but its tags have stopped describing the instance. */
     UNTAGGED("untagged", "the tags of its node disappeared, perhaps for a moment");
 
     private final String word;
@@ -49,9 +40,7 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       this.reason = reason;
     }
 
-    /**
-     * Returns the name of this cause in the guard's state file.
-     */
+    /** Returns the name of this cause in the guard's state file. */
     public String word() {
       return word;
     }
@@ -69,15 +58,14 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     }
 
     /**
-     * Returns whether the local node lost contact with the instance's node, which did not leave gracefully.
+     * Returns whether the local node lost contact with the instance's node, which did not leave
+     * gracefully.
      */
     public boolean isOutOfSight() {
       return this == FAILED || this == FORGOTTEN;
     }
 
-    /**
-     * Returns a description of this cause for users.
-     */
+    /** Returns a description of this cause for users. */
     public String reason() {
       return reason;
     }
@@ -85,10 +73,12 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
 
   /**
    * An instance that was alive and then disappeared. Immutable.
+   *
    * @param at when a discovery pass first found the instance missing
    * @param before the number of instances that the service had before the loss
    * @param retained whether the instance is kept in the generated files
-   * @param down whether the instance was out of rotation; such an instance counts as lost but is never retained
+   * @param down whether the instance was out of rotation; such an instance counts as lost but is
+   *     never retained
    */
   public record Loss(
       String product,
@@ -113,19 +103,25 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     }
   }
 
-  /**
-   * An instance that joined a service which already had other instances. Immutable.
-   */
+  /** An instance that joined a service which already had other instances. Immutable. */
   public record Join(String product, String service, Instance instance, Instant at) {}
 
   /**
-   * A series of node losses anywhere in the cluster, in which consecutive losses are at most one window apart or are found by successive discovery passes. A node is lost if it was alive and is now failed or unknown. Immutable.
-   * <p>A Serf agent in a network partition does not lose all other members at once: it probes them one by one, at a decreasing rate ({@code probe} and {@code awareness} in memberlist's {@code state.go}). ADR 4 has measurements.
+   * A series of node losses anywhere in the cluster, in which consecutive losses are at most one
+   * window apart or are found by successive discovery passes. A node is lost if it was alive and is
+   * now failed or unknown. Immutable.
+   *
+   * <p>A Serf agent in a network partition does not lose all other members at once: it probes them
+   * one by one, at a decreasing rate ({@code probe} and {@code awareness} in memberlist's {@code
+   * state.go}). ADR 4 has measurements.
+   *
    * @param failed the number of failed members at the last pass; -1 before the first pass
    * @param start when the first loss was seen
-   * @param last when the latest loss was seen, or when a node last returned while most nodes were lost
+   * @param last when the latest loss was seen, or when a node last returned while most nodes were
+   *     lost
    * @param growing whether the last pass saw a loss
-   * @param alive the number of alive members at the last pass; -1 if an older release wrote the state
+   * @param alive the number of alive members at the last pass; -1 if an older release wrote the
+   *     state
    * @param left the number of members that had left gracefully at the last pass
    * @param lost the number of nodes that have failed in this wave
    * @param forgotten the number of nodes that the Serf agent has forgotten in this wave
@@ -141,9 +137,7 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       int forgotten) {
     static final Wave NONE = new Wave(-1, Instant.EPOCH, Instant.EPOCH, false, -1, 0, 0, 0);
 
-    /**
-     * Returns this wave updated with the current member counts.
-     */
+    /** Returns this wave updated with the current member counts. */
     Wave next(Catalog now, Instant time, GuardSettings settings) {
       // A timestamp in the future means that the clock was set back.
       Instant knownStart = start.isAfter(time) ? time : start;
@@ -153,7 +147,9 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
       }
       int failing = now.failed() - failed;
       int more = now.alive() - alive;
-      // A graceful leave is not a loss, and a rejoin after one is not a recovery. Serf also forgets failed and left members, after a day or on restart; those were not alive and are not losses either.
+      // A graceful leave is not a loss, and a rejoin after one is not a recovery. Serf also forgets
+      // failed and left members, after a day or on restart; those were not alive and are not losses
+      // either.
       int leaving = Math.max(now.left() - left, Math.min(0, -more));
       int vanishing = Math.min(-more - leaving - failing, Math.max(0, -more));
       boolean isOver = isOver(time, settings);
@@ -174,16 +170,15 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     }
 
     /**
-     * Returns whether most nodes are lost, which suggests that the local node is the one that is partitioned.
+     * Returns whether most nodes are lost, which suggests that the local node is the one that is
+     * partitioned.
      */
     boolean isMostLost(GuardSettings settings) {
       int all = lost + forgotten;
       return all >= settings.minimum() && all > settings.fraction() * (all + alive);
     }
 
-    /**
-     * Returns whether this wave has ended, so that the next loss starts a new wave.
-     */
+    /** Returns whether this wave has ended, so that the next loss starts a new wave. */
     boolean isOver(Instant now, GuardSettings settings) {
       return !growing
           && now.isAfter(last.plus(isMostLost(settings) ? settings.hold() : settings.window()));
@@ -196,7 +191,8 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
   }
 
   /**
-   * Implemented explicitly because the first call of a generated record {@code equals} would add 40 ms to the startup of the {@code members} command.
+   * Implemented explicitly because the first call of a generated record {@code equals} would add 40
+   * ms to the startup of the {@code members} command.
    */
   @Override
   public boolean equals(Object other) {

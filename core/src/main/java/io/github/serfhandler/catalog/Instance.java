@@ -6,7 +6,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A network endpoint of a service. Immutable. Instances are ordered by node name in {@link NaturalOrder}, then by port, then by address.
+ * A network endpoint of a service. Immutable. Instances are ordered by node name in {@link
+ * NaturalOrder}, then by port, then by address.
+ *
  * @param node the name of the node that runs the instance; may contain any characters
  * @param addr the service's own address if it has one, otherwise the node's address
  * @param port the port; 0 if the service has none
@@ -27,7 +29,8 @@ public record Instance(String node, InetAddress addr, int port, ServiceRegistrat
   }
 
   /**
-   * Returns the instances with a positive weight, for consumers that do not support weights. If every weight is 0, returns all instances.
+   * Returns the instances with a positive weight, for consumers that do not support weights. If
+   * every weight is 0, returns all instances.
    */
   public static List<Instance> withLoad(List<Instance> instances) {
     for (Instance one : instances) {

@@ -14,13 +14,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The details that an application has registered for a service instance, other than its address and port. Immutable.
+ * The details that an application has registered for a service instance, other than its address and
+ * port. Immutable.
+ *
  * @param labels the tags and metadata
  * @param taggedAddresses additional addresses of the instance by network name, such as {@code wan}
- * @param weights the load-balancing weights that the application registered; {@link Weights#NONE} if only the node's tags define a weight
- * @param isWarning whether a check is in the warning state, so that the instance is healthy but needs attention
+ * @param weights the load-balancing weights that the application registered; {@link Weights#NONE}
+ *     if only the node's tags define a weight
+ * @param isWarning whether a check is in the warning state, so that the instance is healthy but
+ *     needs attention
  * @param listing the service IDs and checks; only present in the node's service record
- * @param checks what other nodes need to know about the checks; only present in the node's service record
+ * @param checks what other nodes need to know about the checks; only present in the node's service
+ *     record
  */
 public record InstanceMetadata(
     ServiceMetadata labels,
@@ -29,39 +34,30 @@ public record InstanceMetadata(
     boolean isWarning,
     Listing listing,
     CheckProfile checks) {
-  /**
-   * Empty metadata.
-   */
+  /** Empty metadata. */
   public static final InstanceMetadata NONE = new InstanceMetadata(ServiceMetadata.NONE);
 
   private static final int MAX_ADDRESSES = 16;
   private static final int MAX_NAME = 255;
   private static final int MAX_WEIGHT = 65_535;
 
-  /**
-   * An additional endpoint of a service: a host name or IP address, and a port. Immutable.
-   */
+  /** An additional endpoint of a service: a host name or IP address, and a port. Immutable. */
   public record TaggedAddress(String address, int port) {}
 
   /**
-   * The load-balancing weights of an instance while all checks pass and while a check warns. Weight 0 means no traffic. Immutable.
+   * The load-balancing weights of an instance while all checks pass and while a check warns. Weight
+   * 0 means no traffic. Immutable.
    */
   public record Weights(int passing, int warning) {
-    /**
-     * Indicates that no weights were registered.
-     */
+    /** Indicates that no weights were registered. */
     public static final Weights NONE = new Weights(-1, -1);
 
-    /**
-     * Returns the weight that applies to the instance's current check status.
-     */
+    /** Returns the weight that applies to the instance's current check status. */
     public int now(InstanceMetadata instance) {
       return instance.isWarning() ? warning : passing;
     }
 
-    /**
-     * Returns the larger of the two weights.
-     */
+    /** Returns the larger of the two weights. */
     public int max() {
       return Math.max(passing, warning);
     }
@@ -74,9 +70,7 @@ public record InstanceMetadata(
             : Collections.unmodifiableSortedMap(new TreeMap<>(taggedAddresses));
   }
 
-  /**
-   * Creates metadata without a {@link CheckProfile}.
-   */
+  /** Creates metadata without a {@link CheckProfile}. */
   public InstanceMetadata(
       ServiceMetadata labels,
       SortedMap<String, TaggedAddress> taggedAddresses,
@@ -86,9 +80,7 @@ public record InstanceMetadata(
     this(labels, taggedAddresses, weights, isWarning, listing, CheckProfile.NONE);
   }
 
-  /**
-   * Creates metadata without a {@link Listing} or {@link CheckProfile}.
-   */
+  /** Creates metadata without a {@link Listing} or {@link CheckProfile}. */
   public InstanceMetadata(
       ServiceMetadata labels,
       SortedMap<String, TaggedAddress> taggedAddresses,
@@ -97,72 +89,57 @@ public record InstanceMetadata(
     this(labels, taggedAddresses, weights, isWarning, Listing.NONE);
   }
 
-  /**
-   * Returns a copy with the given tags and metadata.
-   */
+  /** Returns a copy with the given tags and metadata. */
   public InstanceMetadata with(ServiceMetadata others) {
     return new InstanceMetadata(others, taggedAddresses, weights, isWarning, listing, checks);
   }
 
-  /**
-   * Returns a copy with the given listing.
-   */
+  /** Returns a copy with the given listing. */
   public InstanceMetadata with(Listing other) {
     return listing.equals(other)
         ? this
         : new InstanceMetadata(labels, taggedAddresses, weights, isWarning, other, checks);
   }
 
-  /**
-   * Returns a copy with the given check profile.
-   */
+  /** Returns a copy with the given check profile. */
   public InstanceMetadata with(CheckProfile other) {
     return other.isEmpty() && checks.isEmpty()
         ? this
         : new InstanceMetadata(labels, taggedAddresses, weights, isWarning, listing, other);
   }
 
-  /**
-   * Creates instance metadata that has only tags and key/value metadata.
-   */
+  /** Creates instance metadata that has only tags and key/value metadata. */
   public InstanceMetadata(ServiceMetadata labels) {
     this(labels, Collections.emptySortedMap(), Weights.NONE, /* isWarning= */ false);
   }
 
-  /**
-   * Returns a copy with the given warning state.
-   */
+  /** Returns a copy with the given warning state. */
   public InstanceMetadata withWarning(boolean warns) {
     return new InstanceMetadata(labels, taggedAddresses, weights, warns, listing, checks);
   }
 
-  /**
-   * Returns a copy with the given weights.
-   */
+  /** Returns a copy with the given weights. */
   public InstanceMetadata with(Weights others) {
     return weights.equals(others)
         ? this
         : new InstanceMetadata(labels, taggedAddresses, others, isWarning, listing, checks);
   }
 
-  /**
-   * Returns whether the application has registered weights.
-   */
+  /** Returns whether the application has registered weights. */
   public boolean hasWeights() {
     // Avoids the generated record equals, whose first call would add 10 ms to every event.
     return weights.passing != Weights.NONE.passing || weights.warning != Weights.NONE.warning;
   }
 
   /**
-   * Returns whether there are no tags, metadata, tagged addresses, weights or warning. The listing and the check profile are ignored.
+   * Returns whether there are no tags, metadata, tagged addresses, weights or warning. The listing
+   * and the check profile are ignored.
    */
   public boolean isEmpty() {
     return labels.isEmpty() && taggedAddresses.isEmpty() && !hasWeights() && !isWarning;
   }
 
-  /**
-   * Returns the JSON form that {@link #of} reads. Empty fields are omitted.
-   */
+  /** Returns the JSON form that {@link #of} reads. Empty fields are omitted. */
   public JsonObject content() {
     JsonObject.Builder content = JsonObject.builder();
     if (!labels.tags().isEmpty()) {
@@ -198,9 +175,7 @@ public record InstanceMetadata(
     return isWarning ? content.put("warning", true).build() : content.build();
   }
 
-  /**
-   * Parses the JSON form. Any cluster member can send it, so invalid fields are ignored.
-   */
+  /** Parses the JSON form. Any cluster member can send it, so invalid fields are ignored. */
   public static InstanceMetadata of(JsonObject content) {
     SortedMap<String, TaggedAddress> addresses = new TreeMap<>();
     for (Map.Entry<String, JsonValue> entry : object(content, "addresses").members().entrySet()) {
@@ -237,9 +212,7 @@ public record InstanceMetadata(
     return !text.isEmpty() && text.length() <= MAX_NAME && SafeText.isSafe(text);
   }
 
-  /**
-   * Returns the field's value if it is a number from 0 to {@code max}, otherwise {@code other}.
-   */
+  /** Returns the field's value if it is a number from 0 to {@code max}, otherwise {@code other}. */
   private static int number(JsonObject content, String name, int max, int other) {
     if (content.member(name).orElse(null) instanceof JsonNumber number) {
       int value = Addresses.number(number.text());

@@ -11,24 +11,23 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The service IDs, names and checks of an instance as its application registered them, for the Consul-compatible catalog. Immutable. These strings can contain any visible characters, so only the HTTP API shows them.
- * @param entries one entry for each registration at this address and port (several, for example, for workers without a port); empty if the instance is only defined by settings or tags
- * @param isInMaintenance whether the instance is in Consul's maintenance mode, which keeps it out of rotation even if no other instance is left
+ * The service IDs, names and checks of an instance as its application registered them, for the
+ * Consul-compatible catalog. Immutable. These strings can contain any visible characters, so only
+ * the HTTP API shows them.
+ *
+ * @param entries one entry for each registration at this address and port (several, for example,
+ *     for workers without a port); empty if the instance is only defined by settings or tags
+ * @param isInMaintenance whether the instance is in Consul's maintenance mode, which keeps it out
+ *     of rotation even if no other instance is left
  */
 public record Listing(List<Entry> entries, boolean isInMaintenance) {
-  /**
-   * A listing with no entries and no maintenance mode.
-   */
+  /** A listing with no entries and no maintenance mode. */
   public static final Listing NONE = new Listing(List.of(), false);
 
-  /**
-   * Maximum length of a check's notes and of its output, in characters.
-   */
+  /** Maximum length of a check's notes and of its output, in characters. */
   public static final int MAX_NOTE = 200;
 
-  /**
-   * Maximum number of entries that other nodes read.
-   */
+  /** Maximum number of entries that other nodes read. */
   public static final int MAX_ENTRIES = 1000;
 
   private static final int MAX_TEXT = 300;
@@ -36,10 +35,13 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
 
   /**
    * One service registration. Immutable.
-   * @param name the service name as registered if it is not a {@linkplain NameRules legal name}; otherwise empty
+   *
+   * @param name the service name as registered if it is not a {@linkplain NameRules legal name};
+   *     otherwise empty
    * @param hasAddress whether the registration specified an IP address
    * @param unused JSON fields that have no effect and are only kept for clients that read them back
-   * @param labels this registration's own tags and metadata if there are several entries; the instance has the union of all
+   * @param labels this registration's own tags and metadata if there are several entries; the
+   *     instance has the union of all
    */
   public record Entry(
       String id,
@@ -52,9 +54,7 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
       checks = List.copyOf(checks);
     }
 
-    /**
-     * Returns a copy with the given ID.
-     */
+    /** Returns a copy with the given ID. */
     public Entry withId(String other) {
       return new Entry(other, name, hasAddress, checks, unused, labels);
     }
@@ -62,9 +62,11 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
 
   /**
    * A health check of a registration. Immutable.
+   *
    * @param type the check type, such as {@code ttl}
    * @param status {@code passing}, {@code warning} or {@code critical}
-   * @param output the check's output; ignored by {@code equals} so that a change of output alone is not broadcast to all nodes
+   * @param output the check's output; ignored by {@code equals} so that a change of output alone is
+   *     not broadcast to all nodes
    * @param isOfNode whether this is a node check, which applies to all services of the node
    */
   public record Check(
@@ -79,23 +81,17 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
     public static final String WARNING = "warning";
     public static final String CRITICAL = "critical";
 
-    /**
-     * The type of the checks that represent maintenance mode.
-     */
+    /** The type of the checks that represent maintenance mode. */
     public static final String MAINTENANCE = "maintenance";
 
-    /**
-     * Returns the check that represents the maintenance mode of a service.
-     */
+    /** Returns the check that represents the maintenance mode of a service. */
     public static Check ofMaintenance(String serviceId, String reason, String output) {
       String id = "_service_maintenance:" + serviceId;
       return new Check(
           id, "Service Maintenance Mode", MAINTENANCE, CRITICAL, reason, output, false);
     }
 
-    /**
-     * Returns the check that represents the maintenance mode of a node.
-     */
+    /** Returns the check that represents the maintenance mode of a node. */
     public static Check ofNodeMaintenance(String reason, String output) {
       return new Check(
           "_node_maintenance",
@@ -111,9 +107,7 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
       return status.equals(CRITICAL);
     }
 
-    /**
-     * Returns a copy with the given status and output.
-     */
+    /** Returns a copy with the given status and output. */
     public Check with(String otherStatus, String otherOutput) {
       return new Check(id, name, type, otherStatus, notes, otherOutput, isOfNode);
     }
@@ -139,9 +133,7 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
     entries = List.copyOf(entries);
   }
 
-  /**
-   * Adds the JSON fields that {@link #of} reads. Empty fields are omitted.
-   */
+  /** Adds the JSON fields that {@link #of} reads. Empty fields are omitted. */
   void addTo(JsonObject.Builder content) {
     if (!entries.isEmpty()) {
       content.put("entries", JsonArray.of(entries.stream().map(Listing::json).toList()));
@@ -181,9 +173,7 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
     }
   }
 
-  /**
-   * Parses the JSON form. Any cluster member can send it, so invalid fields are ignored.
-   */
+  /** Parses the JSON form. Any cluster member can send it, so invalid fields are ignored. */
   static Listing of(JsonObject content) {
     List<Entry> entries = new ArrayList<>();
     for (JsonObject entry : withIds(content, "entries", MAX_ENTRIES)) {
@@ -213,7 +203,8 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
   }
 
   /**
-   * Returns the pass-through fields of an entry, forced to their expected types. A field of the wrong type would prevent clients from reading any instance of the service.
+   * Returns the pass-through fields of an entry, forced to their expected types. A field of the
+   * wrong type would prevent clients from reading any instance of the service.
    */
   private static JsonObject unused(JsonObject entry) {
     if (!(entry.member("unused").orElse(null) instanceof JsonObject sent)) {

@@ -24,16 +24,33 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Retains the last known instances of a service when they disappear from Serf but are probably still running. Not thread-safe.
- * <p>The guard looks for evidence of the first four cases below. In all other cases an instance is removed immediately.
- * <table> <caption>What is retained, and for how long</caption> <tr><th>Observation</th><th>Probable cause</th><th>Retained</th></tr> <tr><td>Most nodes, and at least two, have failed; or the local Serf agent has forgotten most nodes or knows only itself.</td> <td>This node is partitioned from the network, or its Serf agent was restarted.</td> <td>All instances of those nodes, for the hold time (10 min). If most nodes return, the others have one window (30 s) to follow.</td></tr> <tr><td>The local Serf agent has forgotten a node that was alive at the last pass.</td> <td>The Serf agent was restarted and has not yet found all other nodes.</td> <td>All instances of that node, for one window.</td></tr> <tr><td>All instances of a service, and at least two, have failed, but most nodes are alive.</td> <td>A rack is partitioned or has lost power.</td> <td>Those instances, for the hold time or until a new instance appears. If one of them returns, the others have the rest of the window.</td></tr> <tr><td>The last instance of a service has left gracefully or lost its tags.</td> <td>Serf was restarted on all nodes at once, or has reloaded its configuration, which erases tags that were set at run time.</td> <td>Each instance that disappeared in this way, for 10 s. If the local Serf agent then forgets their nodes, the first case applies.</td></tr> <tr><td>Some nodes have failed, and either other nodes run the same services or the service had only one instance.</td> <td>A host has crashed.</td><td>Nothing.</td></tr> <tr><td>The node of a crashed host returns without its tags.</td> <td>The machine has rebooted, and its services are still starting.</td><td>Nothing.</td></tr> <tr><td>An instance has left or lost its tags, and either other instances remain or the tags show that it was removed.</td> <td>The instance was stopped on purpose.</td><td>Nothing.</td></tr> <tr><td>An instance was {@code down} when it disappeared.</td> <td>It was drained or unhealthy.</td><td>Nothing, but it counts as an instance of its service.</td></tr> </table>
- * <p><b>Grouping of losses.</b> Losses anywhere in the cluster form one {@link GuardState.Wave} as long as each follows the previous one within the window. Instances that an earlier pass removed are therefore restored if the evidence appears later.
- * <p><b>Replacement.</b> Retention ends when an instance is replaced, even if the replacement is still {@code down}. An instance is replaced by a new instance at the same address and port, or when its own node is alive and announces a new service. In addition, each new instance in excess of the count before the loss replaces one lost instance. The active instance of an active/standby service replaces all others.
+ * Retains the last known instances of a service when they disappear from Serf but are probably
+ * still running. Not thread-safe.
+ *
+ * <p>The guard looks for evidence of the first four cases below. In all other cases an instance is
+ * removed immediately.
+ *
+ * <table>
+ *  <caption>What is retained, and for how long</caption> <tr><th>Observation</th><th>Probable cause</th><th>Retained</th></tr> <tr><td>Most nodes, and at least two, have failed; or the local Serf agent has forgotten most nodes or knows only itself.</td> <td>This node is partitioned from the network, or its Serf agent was restarted.</td> <td>All instances of those nodes, for the hold time (10 min). If most nodes return, the others have one window (30 s) to follow.</td></tr> <tr><td>The local Serf agent has forgotten a node that was alive at the last pass.</td> <td>The Serf agent was restarted and has not yet found all other nodes.</td> <td>All instances of that node, for one window.</td></tr> <tr><td>All instances of a service, and at least two, have failed, but most nodes are alive.</td> <td>A rack is partitioned or has lost power.</td> <td>Those instances, for the hold time or until a new instance appears. If one of them returns, the others have the rest of the window.</td></tr> <tr><td>The last instance of a service has left gracefully or lost its tags.</td> <td>Serf was restarted on all nodes at once, or has reloaded its configuration, which erases tags that were set at run time.</td> <td>Each instance that disappeared in this way, for 10 s. If the local Serf agent then forgets their nodes, the first case applies.</td></tr> <tr><td>Some nodes have failed, and either other nodes run the same services or the service had only one instance.</td> <td>A host has crashed.</td><td>Nothing.</td></tr> <tr><td>The node of a crashed host returns without its tags.</td> <td>The machine has rebooted, and its services are still starting.</td><td>Nothing.</td></tr> <tr><td>An instance has left or lost its tags, and either other instances remain or the tags show that it was removed.</td> <td>The instance was stopped on purpose.</td><td>Nothing.</td></tr> <tr><td>An instance was {@code down} when it disappeared.</td> <td>It was drained or unhealthy.</td><td>Nothing, but it counts as an instance of its service.</td></tr>
+ * </table>
+ *
+ * <p><b>Grouping of losses.</b> Losses anywhere in the cluster form one {@link GuardState.Wave} as
+ * long as each follows the previous one within the window. Instances that an earlier pass removed
+ * are therefore restored if the evidence appears later.
+ *
+ * <p><b>Replacement.</b> Retention ends when an instance is replaced, even if the replacement is
+ * still {@code down}. An instance is replaced by a new instance at the same address and port, or
+ * when its own node is alive and announces a new service. In addition, each new instance in excess
+ * of the count before the loss replaces one lost instance. The active instance of an active/standby
+ * service replaces all others.
+ *
  * <p><b>Local services</b> need no evidence; see {@link Own}.
  */
 public final class MassLossGuard {
   /**
-   * How long instances are retained for a possible restart of Serf. Serf needs 2 to 4 s to leave, start and rejoin. serf-handler restores lost tags within 1 to 2 s, or up to 5 s after another tag change.
+   * How long instances are retained for a possible restart of Serf. Serf needs 2 to 4 s to leave,
+   * start and rejoin. serf-handler restores lost tags within 1 to 2 s, or up to 5 s after another
+   * tag change.
    */
   static final Duration RESTART_GRACE = Duration.ofSeconds(10);
 
@@ -43,13 +60,14 @@ public final class MassLossGuard {
 
   /**
    * What the local node knows about its own services independently of Serf. Immutable.
-   * @param node the local node's name if {@code instances} is complete, in which case no local instance is retained merely because it lost its tag; otherwise empty
-   * @param instances the local instances that are healthy but currently missing from the node's tags
+   *
+   * @param node the local node's name if {@code instances} is complete, in which case no local
+   *     instance is retained merely because it lost its tag; otherwise empty
+   * @param instances the local instances that are healthy but currently missing from the node's
+   *     tags
    */
   public record Own(String node, List<Instance> instances) {
-    /**
-     * Indicates that nothing is known about the local services.
-     */
+    /** Indicates that nothing is known about the local services. */
     public static final Own UNKNOWN = new Own("", List.of());
 
     public Own {
@@ -57,24 +75,26 @@ public final class MassLossGuard {
     }
   }
 
-  /**
-   * Creates a guard that resumes from a saved state, which another process may have written.
-   */
+  /** Creates a guard that resumes from a saved state, which another process may have written. */
   public MassLossGuard(GuardSettings settings, GuardState state) {
     this.settings = settings;
     this.state = state;
   }
 
   /**
-   * Runs one pass and returns the view including retained instances. This overload is for a long-running process that knows no local services.
+   * Runs one pass and returns the view including retained instances. This overload is for a
+   * long-running process that knows no local services.
    */
   public View pass(Catalog catalog, ProductSubscription subscription, Instant time) {
     return pass(catalog, subscription, Own.UNKNOWN, /* isOneShot= */ false, time);
   }
 
   /**
-   * Runs one pass and returns the view including retained instances. The same catalog may yield a different view once the earliest {@link RetainedInstance#until} has passed.
-   * @param isOneShot whether this is a one-shot run, so that there may be no later pass to end a retention; if true, nothing is retained for a restart of Serf
+   * Runs one pass and returns the view including retained instances. The same catalog may yield a
+   * different view once the earliest {@link RetainedInstance#until} has passed.
+   *
+   * @param isOneShot whether this is a one-shot run, so that there may be no later pass to end a
+   *     retention; if true, nothing is retained for a restart of Serf
    */
   public View pass(
       Catalog catalog, ProductSubscription subscription, Own own, boolean isOneShot, Instant time) {
@@ -85,7 +105,8 @@ public final class MassLossGuard {
       return current;
     }
     Pass pass =
-        new Pass(catalog, current, subscription, own, isOneShot, time.truncatedTo(ChronoUnit.MILLIS));
+        new Pass(
+            catalog, current, subscription, own, isOneShot, time.truncatedTo(ChronoUnit.MILLIS));
     for (String product : current.products().keySet()) {
       Set<String> services = new TreeSet<>(current.services(product).keySet());
       services.addAll(catalog.services(product));
@@ -107,9 +128,7 @@ public final class MassLossGuard {
     return pass.withRetained();
   }
 
-  /**
-   * Returns the state that the next pass needs.
-   */
+  /** Returns the state that the next pass needs. */
   public GuardState state() {
     return state;
   }
@@ -143,7 +162,8 @@ public final class MassLossGuard {
   }
 
   /**
-   * Returns the instances in {@code all} that are not in {@code without}. Both lists must be sorted.
+   * Returns the instances in {@code all} that are not in {@code without}. Both lists must be
+   * sorted.
    */
   private static List<Instance> difference(List<Instance> all, List<Instance> without) {
     List<Instance> result = new ArrayList<>();
@@ -166,6 +186,7 @@ public final class MassLossGuard {
 
   /**
    * A service that has changed since the last pass or has recorded losses. Immutable.
+   *
    * @param before the instances at the last pass
    * @param alive the current instances
    * @param joined the new instances, excluding lost instances that have returned
@@ -181,7 +202,9 @@ public final class MassLossGuard {
 
   /**
    * The conclusions of a pass about a service that has lost instances. Immutable.
-   * @param isPartition whether the local node or the whole service appears partitioned, so that the unreachable instances may still be healthy
+   *
+   * @param isPartition whether the local node or the whole service appears partitioned, so that the
+   *     unreachable instances may still be healthy
    * @param isRestart whether Serf shows no instance at all, so that Serf may be restarting
    * @param isReplaced whether the service has a new instance
    */
@@ -197,14 +220,10 @@ public final class MassLossGuard {
     final Instant now;
     final Wave wave;
 
-    /**
-     * Whether the local node has lost contact with most nodes.
-     */
+    /** Whether the local node has lost contact with most nodes. */
     final boolean isPartitioned;
 
-    /**
-     * Whether the local Serf agent knows no other node, as after a restart.
-     */
+    /** Whether the local Serf agent knows no other node, as after a restart. */
     final boolean isAlone;
 
     final List<Loss> losses = new ArrayList<>();
@@ -254,7 +273,9 @@ public final class MassLossGuard {
     }
 
     /**
-     * Returns the wave of the last pass. State written by an older release has no node counts. In that case the nodes that ran services are counted, and the instances that were retained stay retained for the rest of their time.
+     * Returns the wave of the last pass. State written by an older release has no node counts. In
+     * that case the nodes that ran services are counted, and the instances that were retained stay
+     * retained for the rest of their time.
      */
     private Wave lastWave() {
       Wave last = state.wave();
@@ -279,7 +300,8 @@ public final class MassLossGuard {
     }
 
     /**
-     * Returns the instance with the weight and check from its node's tags, which the oldest state file format lacks.
+     * Returns the instance with the weight and check from its node's tags, which the oldest state
+     * file format lacks.
      */
     private Instance registered(Instance instance) {
       return catalog
@@ -290,9 +312,7 @@ public final class MassLossGuard {
           .orElse(instance);
     }
 
-    /**
-     * Queues a service for {@link #check} if it has changed or has recorded losses.
-     */
+    /** Queues a service for {@link #check} if it has changed or has recorded losses. */
     void queueIfChanged(String product, String service) {
       List<Instance> before = state.alive().withDown(product, service);
       List<Instance> alive = current.withDown(product, service);
@@ -354,7 +374,8 @@ public final class MassLossGuard {
     }
 
     /**
-     * Returns the new instances, excluding those that merely replace another instance on the same node.
+     * Returns the new instances, excluding those that merely replace another instance on the same
+     * node.
      */
     private static List<Instance> withoutMoved(Service one) {
       if (one.joined().isEmpty()) {
@@ -399,7 +420,8 @@ public final class MassLossGuard {
         joined.retainAll(new HashSet<>(one.before()));
         List<Instance> down = state.alive().down(one.product(), one.service());
         for (Instance instance : gone) {
-          // Instances that joined recently are replacements and do not increase the size of the service.
+          // Instances that joined recently are replacements and do not increase the size of the
+          // service.
           int size = one.before().size() - (joined.contains(instance) ? 0 : joined.size());
           int count = Math.max(most, size);
           boolean isDown = Collections.binarySearch(down, instance) >= 0;
@@ -417,7 +439,9 @@ public final class MassLossGuard {
     }
 
     /**
-     * Returns whether an instance was lost through an isolated node failure. If the node returns without its tags, the machine has probably rebooted and will announce the service when it is healthy again.
+     * Returns whether an instance was lost through an isolated node failure. If the node returns
+     * without its tags, the machine has probably rebooted and will announce the service when it is
+     * healthy again.
      */
     private static boolean isCrash(Loss loss) {
       return loss.cause() == Cause.FAILED && !loss.retained();
@@ -425,6 +449,7 @@ public final class MassLossGuard {
 
     /**
      * Returns why an instance is missing; empty if it was stopped or replaced.
+     *
      * @param last why the instance was missing at the last pass; null if it was present
      */
     private Optional<Cause> cause(Instance instance, @Nullable Cause last) {
@@ -437,7 +462,9 @@ public final class MassLossGuard {
       } else if (node.status() == MemberStatus.FAILED) {
         return describes(node, instance) ? Optional.of(Cause.FAILED) : Optional.empty();
       } else if (node.status() == MemberStatus.ALIVE) {
-        return node.name().equals(own.node()) || node.removesServicesExplicitly() || announcesNewService(node)
+        return node.name().equals(own.node())
+                || node.removesServicesExplicitly()
+                || announcesNewService(node)
             ? Optional.empty()
             : Optional.of(last == Cause.LEFT ? Cause.LEFT : Cause.UNTAGGED);
       }
@@ -467,9 +494,7 @@ public final class MassLossGuard {
       return false;
     }
 
-    /**
-     * Returns the loss marked as retained if the evidence justifies it, otherwise unchanged.
-     */
+    /** Returns the loss marked as retained if the evidence justifies it, otherwise unchanged. */
     private Loss retain(Loss loss, Evidence evidence) {
       boolean isEvident =
           switch (loss.cause()) {
@@ -485,7 +510,8 @@ public final class MassLossGuard {
     }
 
     /**
-     * Returns whether enough instances are unreachable to count as a mass loss. Called for a service that has no instance left.
+     * Returns whether enough instances are unreachable to count as a mass loss. Called for a
+     * service that has no instance left.
      */
     private boolean isMassLoss(List<Loss> lost) {
       long count =
@@ -500,9 +526,7 @@ public final class MassLossGuard {
       return isInWave || !now.isAfter(loss.at().plus(settings.window()));
     }
 
-    /**
-     * Returns when the record of a loss expires.
-     */
+    /** Returns when the record of a loss expires. */
     private Instant expiryOf(Loss loss, Evidence evidence) {
       Instant end = loss.at().plus(settings.hold());
       Instant soon =
@@ -522,7 +546,8 @@ public final class MassLossGuard {
     }
 
     /**
-     * Removes one loss, oldest first, for each instance in excess of the service's size before the loss.
+     * Removes one loss, oldest first, for each instance in excess of the service's size before the
+     * loss.
      */
     private void removeReplaced(List<Loss> lost, int alive) {
       int before = lost.stream().mapToInt(Loss::before).max().orElse(0);

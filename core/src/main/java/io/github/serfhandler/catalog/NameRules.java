@@ -15,14 +15,10 @@ import java.util.Locale;
  * name and in a tag.
  */
 public final class NameRules {
-  /**
-   * Maximum length of a legal name, in characters.
-   */
+  /** Maximum length of a legal name, in characters. */
   public static final int MAX_LENGTH = 63;
 
-  /**
-   * A description of the rule for error messages.
-   */
+  /** A description of the rule for error messages. */
   public static final String RULE =
       "not a legal name: 1 to 63 of A-Z a-z 0-9 . _ -, first a letter or digit, no two dots in a"
           + " row";
@@ -33,7 +29,9 @@ public final class NameRules {
   private NameRules() {}
 
   /**
-   * Maps any name to a legal name. A legal name is returned unchanged. Otherwise the result is the name's letters and digits followed by a hash, ignoring case: {@code My App} becomes {@code my-app-cccdfa68ad}.
+   * Maps any name to a legal name. A legal name is returned unchanged. Otherwise the result is the
+   * name's letters and digits followed by a hash, ignoring case: {@code My App} becomes {@code
+   * my-app-cccdfa68ad}.
    */
   public static String legalFor(String name) {
     if (isLegal(name)) {
@@ -54,9 +52,7 @@ public final class NameRules {
     return legal + HexFormat.of().formatHex(Sha256.of(lower.getBytes(UTF_8)), 0, HASH_BYTES);
   }
 
-  /**
-   * Returns {@code PRODUCT/SERVICE} with the service part mapped by {@link #legalFor}.
-   */
+  /** Returns {@code PRODUCT/SERVICE} with the service part mapped by {@link #legalFor}. */
   public static String withLegalService(String typed) {
     int slash = typed.indexOf('/');
     return typed.substring(0, slash + 1) + legalFor(typed.substring(slash + 1));
@@ -84,8 +80,10 @@ public final class NameRules {
 
   /**
    * Returns the name unchanged if it is legal.
+   *
    * @param what the kind of name for the error message, such as {@code product}
-   * @throws IllegalArgumentException if the name is illegal; the message is one line and includes the name
+   * @throws IllegalArgumentException if the name is illegal; the message is one line and includes
+   *     the name
    */
   public static String requireLegal(String what, String name) {
     if (!isLegal(name)) {
@@ -95,7 +93,8 @@ public final class NameRules {
   }
 
   /**
-   * Splits a user-supplied list at {@code :} and {@code ,}. Parts are trimmed, and empty and duplicate parts are dropped.
+   * Splits a user-supplied list at {@code :} and {@code ,}. Parts are trimmed, and empty and
+   * duplicate parts are dropped.
    */
   public static List<String> parts(String list) {
     if (list.indexOf(',') < 0 && list.indexOf(':') < 0) {
@@ -112,9 +111,7 @@ public final class NameRules {
     return parts;
   }
 
-  /**
-   * Splits a list like {@link #parts}, but also at spaces and tabs.
-   */
+  /** Splits a list like {@link #parts}, but also at spaces and tabs. */
   public static List<String> names(String list) {
     return parts(list.replace(' ', ':').replace('\t', ':'));
   }

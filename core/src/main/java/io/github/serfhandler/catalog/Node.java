@@ -12,13 +12,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster member together with the roles, products and services that its tags describe. Immutable. Two nodes are equal if their names, states, addresses, tags and services are equal.
+ * A cluster member together with the roles, products and services that its tags describe.
+ * Immutable. Two nodes are equal if their names, states, addresses, tags and services are equal.
+ *
  * @param member the Serf member
  * @param roles the roles in the {@code role} tag, in tag order; may contain any characters
  * @param products the legal names in the {@code products} tag, in tag order
  * @param services the services that the node runs
  * @param problems the errors in the node's tags, at most {@value TagReader#MAX_PROBLEMS}
- * @param isRecorded whether the services come from the node's service record. The tag {@link #RECORD} does not imply this: the record may not have arrived yet, or the node may have been downgraded to an older release
+ * @param isRecorded whether the services come from the node's service record. The tag {@link
+ *     #RECORD} does not imply this: the record may not have arrived yet, or the node may have been
+ *     downgraded to an older release
  */
 public record Node(
     Member member,
@@ -31,9 +35,7 @@ public record Node(
   /** Maximum encoded size of all tags of a node in bytes (MetaMaxSize in memberlist's net.go). */
   public static final int MAX_TAG_BYTES = 512;
 
-  /**
-   * The tag that holds the hash of the node's service record.
-   */
+  /** The tag that holds the hash of the node's service record. */
   public static final String RECORD = "record";
 
   /**
@@ -48,16 +50,12 @@ public record Node(
     problems = List.copyOf(problems);
   }
 
-  /**
-   * Returns the node's name, which may contain any characters.
-   */
+  /** Returns the node's name, which may contain any characters. */
   public String name() {
     return member.name();
   }
 
-  /**
-   * Returns the node's address; null if the Serf agent reported none.
-   */
+  /** Returns the node's address; null if the Serf agent reported none. */
   public @Nullable InetAddress addr() {
     return member.addr();
   }
@@ -66,23 +64,20 @@ public record Node(
     return member.status();
   }
 
-  /**
-   * Returns all Serf tags of the node.
-   */
+  /** Returns all Serf tags of the node. */
   public Map<String, String> tags() {
     return member.tags();
   }
 
   /**
-   * Returns whether a service that is missing from the tags was removed on purpose, rather than lost by Serf.
+   * Returns whether a service that is missing from the tags was removed on purpose, rather than
+   * lost by Serf.
    */
   boolean removesServicesExplicitly() {
     return tags().containsKey(RECORD) || tags().getOrDefault("svc", "").endsWith(ENDED);
   }
 
-  /**
-   * Returns the node's services that are down.
-   */
+  /** Returns the node's services that are down. */
   public List<ServiceRegistration> down() {
     return services.stream().filter(ServiceRegistration::down).toList();
   }
@@ -99,22 +94,19 @@ public record Node(
         && !tags().getOrDefault("svc", "").contains(":" + service.port() + "/udp");
   }
 
-  /**
-   * Returns a copy with the given services.
-   */
+  /** Returns a copy with the given services. */
   public Node with(List<ServiceRegistration> others) {
     return new Node(member, roles, products, others, problems, isRecorded);
   }
 
-  /**
-   * Returns a copy with the services from the node's service record.
-   */
+  /** Returns a copy with the services from the node's service record. */
   public Node withRecorded(List<ServiceRegistration> all) {
     return new Node(member, roles, products, all, problems, /* isRecorded= */ true);
   }
 
   /**
-   * Returns a copy with {@code change} applied to each service, or this node if {@code change} returns every argument unchanged.
+   * Returns a copy with {@code change} applied to each service, or this node if {@code change}
+   * returns every argument unchanged.
    */
   @SuppressWarnings("ReferenceEquality")
   public Node with(UnaryOperator<ServiceRegistration> change) {
@@ -130,15 +122,14 @@ public record Node(
   }
 
   /**
-   * Returns a copy with the services that the given tags describe. The tags may exceed Serf's size limit.
+   * Returns a copy with the services that the given tags describe. The tags may exceed Serf's size
+   * limit.
    */
   public Node withServicesOf(Map<String, String> other) {
     return with(TagReader.read(member, other).services());
   }
 
-  /**
-   * Returns the instance for one of this node's services.
-   */
+  /** Returns the instance for one of this node's services. */
   public Instance instance(ServiceRegistration service) {
     InetAddress addr = service.addr() == null ? addr() : service.addr();
     return new Instance(name(), Objects.requireNonNull(addr), service.port(), service);
@@ -161,9 +152,7 @@ public record Node(
     return length + (length < 32 ? 1 : 3);
   }
 
-  /**
-   * Returns whether a member has the same name, address, port, status and tags as this node.
-   */
+  /** Returns whether a member has the same name, address, port, status and tags as this node. */
   boolean matches(Member other) {
     return member.status() == other.status()
         && member.port() == other.port()

@@ -7,25 +7,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The products whose services are visible to a node. Immutable. A node sees all services of a subscribed product, but only the service {@code public} of an observed product.
+ * The products whose services are visible to a node. Immutable. A node sees all services of a
+ * subscribed product, but only the service {@code public} of an observed product.
+ *
  * @param products the subscribed products; the first is the default product
  * @param observed the products that are observed but not subscribed
- * @param open whether the node may also be subscribed to unlisted products, either because it subscribes to all products (including those that no node currently has) or because its tag is unreadable
+ * @param open whether the node may also be subscribed to unlisted products, either because it
+ *     subscribes to all products (including those that no node currently has) or because its tag is
+ *     unreadable
  */
 public record ProductSubscription(Set<String> products, Set<String> observed, boolean open) {
-  /**
-   * The name of the only service of an observed product that is visible.
-   */
+  /** The name of the only service of an observed product that is visible. */
   public static final String PUBLIC = "public";
 
-  /**
-   * The wildcard that stands for every product of the cluster in a list of products.
-   */
+  /** The wildcard that stands for every product of the cluster in a list of products. */
   public static final String ALL = "*";
 
-  /**
-   * The subscription to no products.
-   */
+  /** The subscription to no products. */
   public static final ProductSubscription NONE = of(List.of(), List.of());
 
   /**
@@ -56,7 +54,8 @@ public record ProductSubscription(Set<String> products, Set<String> observed, bo
   }
 
   /**
-   * Returns a subscription to exactly these products. The names are validated as in the constructor.
+   * Returns a subscription to exactly these products. The names are validated as in the
+   * constructor.
    */
   public static ProductSubscription of(Collection<String> products, Collection<String> observed) {
     return new ProductSubscription(
@@ -71,16 +70,12 @@ public record ProductSubscription(Set<String> products, Set<String> observed, bo
     return legal;
   }
 
-  /**
-   * Returns whether a product is subscribed or observed.
-   */
+  /** Returns whether a product is subscribed or observed. */
   public boolean sees(String product) {
     return products.contains(product) || observed.contains(product);
   }
 
-  /**
-   * Returns whether a service is visible with this subscription.
-   */
+  /** Returns whether a service is visible with this subscription. */
   public boolean sees(String product, String service) {
     return products.contains(product) || (service.equals(PUBLIC) && observed.contains(product));
   }

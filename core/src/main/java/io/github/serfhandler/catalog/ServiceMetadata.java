@@ -14,6 +14,7 @@ import java.util.TreeMap;
 
 /**
  * The Consul-style tags and key/value metadata of a service. Immutable.
+ *
  * @param tags the tags in order, without duplicates
  * @param meta the metadata values by key
  */
@@ -21,9 +22,7 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   /** No tags and no metadata. */
   public static final ServiceMetadata NONE = new ServiceMetadata(List.of(), Map.of());
 
-  /**
-   * Maximum total length of tags and metadata. API responses repeat them for every instance.
-   */
+  /** Maximum total length of tags and metadata. API responses repeat them for every instance. */
   public static final int MAX_CHARACTERS = 8 * 1024;
 
   /** The metadata key that marks an active/standby service. */
@@ -42,7 +41,8 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   }
 
   /**
-   * Parses the JSON form. Any cluster member can send it, so values that are not strings are ignored. Returns {@link #NONE} if the result is too long.
+   * Parses the JSON form. Any cluster member can send it, so values that are not strings are
+   * ignored. Returns {@link #NONE} if the result is too long.
    */
   public static ServiceMetadata of(JsonObject content) {
     List<String> tags = new ArrayList<>();
@@ -66,7 +66,8 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   }
 
   /**
-   * Returns whether the metadata marks a service as active/standby, meaning that only one instance is active at a time.
+   * Returns whether the metadata marks a service as active/standby, meaning that only one instance
+   * is active at a time.
    */
   public static boolean isActiveStandby(Map<String, String> meta) {
     String value = meta.get(ACTIVE_STANDBY);
@@ -74,15 +75,14 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   }
 
   /**
-   * Returns whether the total length exceeds {@link #MAX_CHARACTERS}, in which case nodes ignore the tags and metadata.
+   * Returns whether the total length exceeds {@link #MAX_CHARACTERS}, in which case nodes ignore
+   * the tags and metadata.
    */
   public boolean isTooLong() {
     return characters() > MAX_CHARACTERS;
   }
 
-  /**
-   * Returns the total length of all tags, keys and values.
-   */
+  /** Returns the total length of all tags, keys and values. */
   public int characters() {
     int characters = 0;
     for (String tag : tags) {
@@ -94,9 +94,7 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
     return characters;
   }
 
-  /**
-   * Returns the JSON form that {@link #of} reads.
-   */
+  /** Returns the JSON form that {@link #of} reads. */
   public JsonObject content() {
     JsonObject.Builder values = JsonObject.builder();
     meta.forEach(values::put);

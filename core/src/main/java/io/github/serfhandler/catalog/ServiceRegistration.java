@@ -10,16 +10,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A service that a node runs, as described by the node's tags. Immutable.
+ *
  * @param product the product, a legal name
  * @param service the service, a legal name
  * @param port the port; 0 if the service has none
  * @param weight the load-balancing weight, from 0 (no traffic) to {@value #MAX_WEIGHT}
- * @param check the health check for load balancers: {@link #CHECK_TCP}, {@link #CHECK_OFF} or an HTTP path such as {@code /health}
+ * @param check the health check for load balancers: {@link #CHECK_TCP}, {@link #CHECK_OFF} or an
+ *     HTTP path such as {@code /health}
  * @param addr the service's own address; null if it uses the node's address
  * @param down whether the instance is unhealthy or drained
- * @param starting whether the instance is down and excluded from fail-open: it has never been healthy, it failed while another instance was healthy, or its service is active/standby
+ * @param starting whether the instance is down and excluded from fail-open: it has never been
+ *     healthy, it failed while another instance was healthy, or its service is active/standby
  * @param metadata further details that the application has registered
- * @param reason why the instance is down or has a warning, as reported by its node; empty if the node gives no reason
+ * @param reason why the instance is down or has a warning, as reported by its node; empty if the
+ *     node gives no reason
  */
 public record ServiceRegistration(
     String product,
@@ -32,29 +36,22 @@ public record ServiceRegistration(
     boolean starting,
     InstanceMetadata metadata,
     String reason) {
-  /**
-   * The weight that applies if no tag sets one.
-   */
+  /** The weight that applies if no tag sets one. */
   public static final int DEFAULT_WEIGHT = 100;
 
   /**
-   * The maximum weight, which is HAProxy's limit ({@code weight} in section 5.2 of its configuration manual).
+   * The maximum weight, which is HAProxy's limit ({@code weight} in section 5.2 of its
+   * configuration manual).
    */
   public static final int MAX_WEIGHT = 256;
 
-  /**
-   * The TCP connect check, which applies if no tag sets a check.
-   */
+  /** The TCP connect check, which applies if no tag sets a check. */
   public static final String CHECK_TCP = "tcp";
 
-  /**
-   * Disables the load balancer's health check.
-   */
+  /** Disables the load balancer's health check. */
   public static final String CHECK_OFF = "off";
 
-  /**
-   * Creates a registration that is not down and has no metadata.
-   */
+  /** Creates a registration that is not down and has no metadata. */
   public ServiceRegistration(
       String product,
       String service,
@@ -75,30 +72,26 @@ public record ServiceRegistration(
         /* reason= */ "");
   }
 
-  /**
-   * Creates a registration at the node's address with the default weight and check.
-   */
+  /** Creates a registration at the node's address with the default weight and check. */
   public ServiceRegistration(String product, String service, int port) {
     this(product, service, port, DEFAULT_WEIGHT, CHECK_TCP, null);
   }
 
-  /**
-   * Returns a copy with the given weight.
-   */
+  /** Returns a copy with the given weight. */
   public ServiceRegistration withWeight(int share) {
     return new ServiceRegistration(
         product, service, port, share, check, addr, down, starting, metadata, reason);
   }
 
-  /**
-   * Returns the weights that apply while all checks pass and while a check warns.
-   */
+  /** Returns the weights that apply while all checks pass and while a check warns. */
   public Weights weights() {
     return metadata.hasWeights() ? metadata.weights() : new Weights(weight, weight);
   }
 
   /**
-   * Returns a copy with the metadata that the application has registered. An existing listing and check profile are kept. For a UDP service, the default TCP check of load balancers is turned off.
+   * Returns a copy with the metadata that the application has registered. An existing listing and
+   * check profile are kept. For a UDP service, the default TCP check of load balancers is turned
+   * off.
    */
   public ServiceRegistration with(InstanceMetadata registered) {
     InstanceMetadata next =
@@ -110,22 +103,19 @@ public record ServiceRegistration(
   }
 
   /**
-   * Returns whether this is a standby instance of an active/standby service, for which being down is normal.
+   * Returns whether this is a standby instance of an active/standby service, for which being down
+   * is normal.
    */
   public boolean isStandby() {
     return down && metadata.checks().isStandby();
   }
 
-  /**
-   * Returns whether the instance is out of rotation because of Consul's maintenance mode.
-   */
+  /** Returns whether the instance is out of rotation because of Consul's maintenance mode. */
   public boolean isInMaintenance() {
     return down && metadata.listing().isInMaintenance();
   }
 
-  /**
-   * Returns a copy with the given reason for being down or having a warning.
-   */
+  /** Returns a copy with the given reason for being down or having a warning. */
   public ServiceRegistration withReason(String why) {
     return new ServiceRegistration(
         product, service, port, weight, check, addr, down, starting, metadata, why);
@@ -136,16 +126,16 @@ public record ServiceRegistration(
         product, service, port, weight, check, addr, true, false, metadata, reason);
   }
 
-  /**
-   * Returns a copy that is excluded from fail-open if the instance is down.
-   */
+  /** Returns a copy that is excluded from fail-open if the instance is down. */
   ServiceRegistration withStarting() {
     return new ServiceRegistration(
         product, service, port, weight, check, addr, down, down, metadata, reason);
   }
 
   /**
-   * Splits the {@code svc} tag into entries, which are separated by {@code ,}, {@code :} or whitespace. Entries are trimmed, and empty entries are dropped. {@code ;} is not a separator and is kept so that it can be reported as an error.
+   * Splits the {@code svc} tag into entries, which are separated by {@code ,}, {@code :} or
+   * whitespace. Entries are trimmed, and empty entries are dropped. {@code ;} is not a separator
+   * and is kept so that it can be reported as an error.
    */
   public static List<String> entries(String svc) {
     List<String> entries = new ArrayList<>();
@@ -169,7 +159,8 @@ public record ServiceRegistration(
   }
 
   /**
-   * Given the slash after a product name, returns the index at which the previous entry ends, or -1.
+   * Given the slash after a product name, returns the index at which the previous entry ends, or
+   * -1.
    */
   private static int endBefore(String part, int slash) {
     int start = skipBlanks(part, slash);
@@ -218,7 +209,8 @@ public record ServiceRegistration(
   }
 
   /**
-   * Returns the entry for the {@code svc} tag, such as {@code shop/web:80} or {@code shop/db:[::1]:5432}.
+   * Returns the entry for the {@code svc} tag, such as {@code shop/web:80} or {@code
+   * shop/db:[::1]:5432}.
    */
   @Override
   public String toString() {

@@ -3,7 +3,8 @@ package io.github.serfhandler.catalog;
 import java.util.List;
 
 /**
- * Determines, for the HTTP API and DNS, which service IDs are in rotation when several IDs share one instance. Stateless.
+ * Determines, for the HTTP API and DNS, which service IDs are in rotation when several IDs share
+ * one instance. Stateless.
  */
 public final class SharedInstance {
   private SharedInstance() {}

@@ -10,12 +10,15 @@ import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /**
- * All the data from which generated files are rendered. Immutable. Equal snapshots produce equal files.
+ * All the data from which generated files are rendered. Immutable. Equal snapshots produce equal
+ * files.
+ *
  * @param self the local node's name; empty if unknown
  * @param catalog all nodes and their services
  * @param view the services that are visible to this node
  * @param distances the known round-trip times to other nodes, in milliseconds
- * @param lost the last known state of nodes that the Serf agent has forgotten but the view still contains
+ * @param lost the last known state of nodes that the Serf agent has forgotten but the view still
+ *     contains
  * @param subscription the products that this node subscribes to or observes
  */
 public record Snapshot(
@@ -31,9 +34,7 @@ public record Snapshot(
     lost = Map.copyOf(lost);
   }
 
-  /**
-   * Creates a snapshot with no lost nodes that subscribes to all products of the view.
-   */
+  /** Creates a snapshot with no lost nodes that subscribes to all products of the view. */
   public Snapshot(String self, Catalog catalog, View view, Map<String, Double> distances) {
     this(
         self,
@@ -44,16 +45,12 @@ public record Snapshot(
         ProductSubscription.of(view.products().keySet(), List.of()));
   }
 
-  /**
-   * Returns a snapshot that contains only a view.
-   */
+  /** Returns a snapshot that contains only a view. */
   public static Snapshot of(View view) {
     return new Snapshot("", Catalog.EMPTY, view, Map.of());
   }
 
-  /**
-   * Returns the view extended by the instances that are down or on failed nodes.
-   */
+  /** Returns the view extended by the instances that are down or on failed nodes. */
   public View withFailed() {
     if (catalog.failed() == 0) {
       return view.withDown();
@@ -74,7 +71,8 @@ public record Snapshot(
   }
 
   /**
-   * Returns the product to use when a client specifies none: the first subscribed product, or else the first product in the view.
+   * Returns the product to use when a client specifies none: the first subscribed product, or else
+   * the first product in the view.
    */
   public Optional<String> defaultProduct() {
     return Stream.concat(subscription.products().stream(), view.products().keySet().stream())
@@ -87,9 +85,7 @@ public record Snapshot(
     return distance == null ? OptionalDouble.empty() : OptionalDouble.of(distance);
   }
 
-  /**
-   * Returns all nodes, including lost nodes, in the natural order of their names.
-   */
+  /** Returns all nodes, including lost nodes, in the natural order of their names. */
   public List<Node> nodes() {
     if (lost.isEmpty()) {
       return catalog.nodes();
@@ -100,9 +96,7 @@ public record Snapshot(
     return all;
   }
 
-  /**
-   * Returns the node with the given name, which may be a lost node.
-   */
+  /** Returns the node with the given name, which may be a lost node. */
   public Optional<Node> node(String name) {
     Optional<Node> node = catalog.node(name);
     return node.isPresent() ? node : Optional.ofNullable(lost.get(name));

@@ -17,9 +17,7 @@ public record TagProblem(String node, String tag, String value, String reason) {
     return "node " + SafeText.quote(node) + ": " + finding();
   }
 
-  /**
-   * Returns the {@link #message} without the node name.
-   */
+  /** Returns the {@link #message} without the node name. */
   public String finding() {
     return "tag "
         + SafeText.quote(tag)

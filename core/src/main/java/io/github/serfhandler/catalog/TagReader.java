@@ -15,19 +15,29 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the Serf tags of a node into its products and services. Each reader is used for one node and by one thread.
- * <p>The long form starts at the tag {@code products}. For each product P, {@code P.service_type} lists the services, and for each service S, {@code P.S.service_port} gives the port. With {@code products=*}, every product that has a {@code P.service_type} tag is read. The compact form is the tag {@code svc} with entries {@code P/S:PORT}, {@code P/S:ADDR:PORT} or {@code P/S}, and does not need {@code products}. Both forms are merged, and the long form may omit what the compact form provides. {@code P.S.weight}, {@code P.S.check} and {@code P.S.addr} apply to both forms.
- * <p>The tag {@code down} lists the services that are down, in the syntax of {@code svc}; {@code P/S} matches all ports. The tag {@code starting} lists those among them that are excluded from fail-open.
+ * Parses the Serf tags of a node into its products and services. Each reader is used for one node
+ * and by one thread.
+ *
+ * <p>The long form starts at the tag {@code products}. For each product P, {@code P.service_type}
+ * lists the services, and for each service S, {@code P.S.service_port} gives the port. With {@code
+ * products=*}, every product that has a {@code P.service_type} tag is read. The compact form is the
+ * tag {@code svc} with entries {@code P/S:PORT}, {@code P/S:ADDR:PORT} or {@code P/S}, and does not
+ * need {@code products}. Both forms are merged, and the long form may omit what the compact form
+ * provides. {@code P.S.weight}, {@code P.S.check} and {@code P.S.addr} apply to both forms.
+ *
+ * <p>The tag {@code down} lists the services that are down, in the syntax of {@code svc}; {@code
+ * P/S} matches all ports. The tag {@code starting} lists those among them that are excluded from
+ * fail-open.
+ *
  * <p>An error affects only the service concerned and is reported as a {@link TagProblem}.
  */
 final class TagReader {
-  /**
-   * Maximum number of problems reported for one node. The last one states that there are more.
-   */
+  /** Maximum number of problems reported for one node. The last one states that there are more. */
   static final int MAX_PROBLEMS = 32;
 
   /**
-   * Maximum length of a list-valued tag, in characters. Serf limits all tags of a node to 512 bytes ({@code MetaMaxSize} in memberlist's {@code net.go}).
+   * Maximum length of a list-valued tag, in characters. Serf limits all tags of a node to 512 bytes
+   * ({@code MetaMaxSize} in memberlist's {@code net.go}).
    */
   static final int MAX_LIST = 1_024;
 
@@ -49,9 +59,7 @@ final class TagReader {
   private final Member member;
   private final Map<String, String> tags;
 
-  /**
-   * Whether the tags are exempt from the size limits because they did not come from Serf.
-   */
+  /** Whether the tags are exempt from the size limits because they did not come from Serf. */
   private final boolean isUnlimited;
 
   /** Whether a tag describes services in the long form, as {@code PRODUCT.service_type}. */
@@ -65,9 +73,7 @@ final class TagReader {
   private final List<ServiceRegistration> services = new ArrayList<>();
   private final List<TagProblem> problems = new ArrayList<>();
 
-  /**
-   * Whether the {@code products} tag contains {@code *}.
-   */
+  /** Whether the {@code products} tag contains {@code *}. */
   private boolean hasWildcard;
 
   private TagReader(Member member, Map<String, String> tags) {
@@ -87,16 +93,12 @@ final class TagReader {
     this.hasDetails = details;
   }
 
-  /**
-   * Parses a member's tags. Never throws, whatever the tags contain.
-   */
+  /** Parses a member's tags. Never throws, whatever the tags contain. */
   static Node read(Member member) {
     return new TagReader(member, member.tags()).read();
   }
 
-  /**
-   * Parses the given tags in place of the member's own. They may exceed Serf's size limit.
-   */
+  /** Parses the given tags in place of the member's own. They may exceed Serf's size limit. */
   static Node read(Member member, Map<String, String> tags) {
     return new TagReader(member, tags).read();
   }
@@ -148,7 +150,8 @@ final class TagReader {
   }
 
   /**
-   * Reads the long form of one product. Tags may be missing for services that the compact form has already defined.
+   * Reads the long form of one product. Tags may be missing for services that the compact form has
+   * already defined.
    */
   private void readLongForm(String product, Collection<String> products) {
     String typeTag = product + SERVICE_TYPE;
@@ -174,7 +177,8 @@ final class TagReader {
   }
 
   /**
-   * Returns whether the product has a port tag for a service that the compact form does not define. Tags of the product {@code shop.eu} do not belong to {@code shop}.
+   * Returns whether the product has a port tag for a service that the compact form does not define.
+   * Tags of the product {@code shop.eu} do not belong to {@code shop}.
    */
   private boolean hasOtherPort(String product, Collection<String> products) {
     String prefix = product + ".";
@@ -189,9 +193,7 @@ final class TagReader {
     return false;
   }
 
-  /**
-   * Returns whether the service to which a port tag refers has already been read.
-   */
+  /** Returns whether the service to which a port tag refers has already been read. */
   private boolean hasServiceForPortTag(String portTag) {
     for (ServiceRegistration one : services) {
       if (portTag.equals(one.product() + "." + one.service() + ".service_port")) {
@@ -216,9 +218,7 @@ final class TagReader {
     }
   }
 
-  /**
-   * Applies {@code next} to the services that match an entry, and returns whether any matched.
-   */
+  /** Applies {@code next} to the services that match an entry, and returns whether any matched. */
   private boolean change(ServiceRegistration named, UnaryOperator<ServiceRegistration> next) {
     boolean found = false;
     for (int i = 0; i < services.size(); i++) {
@@ -236,7 +236,8 @@ final class TagReader {
   }
 
   /**
-   * Parses an entry of {@code svc} or {@code down}. An invalid entry is reported, and null is returned. The protocol in {@code :PORT/tcp} is ignored.
+   * Parses an entry of {@code svc} or {@code down}. An invalid entry is reported, and null is
+   * returned. The protocol in {@code :PORT/tcp} is ignored.
    */
   private @Nullable ServiceRegistration entry(String tag, String entry) {
     int slash = entry.indexOf('/');
@@ -283,7 +284,8 @@ final class TagReader {
   }
 
   /**
-   * Returns the service's own address, or null to use the node's address. A loopback address on a node with a non-loopback address is reported and ignored.
+   * Returns the service's own address, or null to use the node's address. A loopback address on a
+   * node with a non-loopback address is reported and ignored.
    */
   private @Nullable InetAddress reachable(String tag, String text, @Nullable InetAddress addr) {
     InetAddress node = member.addr();
@@ -294,9 +296,7 @@ final class TagReader {
     return null;
   }
 
-  /**
-   * Parses an address, with IPv6 in brackets. Returns null if no client could connect to it.
-   */
+  /** Parses an address, with IPv6 in brackets. Returns null if no client could connect to it. */
   private static @Nullable InetAddress address(String untrimmed) {
     String text = untrimmed.strip();
     boolean bracketed = text.startsWith("[") && text.endsWith("]");
@@ -364,9 +364,7 @@ final class TagReader {
     return ServiceRegistration.CHECK_TCP;
   }
 
-  /**
-   * Returns the legal names in a list-valued tag, and reports the illegal ones.
-   */
+  /** Returns the legal names in a list-valued tag, and reports the illegal ones. */
   private List<String> names(String tag) {
     List<String> names = new ArrayList<>();
     for (String name : NameRules.names(list(tag))) {
@@ -381,9 +379,7 @@ final class TagReader {
     return names;
   }
 
-  /**
-   * Returns the value of a list-valued tag; empty if the tag is missing or too long.
-   */
+  /** Returns the value of a list-valued tag; empty if the tag is missing or too long. */
   private String list(String tag) {
     String value = tags.getOrDefault(tag, "");
     if (value.length() <= MAX_LIST || isUnlimited) {
@@ -410,7 +406,8 @@ final class TagReader {
   }
 
   /**
-   * Holds the pattern so that it is compiled lazily. The {@code event} command starts faster without regular expressions.
+   * Holds the pattern so that it is compiled lazily. The {@code event} command starts faster
+   * without regular expressions.
    */
   private static final class Check {
     static final Pattern PATTERN = Pattern.compile("tcp|off|/[!-~&&[^\"'\\\\#%$;{}`<>|^]]{0,127}");

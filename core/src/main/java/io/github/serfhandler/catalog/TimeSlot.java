@@ -11,14 +11,19 @@ import java.util.Set;
 import java.util.zip.CRC32;
 
 /**
- * Staggers a command that all nodes run after the same change, so that the instances of an application do not all restart at once.
- * <p>With {@code spread: 2m}, four nodes start 0, 30, 60 and 90 s after the change. Each node computes its slot independently from the member names. The names are ordered by checksum, because natural order would give the nodes of one service consecutive slots.
+ * Staggers a command that all nodes run after the same change, so that the instances of an
+ * application do not all restart at once.
+ *
+ * <p>With {@code spread: 2m}, four nodes start 0, 30, 60 and 90 s after the change. Each node
+ * computes its slot independently from the member names. The names are ordered by checksum, because
+ * natural order would give the nodes of one service consecutive slots.
  */
 public final class TimeSlot {
   private TimeSlot() {}
 
   /**
    * Returns how long the local node waits before it runs the command.
+   *
    * @param spread the period over which the start times of all nodes are spread
    * @param products the products whose nodes take part; empty for the local node's products
    */

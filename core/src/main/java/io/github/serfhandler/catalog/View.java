@@ -9,21 +9,25 @@ import java.util.function.UnaryOperator;
 
 /**
  * The services that are visible to one node. Immutable.
- * @param products the sorted instances by product and service. Every subscribed product is present, even without services; every service has at least one instance
- * @param down the instances that are omitted from {@code products} because they are out of rotation, in the same structure; contains only products and services that have such an instance
- * @param retained the instances that are in {@code products} only because the mass-loss guard retains them
+ *
+ * @param products the sorted instances by product and service. Every subscribed product is present,
+ *     even without services; every service has at least one instance
+ * @param down the instances that are omitted from {@code products} because they are out of
+ *     rotation, in the same structure; contains only products and services that have such an
+ *     instance
+ * @param retained the instances that are in {@code products} only because the mass-loss guard
+ *     retains them
  */
 public record View(
     SortedMap<String, SortedMap<String, List<Instance>>> products,
     SortedMap<String, SortedMap<String, List<Instance>>> down,
     List<RetainedInstance> retained) {
-  /**
-   * A view with no products.
-   */
+  /** A view with no products. */
   public static final View EMPTY = new View(new TreeMap<>(), List.of());
 
   /**
    * Copies the maps, sorts the instances, and drops duplicate instances and empty services.
+   *
    * @throws IllegalArgumentException if a product or service name is illegal
    */
   public View {
@@ -32,9 +36,7 @@ public record View(
     retained = List.copyOf(retained);
   }
 
-  /**
-   * Creates a view in which no instance is out of rotation.
-   */
+  /** Creates a view in which no instance is out of rotation. */
   public View(
       SortedMap<String, SortedMap<String, List<Instance>>> products,
       List<RetainedInstance> retained) {
@@ -90,25 +92,19 @@ public record View(
     return services(product).getOrDefault(service, List.of());
   }
 
-  /**
-   * Returns the instances of a service that are out of rotation; empty if there are none.
-   */
+  /** Returns the instances of a service that are out of rotation; empty if there are none. */
   public List<Instance> down(String product, String service) {
     return down.getOrDefault(product, Collections.emptySortedMap())
         .getOrDefault(service, List.of());
   }
 
-  /**
-   * Returns whether a service has the given instance, in or out of rotation.
-   */
+  /** Returns whether a service has the given instance, in or out of rotation. */
   boolean has(String product, String service, Instance instance) {
     return Collections.binarySearch(instances(product, service), instance) >= 0
         || Collections.binarySearch(down(product, service), instance) >= 0;
   }
 
-  /**
-   * Returns the sorted instances of a service, including those out of rotation.
-   */
+  /** Returns the sorted instances of a service, including those out of rotation. */
   List<Instance> withDown(String product, String service) {
     List<Instance> shown = instances(product, service);
     List<Instance> leftOut = down(product, service);
@@ -122,7 +118,8 @@ public record View(
   }
 
   /**
-   * Returns a view in which the instances that are out of rotation are merged into {@code products}.
+   * Returns a view in which the instances that are out of rotation are merged into {@code
+   * products}.
    */
   public View withDown() {
     if (down.isEmpty()) {
@@ -140,9 +137,7 @@ public record View(
     return new View(all, retained);
   }
 
-  /**
-   * Returns a copy in which {@code by} has been applied to every instance in {@code products}.
-   */
+  /** Returns a copy in which {@code by} has been applied to every instance in {@code products}. */
   public View with(UnaryOperator<Instance> by) {
     SortedMap<String, SortedMap<String, List<Instance>>> changed = mutableCopy(products);
     changed

@@ -18,9 +18,18 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * Sends a Serf query to cluster nodes and collects their responses. All requests for information from other nodes go through this class. Thread-safe.
- * <p><b>A missing response proves nothing.</b> Gossip can lose a query, and a busy machine is slow. A query therefore lasts for the Serf agent's own timeout: 3.2 s for up to 9 members, 6.4 s for up to 99, and longer with the {@code wan} profile. Partway through, the query is repeated for the nodes that have not responded. It ends as soon as all expected nodes have responded. It does not wait for nodes that are known to run only Serf; see {@link #notWaitingFor}.
- * <p>The result puts each expected node in exactly one group: responded, busy (it must finish something first) or silent. Base risky decisions only on actual responses:
+ * Sends a Serf query to cluster nodes and collects their responses. All requests for information
+ * from other nodes go through this class. Thread-safe.
+ *
+ * <p><b>A missing response proves nothing.</b> Gossip can lose a query, and a busy machine is slow.
+ * A query therefore lasts for the Serf agent's own timeout: 3.2 s for up to 9 members, 6.4 s for up
+ * to 99, and longer with the {@code wan} profile. Partway through, the query is repeated for the
+ * nodes that have not responded. It ends as soon as all expected nodes have responded. It does not
+ * wait for nodes that are known to run only Serf; see {@link #notWaitingFor}.
+ *
+ * <p>The result puts each expected node in exactly one group: responded, busy (it must finish
+ * something first) or silent. Base risky decisions only on actual responses:
+ *
  * <pre>{@code
  * Answers answers = new ClusterQuery(client, members).all(QueryRequest.builder("load"), expected);
  * if (answers.busy().isEmpty() && answers.silent().isEmpty()) {
@@ -29,9 +38,7 @@ import java.util.function.BiConsumer;
  * }</pre>
  */
 public final class ClusterQuery {
-  /**
-   * Serf's default size limit for a query response, including the node name.
-   */
+  /** Serf's default size limit for a query response, including the node name. */
   private static final int MAX_ANSWER_BYTES = 1024;
 
   private final SerfClient client;
@@ -41,6 +48,7 @@ public final class ClusterQuery {
 
   /**
    * The result of a query. Immutable.
+   *
    * @param answers the responses by node name, including those of nodes that were not expected
    * @param busy the expected nodes that cannot respond yet, with the reason
    * @param silent the expected nodes that sent nothing
@@ -65,15 +73,15 @@ public final class ClusterQuery {
 
   /**
    * Creates a query helper for the given members.
-   * @param members the node names whose responses are accepted; any member can send a response under any name
+   *
+   * @param members the node names whose responses are accepted; any member can send a response
+   *     under any name
    */
   public ClusterQuery(SerfClient client, Collection<String> members) {
     this(client, members, (node, answer) -> {});
   }
 
-  /**
-   * Creates a query helper that also passes each response to {@code listener} as it arrives.
-   */
+  /** Creates a query helper that also passes each response to {@code listener} as it arrives. */
   public ClusterQuery(
       SerfClient client, Collection<String> members, BiConsumer<String, Payload> listener) {
     this(client, members, listener, Set.of());
@@ -91,7 +99,10 @@ public final class ClusterQuery {
   }
 
   /**
-   * Returns a copy that does not wait for the given nodes. They are still queried with the others, and a response that arrives in time is accepted, because serf-handler may just have been installed there.
+   * Returns a copy that does not wait for the given nodes. They are still queried with the others,
+   * and a response that arrives in time is accepted, because serf-handler may just have been
+   * installed there.
+   *
    * @param nodes see {@link SerfOnlyNodes}
    */
   public ClusterQuery notWaitingFor(Set<String> nodes) {
@@ -100,6 +111,7 @@ public final class ClusterQuery {
 
   /**
    * Queries all nodes and waits for the expected ones.
+   *
    * @param request the query name and payload; set a timeout only to override Serf's default
    * @param expected the nodes to wait for; other nodes may respond in the meantime
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
@@ -108,9 +120,7 @@ public final class ClusterQuery {
     return ask(request, expected, members);
   }
 
-  /**
-   * Queries only the given nodes and waits for them.
-   */
+  /** Queries only the given nodes and waits for them. */
   public Answers only(QueryRequest.Builder request, Collection<String> nodes) {
     // If the node filter does not fit, the query goes to all nodes.
     if (QueryRequest.hasRoom(request.build().payload(), nodes)) {

@@ -24,22 +24,34 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /**
- * The other nodes that this node has seen in its cluster, with their addresses. Used to detect a split cluster. Immutable.
- * <p>A newly started Serf agent knows no other members. With a different encryption key, or without a join address, it stays alone. If all nodes join through web1 and web2, and those two restart at the same time, they find only each other, while web3 to web9 see that both have left. Each side looks healthy. This record reveals the split: a former member that is not a member now, although Serf is running at its address, has split off.
- * <p>Serf also forgets a node one day after it fails. If the cause was a network partition, the two sides stay split after the network recovers.
- * <p>A missing node is reported for a week, provided that serf-handler has responded there before and Serf is running there now. Otherwise it was probably decommissioned. If only serf-handler was uninstalled, the node has the tag {@value #REMOVED_TAG}.
+ * The other nodes that this node has seen in its cluster, with their addresses. Used to detect a
+ * split cluster. Immutable.
+ *
+ * <p>A newly started Serf agent knows no other members. With a different encryption key, or without
+ * a join address, it stays alone. If all nodes join through web1 and web2, and those two restart at
+ * the same time, they find only each other, while web3 to web9 see that both have left. Each side
+ * looks healthy. This record reveals the split: a former member that is not a member now, although
+ * Serf is running at its address, has split off.
+ *
+ * <p>Serf also forgets a node one day after it fails. If the cause was a network partition, the two
+ * sides stay split after the network recovers.
+ *
+ * <p>A missing node is reported for a week, provided that serf-handler has responded there before
+ * and Serf is running there now. Otherwise it was probably decommissioned. If only serf-handler was
+ * uninstalled, the node has the tag {@value #REMOVED_TAG}.
+ *
  * @param self the name of this node
- * @param address the address of this node, so that another machine with a copy of the file ignores its content
+ * @param address the address of this node, so that another machine with a copy of the file ignores
+ *     its content
  * @param nodes the other nodes by name, at most {@value #MAX_NODES}
  */
 public record KnownNodes(String self, String address, SortedMap<String, Known> nodes) {
-  /**
-   * The name of the file in which the known nodes are saved.
-   */
+  /** The name of the file in which the known nodes are saved. */
   public static final String FILE = "nodes.json";
 
   /**
-   * The tag that marks a node from which serf-handler was uninstalled. Its value is {@value #REMOVED}.
+   * The tag that marks a node from which serf-handler was uninstalled. Its value is {@value
+   * #REMOVED}.
    */
   public static final String REMOVED_TAG = "serf_handler";
 
@@ -48,9 +60,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** No nodes. */
   public static final KnownNodes NONE = new KnownNodes("", "", new TreeMap<>());
 
-  /**
-   * How long a restarted Serf agent may need to rejoin the cluster.
-   */
+  /** How long a restarted Serf agent may need to rejoin the cluster. */
   public static final long JOIN_MILLIS = 5_000;
 
   /** The number of other nodes that are remembered, and whose status is queried. */
@@ -60,35 +70,31 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   private static final long MIN_REAP_MILLIS = Duration.ofHours(23).toMillis();
   private static final long MAX_MISSING_MILLIS = Duration.ofDays(7).toMillis();
 
-  /**
-   * The result of a connection attempt to a node's Serf port.
-   */
+  /** The result of a connection attempt to a node's Serf port. */
   public enum Port {
-    /**
-     * No connection has been attempted.
-     */
+    /** No connection has been attempted. */
     UNKNOWN,
-    /**
-     * Serf is running at the address.
-     */
+    /** Serf is running at the address. */
     OPEN,
-    /**
-     * Serf is not running at the address, or the network is partitioned.
-     */
+    /** Serf is not running at the address, or the network is partitioned. */
     CLOSED
   }
 
   /**
    * What is known about one other node. Immutable.
+   *
    * @param address the address of the node's Serf agent, such as {@code 10.0.0.2:7946}
    * @param status the node's last status in the member list
    * @param isListed whether the node is still in the member list
-   * @param since when the node left the cluster or vanished from the member list, in epoch milliseconds; 0 if it has not
+   * @param since when the node left the cluster or vanished from the member list, in epoch
+   *     milliseconds; 0 if it has not
    * @param failedAt when the local node saw it fail, in epoch milliseconds; 0 if it has not failed
    * @param hasHandler whether serf-handler on the node has ever responded to a status query
    * @param hasAnswered whether the node has ever responded to {@link SerfOnlyDetector}
-   * @param silentUntil until when the node is assumed to run only Serf, in epoch milliseconds; 0 if there is no evidence for that
-   * @param port whether Serf is running on the node; only known for nodes that failed, left or are missing
+   * @param silentUntil until when the node is assumed to run only Serf, in epoch milliseconds; 0 if
+   *     there is no evidence for that
+   * @param port whether Serf is running on the node; only known for nodes that failed, left or are
+   *     missing
    */
   public record Known(
       String address,
@@ -111,9 +117,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       return status != MemberStatus.ALIVE && status != MemberStatus.FAILED;
     }
 
-    /**
-     * Returns whether the node has left or is unknown to the Serf agent.
-     */
+    /** Returns whether the node has left or is unknown to the Serf agent. */
     private boolean isAbsent() {
       return !isListed || hasLeft();
     }
@@ -122,9 +126,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       return status == MemberStatus.FAILED;
     }
 
-    /**
-     * Returns whether Serf has reaped the node, which it does one day after a failure.
-     */
+    /** Returns whether Serf has reaped the node, which it does one day after a failure. */
     private boolean wasReaped() {
       return !isListed && failedAt > 0 && since - failedAt >= MIN_REAP_MILLIS;
     }
@@ -133,16 +135,12 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       return since > 0 && now - since > MAX_MISSING_MILLIS;
     }
 
-    /**
-     * Returns whether the node is not a member and has had enough time to rejoin.
-     */
+    /** Returns whether the node is not a member and has had enough time to rejoin. */
     private boolean isGone(long now) {
       return since > 0 && now - since >= JOIN_MILLIS;
     }
 
-    /**
-     * Returns this entry updated from the Serf agent's current member list.
-     */
+    /** Returns this entry updated from the Serf agent's current member list. */
     private Known updatedFrom(Node node, long now) {
       Known next = of(node, now);
       boolean stays = next.hasLeft() ? hasLeft() : next.hasFailed() && hasFailed();
@@ -189,9 +187,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           address, status, isListed, since, failedAt, hasHandler, hasAnswered, silentUntil, found);
     }
 
-    /**
-     * Returns whether the node is alive and has never responded to a query.
-     */
+    /** Returns whether the node is alive and has never responded to a query. */
     boolean isSilent() {
       return isListed && status == MemberStatus.ALIVE && !hasHandler && !hasAnswered;
     }
@@ -232,9 +228,12 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   /**
-   * Returns the known nodes updated from the current member list, or this object if nothing changed.
+   * Returns the known nodes updated from the current member list, or this object if nothing
+   * changed.
+   *
    * @param agent the name of this node
-   * @param mayHaveRestarted whether the local Serf agent may have been restarted since the last update
+   * @param mayHaveRestarted whether the local Serf agent may have been restarted since the last
+   *     update
    * @param now the current time in epoch milliseconds
    */
   public KnownNodes next(String agent, Catalog catalog, boolean mayHaveRestarted, long now) {
@@ -281,15 +280,14 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   /**
-   * Like {@link #next}, but for the first update of a process. It is unknown how long nodes have been missing, so they get no time to rejoin.
+   * Like {@link #next}, but for the first update of a process. It is unknown how long nodes have
+   * been missing, so they get no time to rejoin.
    */
   public KnownNodes afterAbsence(String agent, Catalog catalog, long now) {
     return next(agent, catalog, /* mayHaveRestarted= */ true, now - JOIN_MILLIS);
   }
 
-  /**
-   * Returns whether a node's tags show that serf-handler was uninstalled there.
-   */
+  /** Returns whether a node's tags show that serf-handler was uninstalled there. */
   public static boolean isRemoved(Node node) {
     return REMOVED.equals(node.tags().get(REMOVED_TAG));
   }
@@ -306,9 +304,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return address.startsWith("127.") || address.startsWith("[::1]");
   }
 
-  /**
-   * Returns a copy which records that serf-handler runs on the given nodes.
-   */
+  /** Returns a copy which records that serf-handler runs on the given nodes. */
   public KnownNodes withHandler(Collection<String> names) {
     if (names.stream().allMatch(this::hasHandler)) {
       return this;
@@ -320,6 +316,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
   /**
    * Returns a copy with the results of a {@link SerfOnlyDetector} query.
+   *
    * @param until until when the silent nodes are assumed to run only Serf, in epoch milliseconds
    */
   public KnownNodes asked(Collection<String> answered, Collection<String> silent, long until) {
@@ -334,39 +331,33 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return next.equals(nodes) ? this : new KnownNodes(self, address, next);
   }
 
-  /**
-   * Returns a copy with the results of probing the addresses from {@link #addressesToProbe}.
-   */
+  /** Returns a copy with the results of probing the addresses from {@link #addressesToProbe}. */
   public KnownNodes with(Map<String, Port> found) {
     SortedMap<String, Known> next = new TreeMap<>(nodes);
     found.forEach((name, port) -> next.computeIfPresent(name, (same, known) -> known.with(port)));
     return next.equals(nodes) ? this : new KnownNodes(self, address, next);
   }
 
-  /**
-   * Returns whether no node is missing, in which case the state does not change with time.
-   */
+  /** Returns whether no node is missing, in which case the state does not change with time. */
   public boolean isComplete() {
     return nodes.values().stream().allMatch(known -> known.since == 0);
   }
 
-  /**
-   * Returns whether the Serf agent has forgotten failed nodes because it was restarted.
-   */
+  /** Returns whether the Serf agent has forgotten failed nodes because it was restarted. */
   public boolean hasForgottenFailures() {
     return nodes.values().stream().anyMatch(known -> known.hasFailed() && !known.isListed);
   }
 
-  /**
-   * Returns whether serf-handler has ever responded on a node.
-   */
+  /** Returns whether serf-handler has ever responded on a node. */
   public boolean hasHandler(String name) {
     Known known = nodes.get(name);
     return known != null && known.hasHandler;
   }
 
   /**
-   * Returns the addresses to probe, by node name: those where Serf may be running although the node is not an alive member. Only nodes on which serf-handler has responded are included, because any member can claim any address.
+   * Returns the addresses to probe, by node name: those where Serf may be running although the node
+   * is not an alive member. Only nodes on which serf-handler has responded are included, because
+   * any member can claim any address.
    */
   public Map<String, InetSocketAddress> addressesToProbe(long now) {
     return socketAddresses(
@@ -375,7 +366,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   /**
-   * Returns the addresses, by name, of those given nodes on which serf-handler has responded before.
+   * Returns the addresses, by name, of those given nodes on which serf-handler has responded
+   * before.
    */
   public Map<String, InetSocketAddress> socketAddresses(Collection<String> names) {
     Set<String> wanted = Set.copyOf(names);
@@ -398,31 +390,29 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return socketAddresses;
   }
 
-  /**
-   * Returns how long ago a node failed; zero if it has not failed or the time is unknown.
-   */
+  /** Returns how long ago a node failed; zero if it has not failed or the time is unknown. */
   public Duration failedFor(String name, long now) {
     Known known = nodes.get(name);
     return Duration.ofMillis(known == null || known.failedAt == 0 ? 0 : now - known.failedAt);
   }
 
-  /**
-   * Returns whether a probe found Serf running on a node that is not an alive member.
-   */
+  /** Returns whether a probe found Serf running on a node that is not an alive member. */
   public boolean isOpen(String name) {
     Known known = nodes.get(name);
     return known != null && known.port == Port.OPEN;
   }
 
   /**
-   * Returns the addresses, by name, of the nodes that are not members although Serf is running there.
+   * Returns the addresses, by name, of the nodes that are not members although Serf is running
+   * there.
    */
   public Map<String, String> splitOff(long now) {
     return addresses((name, known) -> known.isGone(now) && known.port == Port.OPEN);
   }
 
   /**
-   * Returns the addresses, by name, of the nodes that disappeared without leaving. A node on a loopback address is only included if its port is open, because no partition can hide it.
+   * Returns the addresses, by name, of the nodes that disappeared without leaving. A node on a
+   * loopback address is only included if its port is open, because no partition can hide it.
    */
   public Map<String, String> lost() {
     return addresses(
@@ -443,9 +433,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return addresses;
   }
 
-  /**
-   * Returns when the earliest of the given nodes was lost, in epoch milliseconds.
-   */
+  /** Returns when the earliest of the given nodes was lost, in epoch milliseconds. */
   public long since(Collection<String> names) {
     return nodes.entrySet().stream()
         .filter(node -> names.contains(node.getKey()))
@@ -454,9 +442,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
         .orElse(0);
   }
 
-  /**
-   * Returns the content of the state file.
-   */
+  /** Returns the content of the state file. */
   public JsonObject json() {
     JsonObject.Builder all = JsonObject.builder();
     nodes.forEach((name, known) -> all.put(name, known.json()));
@@ -469,6 +455,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
   /**
    * Parses the output of {@link #json}.
+   *
    * @throws io.github.serfhandler.json.JsonException if the JSON has a different structure
    */
   public static KnownNodes parse(JsonValue json) {

@@ -38,12 +38,13 @@ public final class Queries {
       reserve(DrainAckQuery.NAME, DrainAckQuery::payload, DrainAckQuery::parse, Payload::of);
   public static final QueryType<DependencyQuery, Payload> DEPENDENCIES =
       reserve(ConsumerReports.QUERY, DependencyQuery::payload, DependencyQuery::parse, Payload::of);
-  public static final QueryType<ReachabilityQuery, List<ReachabilityQuery.UnconfirmedTarget>> REACHABILITY =
-      reserve(
-          ReachabilityQuery.NAME,
-          ReachabilityQuery::payload,
-          ReachabilityQuery::parse,
-          ReachabilityQuery::doubts);
+  public static final QueryType<ReachabilityQuery, List<ReachabilityQuery.UnconfirmedTarget>>
+      REACHABILITY =
+          reserve(
+              ReachabilityQuery.NAME,
+              ReachabilityQuery::payload,
+              ReachabilityQuery::parse,
+              ReachabilityQuery::doubts);
 
   /** The queries that {@code ConfigHandler} serves from its queue. They are loaded separately. */
   public static final class Config {

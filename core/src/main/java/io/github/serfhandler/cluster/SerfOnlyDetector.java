@@ -25,37 +25,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries, in the background, the members that show no sign of serf-handler, so that commands need not wait for them; see {@link SerfOnlyNodes}. The thread is only started once there is such a member. Thread-safe.
- * <p>The detector sends the queries that commands send and that even the earliest releases respond to. Those releases do not announce that they have started, so the queries are repeated: frequently at first, then once a minute, and less often in clusters of more than ten members. The results expire, because this process may exit or hang.
+ * Queries, in the background, the members that show no sign of serf-handler, so that commands need
+ * not wait for them; see {@link SerfOnlyNodes}. The thread is only started once there is such a
+ * member. Thread-safe.
+ *
+ * <p>The detector sends the queries that commands send and that even the earliest releases respond
+ * to. Those releases do not announce that they have started, so the queries are repeated:
+ * frequently at first, then once a minute, and less often in clusters of more than ten members. The
+ * results expire, because this process may exit or hang.
  */
 public final class SerfOnlyDetector implements AutoCloseable {
   /**
-   * Minimum initial interval between queries. The initial interval is otherwise one second per member.
+   * Minimum initial interval between queries. The initial interval is otherwise one second per
+   * member.
    */
   private static final int MIN_SECONDS = 10;
 
-  /**
-   * The ratio of the maximum interval between queries to the initial interval.
-   */
+  /** The ratio of the maximum interval between queries to the initial interval. */
   private static final int GROWTH = 6;
 
-  /**
-   * The store of known nodes that the detector reads and updates.
-   */
+  /** The store of known nodes that the detector reads and updates. */
   public interface Memory {
-    /**
-     * Returns the current snapshot of the cluster.
-     */
+    /** Returns the current snapshot of the cluster. */
     Snapshot snapshot();
 
-    /**
-     * Returns the known nodes.
-     */
+    /** Returns the known nodes. */
     KnownNodes known();
 
-    /**
-     * Records the result of a query; see {@link KnownNodes#asked}.
-     */
+    /** Records the result of a query; see {@link KnownNodes#asked}. */
     void asked(Set<String> answered, Set<String> silent, long until);
   }
 
@@ -69,21 +66,15 @@ public final class SerfOnlyDetector implements AutoCloseable {
   @GuardedBy("this")
   private boolean hasChecked;
 
-  /**
-   * The members that showed no sign of serf-handler at the last check.
-   */
+  /** The members that showed no sign of serf-handler at the last check. */
   @GuardedBy("this")
   private Set<String> seen = Set.of();
 
-  /**
-   * The {@code nanoTime} of the next query; null if none is scheduled.
-   */
+  /** The {@code nanoTime} of the next query; null if none is scheduled. */
   @GuardedBy("this")
   private @Nullable Long due;
 
-  /**
-   * The interval between the next query and the one after it, in nanoseconds.
-   */
+  /** The interval between the next query and the one after it, in nanoseconds. */
   @GuardedBy("this")
   private long pause;
 
@@ -101,7 +92,9 @@ public final class SerfOnlyDetector implements AutoCloseable {
   }
 
   /**
-   * Schedules a query if there are new members without a sign of serf-handler. On the first call the query is immediate; later it is delayed so that serf-handler has time to start and announce itself there. Does not block.
+   * Schedules a query if there are new members without a sign of serf-handler. On the first call
+   * the query is immediate; later it is delayed so that serf-handler has time to start and announce
+   * itself there. Does not block.
    */
   public void checkMembers() {
     if (plan()) {
@@ -111,7 +104,8 @@ public final class SerfOnlyDetector implements AutoCloseable {
   }
 
   /**
-   * Schedules a query like {@link #checkMembers}, but does not start the thread. Returns whether there are new members to query.
+   * Schedules a query like {@link #checkMembers}, but does not start the thread. Returns whether
+   * there are new members to query.
    */
   boolean plan() {
     Snapshot snapshot = memory.snapshot();
@@ -141,9 +135,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
     }
   }
 
-  /**
-   * Sends the query if it is due, and returns the nanoseconds until the next call.
-   */
+  /** Sends the query if it is due, and returns the nanoseconds until the next call. */
   long step() throws InterruptedException {
     synchronized (this) {
       long now = nanoTime.getAsLong();
@@ -170,7 +162,8 @@ public final class SerfOnlyDetector implements AutoCloseable {
   }
 
   /**
-   * Queries as many nodes as fit into one node filter, starting with those whose result expires first.
+   * Queries as many nodes as fit into one node filter, starting with those whose result expires
+   * first.
    */
   private void ask(SerfClient client, String self, Map<String, Long> open, long pauseMillis)
       throws InterruptedException {
@@ -185,7 +178,8 @@ public final class SerfOnlyDetector implements AutoCloseable {
     }
     Set<String> answered = new HashSet<>();
     Set<String> silent = new HashSet<>(names);
-    // The first release responds only to the first query; a node that stores no configuration, only to the second.
+    // The first release responds only to the first query; a node that stores no configuration, only
+    // to the second.
     for (QueryRequest.Builder question :
         List.of(Queries.Config.STATUS.request(""), Queries.DRAIN_ACK.request(use))) {
       List<String> asked = names.stream().filter(name -> !answered.contains(name)).toList();

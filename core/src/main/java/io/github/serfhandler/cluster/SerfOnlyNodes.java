@@ -19,18 +19,27 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Finds the alive nodes that run Serf without serf-handler, so that queries need not wait for them. Stateless.
- * <p>One missing response is not sufficient evidence, and neither is a missing tag: older releases and nodes without services have no {@link Node#RECORD} tag. A node is Serf-only if it has never responded and {@link SerfOnlyDetector} has recently seen it ignore queries that Serf acknowledged. Any other node may run serf-handler and gets the full query timeout.
- * <p>A command reads this information from the local state file; see {@link KnownNodes}. Without that file, it queries one daemon.
+ * Finds the alive nodes that run Serf without serf-handler, so that queries need not wait for them.
+ * Stateless.
+ *
+ * <p>One missing response is not sufficient evidence, and neither is a missing tag: older releases
+ * and nodes without services have no {@link Node#RECORD} tag. A node is Serf-only if it has never
+ * responded and {@link SerfOnlyDetector} has recently seen it ignore queries that Serf
+ * acknowledged. Any other node may run serf-handler and gets the full query timeout.
+ *
+ * <p>A command reads this information from the local state file; see {@link KnownNodes}. Without
+ * that file, it queries one daemon.
  */
 public final class SerfOnlyNodes {
   /**
-   * The name of the query, which has no payload. The response is a JSON array of the nodes that lack the record tag but may run serf-handler.
+   * The name of the query, which has no payload. The response is a JSON array of the nodes that
+   * lack the record tag but may run serf-handler.
    */
   public static final String QUERY = "node_handlers";
 
   /**
-   * Up to this many members, Serf's query timeout is only 3 s, so an extra query would save little time.
+   * Up to this many members, Serf's query timeout is only 3 s, so an extra query would save little
+   * time.
    */
   private static final int SMALL_CLUSTER = 9;
 
@@ -45,8 +54,10 @@ public final class SerfOnlyNodes {
 
   /**
    * Returns the names of the Serf-only nodes.
+   *
    * @param self the name of this node
-   * @param saved the state that the local daemon has saved; {@link KnownNodes#NONE} if there is none
+   * @param saved the state that the local daemon has saved; {@link KnownNodes#NONE} if there is
+   *     none
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static Set<String> find(
@@ -78,7 +89,8 @@ public final class SerfOnlyNodes {
   }
 
   /**
-   * Chooses the node to query. The local node responds fastest, but a node with the record tag is preferred because the tag shows that it can respond.
+   * Chooses the node to query. The local node responds fastest, but a node with the record tag is
+   * preferred because the tag shows that it can respond.
    */
   private static String informant(String self, Catalog members) {
     List<String> tagged = new ArrayList<>();
@@ -92,9 +104,7 @@ public final class SerfOnlyNodes {
         : tagged.get(ThreadLocalRandom.current().nextInt(tagged.size()));
   }
 
-  /**
-   * Returns the response to {@link #QUERY}; empty if it would exceed the size limit.
-   */
+  /** Returns the response to {@link #QUERY}; empty if it would exceed the size limit. */
   public static byte[] answer(Catalog members, KnownNodes known, long now) {
     Set<String> names = withoutTag(members);
     names.removeAll(of(members, known, now));
@@ -104,6 +114,7 @@ public final class SerfOnlyNodes {
 
   /**
    * Returns the names of the Serf-only nodes according to a daemon's known nodes.
+   *
    * @param now the current time in epoch milliseconds
    */
   public static Set<String> of(Catalog members, KnownNodes known, long now) {

@@ -1,6 +1,4 @@
-/**
- * Tracks the other nodes of the cluster and sends Serf queries to them.
- */
+/** Tracks the other nodes of the cluster and sends Serf queries to them. */
 @NullMarked
 package io.github.serfhandler.cluster;
 

@@ -3,7 +3,9 @@ package io.github.serfhandler.config;
 import java.util.Optional;
 
 /**
- * Announces a version whose content is too long for gossip. Nodes fetch the content from the holder and check its hash. Immutable.
+ * Announces a version whose content is too long for gossip. Nodes fetch the content from the holder
+ * and check its hash. Immutable.
+ *
  * @param key the key
  * @param version the version; never a deletion
  * @param size the length of the content in canonical form, in bytes

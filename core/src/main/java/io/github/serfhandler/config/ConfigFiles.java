@@ -32,9 +32,27 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The on-disk layout of the configuration store. Each key has these files below the configuration directory: <ul> <li>{@code PRODUCT/KEY.json}: the value, for users and programs; <li>{@code .serf-handler/config/PRODUCT/KEY.record}: the history file; see {@link KeyHistoryFile}; <li>{@code KEY.edited} next to the history file: a copy of an edited file that an update replaced; <li>{@code KEY.turn} next to the history file: a staged version; see {@link StagingFile}; <li>{@code KEY.offer} next to the history file: the content of a large version, which becomes {@code KEY.json} if the version is staged on this node or published; <li>{@code KEY.record.broken} next to the history file: a history file that could not be read. Another release may be able to read it; see {@link #readSetAside}. </ul>
+ * The on-disk layout of the configuration store. Each key has these files below the configuration
+ * directory:
+ *
+ * <ul>
+ *   <li>{@code PRODUCT/KEY.json}: the value, for users and programs;
+ *   <li>{@code .serf-handler/config/PRODUCT/KEY.record}: the history file; see {@link
+ *       KeyHistoryFile};
+ *   <li>{@code KEY.edited} next to the history file: a copy of an edited file that an update
+ *       replaced;
+ *   <li>{@code KEY.turn} next to the history file: a staged version; see {@link StagingFile};
+ *   <li>{@code KEY.offer} next to the history file: the content of a large version, which becomes
+ *       {@code KEY.json} if the version is staged on this node or published;
+ *   <li>{@code KEY.record.broken} next to the history file: a history file that could not be read.
+ *       Another release may be able to read it; see {@link #readSetAside}.
+ * </ul>
+ *
  * <p>A key that was deleted long ago has only a line in the {@link TombstoneArchive}.
- * <p>Each method that writes is one atomic step, and tests kill the process between any two steps. Files are written by the thread that holds the {@link ConfigLock}, or by several threads on its behalf.
+ *
+ * <p>Each method that writes is one atomic step, and tests kill the process between any two steps.
+ * Files are written by the thread that holds the {@link ConfigLock}, or by several threads on its
+ * behalf.
  */
 class ConfigFiles {
   private static final int THREADS = 4;
@@ -54,7 +72,8 @@ class ConfigFiles {
   private final TombstoneArchive archive;
 
   /**
-   * The prevailing file mode by product, cached until the next {@link #sync} because reading the directory for each file would be slow.
+   * The prevailing file mode by product, cached until the next {@link #sync} because reading the
+   * directory for each file would be slow.
    */
   private final Map<String, Integer> usualModes = new ConcurrentHashMap<>();
 
@@ -62,7 +81,9 @@ class ConfigFiles {
 
   /**
    * Creates an accessor for the files in a configuration directory.
-   * @param mode the permission bits of a new {@code PRODUCT/KEY.json}; empty to use those of most files of its product
+   *
+   * @param mode the permission bits of a new {@code PRODUCT/KEY.json}; empty to use those of most
+   *     files of its product
    */
   ConfigFiles(Path confDir, FileStore store, OptionalInt mode) {
     this.confDir = confDir;
@@ -99,9 +120,7 @@ class ConfigFiles {
     return beside(key, STAGED);
   }
 
-  /**
-   * Returns the paths of a key's history file and value file.
-   */
+  /** Returns the paths of a key's history file and value file. */
   List<Path> of(Key key) {
     return List.of(record(key), file(key));
   }
@@ -110,9 +129,7 @@ class ConfigFiles {
     return records.resolve(key.product()).resolve(key.name() + ending);
   }
 
-  /**
-   * Returns a file's path relative to the configuration directory, for messages.
-   */
+  /** Returns a file's path relative to the configuration directory, for messages. */
   String name(Path file) {
     return confDir.relativize(file).toString();
   }
@@ -135,9 +152,7 @@ class ConfigFiles {
     rejectLink(records.resolve(product));
   }
 
-  /**
-   * Checks a key's files before they are written, like {@link #checkProduct}.
-   */
+  /** Checks a key's files before they are written, like {@link #checkProduct}. */
   void check(Key key) {
     checkProduct(key.product());
     rejectLink(file(key));
@@ -152,9 +167,7 @@ class ConfigFiles {
     }
   }
 
-  /**
-   * Returns the products that have a value file or a history file.
-   */
+  /** Returns the products that have a value file or a history file. */
   SortedSet<String> products() {
     SortedSet<String> products = new TreeSet<>();
     for (String name : names(confDir, "")) {
@@ -170,32 +183,27 @@ class ConfigFiles {
     return products;
   }
 
-  /**
-   * Returns the names of a product's keys that have a history file or a value file.
-   */
+  /** Returns the names of a product's keys that have a history file or a value file. */
   SortedSet<String> names(String product) {
     SortedSet<String> names = namesOfRecords(product);
     names.addAll(namesOfFiles(product));
     return names;
   }
 
-  /**
-   * Returns the names of a product's keys that have a value file.
-   */
+  /** Returns the names of a product's keys that have a value file. */
   SortedSet<String> namesOfFiles(String product) {
     return names(confDir.resolve(product), FILE);
   }
 
   /**
-   * Returns the names of a product's keys that have a history file, including one that was set aside.
+   * Returns the names of a product's keys that have a history file, including one that was set
+   * aside.
    */
   SortedSet<String> namesOfRecords(String product) {
     return names(records.resolve(product), RECORD);
   }
 
-  /**
-   * Returns the directories whose entries change when a key of the product is added or removed.
-   */
+  /** Returns the directories whose entries change when a key of the product is added or removed. */
   List<Path> directories(String product) {
     return List.of(records.resolve(product), confDir.resolve(product));
   }
@@ -209,14 +217,16 @@ class ConfigFiles {
   }
 
   /**
-   * Returns the legal names of the files in a directory that have the given suffix, without the suffix.
+   * Returns the legal names of the files in a directory that have the given suffix, without the
+   * suffix.
    */
   private SortedSet<String> names(Path directory, String ending) {
     return names(directory, ending, Integer.MAX_VALUE);
   }
 
   /**
-   * Returns up to {@code max} legal names of files with the given suffix. If there are more, the choice is arbitrary.
+   * Returns up to {@code max} legal names of files with the given suffix. If there are more, the
+   * choice is arbitrary.
    */
   private SortedSet<String> names(Path directory, String ending, int max) {
     SortedSet<String> names = new TreeSet<>();
@@ -256,7 +266,8 @@ class ConfigFiles {
   }
 
   /**
-   * Returns a key's staged or rolled-back version; empty if that version or a newer one has been published.
+   * Returns a key's staged or rolled-back version; empty if that version or a newer one has been
+   * published.
    */
   Optional<StagingFile> readStaged(Key key, Optional<KeyHistoryFile> record) {
     return StagingFile.read(store, lent(key))
@@ -266,9 +277,7 @@ class ConfigFiles {
                     || record.get().newest().version().number() < file.staged().version().number());
   }
 
-  /**
-   * Returns the keys that have a staged or rolled-back version.
-   */
+  /** Returns the keys that have a staged or rolled-back version. */
   List<Key> stagedKeys() {
     return keysWith(STAGED);
   }
@@ -307,9 +316,7 @@ class ConfigFiles {
     boolean unused = batch.remove(lent(key));
   }
 
-  /**
-   * Records that a message from the publisher of a staged version has just arrived.
-   */
+  /** Records that a message from the publisher of a staged version has just arrived. */
   void touchStaged(Key key, long millis) {
     try {
       Files.setLastModifiedTime(lent(key), FileTime.fromMillis(millis));
@@ -318,9 +325,7 @@ class ConfigFiles {
     }
   }
 
-  /**
-   * Returns the time of the last {@link #touchStaged}, in epoch milliseconds.
-   */
+  /** Returns the time of the last {@link #touchStaged}, in epoch milliseconds. */
   long stagedMillis(Key key) {
     return FileFingerprint.of(lent(key)).timeNanos() / 1_000_000;
   }
@@ -329,9 +334,7 @@ class ConfigFiles {
     return archive;
   }
 
-  /**
-   * Returns the tombstones of the deleted keys that still have a history file.
-   */
+  /** Returns the tombstones of the deleted keys that still have a history file. */
   List<Deletion> deletions() {
     List<Deletion> deletions = new ArrayList<>();
     for (String product : names(records, "")) {
@@ -345,9 +348,7 @@ class ConfigFiles {
     return deletions;
   }
 
-  /**
-   * Returns a key's tombstone; empty if the key is not deleted or has no history file.
-   */
+  /** Returns a key's tombstone; empty if the key is not deleted or has no history file. */
   Optional<Deletion> deletion(Key key) {
     try {
       return readRecord(key)
@@ -359,27 +360,21 @@ class ConfigFiles {
     }
   }
 
-  /**
-   * Moves tombstones from their history files to the archive.
-   */
+  /** Moves tombstones from their history files to the archive. */
   void archive(List<Deletion> deletions) {
     archive.add(deletions);
     deletions.forEach(deletion -> removeRecord(deletion.key()));
     sync();
   }
 
-  /**
-   * Saves this node's key limit for other processes.
-   */
+  /** Saves this node's key limit for other processes. */
   void writeMaxKeys(int max) {
     var unused =
         batch.writePrivate(maxKeys, ByteBuffer.wrap(Integer.toString(max).getBytes(UTF_8)));
     sync();
   }
 
-  /**
-   * Returns this node's saved key limit; empty if the node has never come close to it.
-   */
+  /** Returns this node's saved key limit; empty if the node has never come close to it. */
   OptionalInt readMaxKeys() {
     long max =
         store
@@ -398,15 +393,14 @@ class ConfigFiles {
     return THREADS;
   }
 
-  /**
-   * Throws if a key's value file cannot be written, for example because it is a directory.
-   */
+  /** Throws if a key's value file cannot be written, for example because it is a directory. */
   void prepareFile(Key key) {
     store.prepare(file(key));
   }
 
   /**
-   * Makes a backup, in the same directory, of a value file that another program wrote. Returns the path of the backup.
+   * Makes a backup, in the same directory, of a value file that another program wrote. Returns the
+   * path of the backup.
    */
   Path copyOriginal(Key key) {
     return file(key).resolveSibling(store.copyBeside(file(key)).getFileName());
@@ -417,9 +411,7 @@ class ConfigFiles {
     batch.writePrivate(edited(key), ByteBuffer.wrap(bytes));
   }
 
-  /**
-   * Renames a history file that cannot be read, and returns its new path.
-   */
+  /** Renames a history file that cannot be read, and returns its new path. */
   Path setRecordAside(Key key) {
     Path broken = beside(key, RECORD + BROKEN);
     batch.rename(record(key), broken);
@@ -427,7 +419,9 @@ class ConfigFiles {
   }
 
   /**
-   * Returns the history file that was set aside, if it is valid. Releases with version 2 signatures could not read files with version 1 signatures, and vice versa. Returns empty if the key has changed since then, that is, if its value file was removed or replaced by a newer one.
+   * Returns the history file that was set aside, if it is valid. Releases with version 2 signatures
+   * could not read files with version 1 signatures, and vice versa. Returns empty if the key has
+   * changed since then, that is, if its value file was removed or replaced by a newer one.
    */
   Optional<KeyHistoryFile> readSetAside(Key key) {
     try {
@@ -449,9 +443,7 @@ class ConfigFiles {
     }
   }
 
-  /**
-   * Restores the history file that was set aside.
-   */
+  /** Restores the history file that was set aside. */
   void restoreSetAside(Key key) {
     batch.rename(beside(key, RECORD + BROKEN), record(key));
   }
@@ -462,7 +454,9 @@ class ConfigFiles {
 
   /**
    * Writes a key's value file, or removes it if {@code bytes} is empty.
-   * @param access the mode and owner to use if the file is missing and the settings do not specify them
+   *
+   * @param access the mode and owner to use if the file is missing and the settings do not specify
+   *     them
    */
   void writeFile(Key key, byte[] bytes, String access) {
     if (bytes.length == 0) {
@@ -480,7 +474,9 @@ class ConfigFiles {
   }
 
   /**
-   * Returns the permission bits that more than half of a product's published files have, or the default if there is no majority. Programs that read those files must be able to read a new one too. The legacy format had no setting for the mode, and its files were usually world-readable.
+   * Returns the permission bits that more than half of a product's published files have, or the
+   * default if there is no majority. Programs that read those files must be able to read a new one
+   * too. The legacy format had no setting for the mode, and its files were usually world-readable.
    */
   private int usualMode(String product) {
     Map<Integer, Integer> counts = new HashMap<>();
@@ -520,9 +516,7 @@ class ConfigFiles {
     boolean unused = batch.remove(record(key));
   }
 
-  /**
-   * Makes all changes so far durable. Until then, any subset of them may survive a crash.
-   */
+  /** Makes all changes so far durable. Until then, any subset of them may survive a crash. */
   void sync() {
     batch.sync();
     usualModes.clear();

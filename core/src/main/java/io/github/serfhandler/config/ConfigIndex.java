@@ -24,19 +24,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory index of the keys in a {@link ConfigStore}, without their contents. It needs about 800 bytes per key. Thread-safe; other threads can read while one thread refreshes.
- * <p>A refresh reads only files whose inode, size or timestamp has changed, so it can run every few seconds. Like {@link ConfigStore#states}, it completes updates that a crash interrupted.
- * <p>Several components of a process {@link #share} one index. Each refreshes the products that it needs and receives all changes since its own last refresh, whichever component found them.
+ * An in-memory index of the keys in a {@link ConfigStore}, without their contents. It needs about
+ * 800 bytes per key. Thread-safe; other threads can read while one thread refreshes.
+ *
+ * <p>A refresh reads only files whose inode, size or timestamp has changed, so it can run every few
+ * seconds. Like {@link ConfigStore#states}, it completes updates that a crash interrupted.
+ *
+ * <p>Several components of a process {@link #share} one index. Each refreshes the products that it
+ * needs and receives all changes since its own last refresh, whichever component found them.
  */
 public final class ConfigIndex implements AutoCloseable {
   /**
-   * How long a component that has called {@link #follow} relies on another component's scan before it scans the directories itself.
+   * How long a component that has called {@link #follow} relies on another component's scan before
+   * it scans the directories itself.
    */
   private static final long FOLLOW_MILLIS = 10_000;
 
-  /**
-   * If an unchanged directory has more files than this, each refresh checks only some of them.
-   */
+  /** If an unchanged directory has more files than this, each refresh checks only some of them. */
   private static final int LARGE = 2000;
 
   private static final int FILES_PER_ROUND = 1000;
@@ -46,9 +50,7 @@ public final class ConfigIndex implements AutoCloseable {
   /** The products of the last refresh. */
   private volatile Set<String> wanted = Set.of();
 
-  /**
-   * The changes that this component has not yet returned from a refresh.
-   */
+  /** The changes that this component has not yet returned from a refresh. */
   private final Map<Key, Change> unseen = new LinkedHashMap<>();
 
   /** See {@link Refreshed#rewritten}. */
@@ -67,22 +69,19 @@ public final class ConfigIndex implements AutoCloseable {
     data.handles.add(this);
   }
 
-  /**
-   * Returns the underlying store, from which contents can be read.
-   */
+  /** Returns the underlying store, from which contents can be read. */
   public ConfigStore store() {
     return data.store;
   }
 
-  /**
-   * Returns a handle on this index for another component of the process, which must close it.
-   */
+  /** Returns a handle on this index for another component of the process, which must close it. */
   public ConfigIndex share() {
     return new ConfigIndex(data);
   }
 
   /**
    * Makes this component rely on the directory scans of other components, as long as there are any.
+   *
    * @param onChange called when another component has found a change; must not block
    */
   public void follow(Runnable onChange) {
@@ -90,7 +89,8 @@ public final class ConfigIndex implements AutoCloseable {
   }
 
   /**
-   * The state that all components share. Also the lock for everything that is not thread-safe by itself.
+   * The state that all components share. Also the lock for everything that is not thread-safe by
+   * itself.
    */
   private static final class Data {
     final ConfigStore store;
@@ -103,9 +103,7 @@ public final class ConfigIndex implements AutoCloseable {
       this.clock = clock;
     }
 
-    /**
-     * Drops the products that no component needs.
-     */
+    /** Drops the products that no component needs. */
     void forgetUnwanted() {
       products.keySet().removeIf(product -> handles.stream().noneMatch(u -> u.wants(product)));
     }
@@ -113,7 +111,9 @@ public final class ConfigIndex implements AutoCloseable {
 
   /**
    * The fingerprints of a key's files at the time they were read.
-   * @param settled the fingerprints of the history file and the value file before the read; null if the files may have changed since
+   *
+   * @param settled the fingerprints of the history file and the value file before the read; null if
+   *     the files may have changed since
    * @param content the fingerprint of the value file, ignoring changes of mode or owner
    */
   private record Reading(@Nullable List<FileFingerprint> settled, FileFingerprint content) {}
@@ -121,18 +121,14 @@ public final class ConfigIndex implements AutoCloseable {
   private static final class Product {
     final ConcurrentSkipListMap<String, KeyState> keys = new ConcurrentSkipListMap<>();
 
-    /**
-     * The file fingerprints by key name.
-     */
+    /** The file fingerprints by key name. */
     final Map<String, Reading> readings = new HashMap<>();
 
     List<FileFingerprint> directories = List.of();
     int round;
     volatile String problem = "";
 
-    /**
-     * The component that last scanned the directories; {@code readAt} is the time of that scan.
-     */
+    /** The component that last scanned the directories; {@code readAt} is the time of that scan. */
     @Nullable ConfigIndex reader;
 
     long readAt;
@@ -148,9 +144,12 @@ public final class ConfigIndex implements AutoCloseable {
 
   /**
    * The result of a refresh. Immutable.
+   *
    * @param changes the changes, in the order in which they were found
-   * @param rewritten the unchanged keys whose file was rewritten, other than through {@link #refresh(Key)}. Programs may have read a different content from the file in between
-   * @param problems one line for each product that could not be read; its keys keep their previous state
+   * @param rewritten the unchanged keys whose file was rewritten, other than through {@link
+   *     #refresh(Key)}. Programs may have read a different content from the file in between
+   * @param problems one line for each product that could not be read; its keys keep their previous
+   *     state
    */
   public record Refreshed(List<Change> changes, Set<Key> rewritten, List<String> problems) {}
 
@@ -213,9 +212,7 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
-  /**
-   * Passes a change to all components that need its product.
-   */
+  /** Passes a change to all components that need its product. */
   private void publish(Change change) {
     for (ConfigIndex user : data.handles) {
       if (user.wants(change.key().product())) {
@@ -228,9 +225,7 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
-  /**
-   * Queues a change, merging it with an earlier one that this component has not yet seen.
-   */
+  /** Queues a change, merging it with an earlier one that this component has not yet seen. */
   private void add(Change change) {
     Change earlier = unseen.remove(change.key());
     Optional<KeyState> before = earlier == null ? change.before() : earlier.before();
@@ -241,9 +236,7 @@ public final class ConfigIndex implements AutoCloseable {
     }
   }
 
-  /**
-   * Releases this handle on the shared index.
-   */
+  /** Releases this handle on the shared index. */
   @Override
   public void close() {
     synchronized (data) {
@@ -278,7 +271,8 @@ public final class ConfigIndex implements AutoCloseable {
         continue; // Only an in-place edit can have changed this file, and a later round checks it.
       }
       Key key = new Key(product, name);
-      // Users may edit a value file in place, but history files are always replaced, which changes their directory.
+      // Users may edit a value file in place, but history files are always replaced, which changes
+      // their directory.
       if (read == null
           || !fingerprint(files.file(key)).equals(read.get(1))
           || (recordsChanged && !fingerprint(files.record(key)).equals(read.get(0)))) {
@@ -296,9 +290,7 @@ public final class ConfigIndex implements AutoCloseable {
     known.directories = isSettled(directories, now) ? directories : List.of();
   }
 
-  /**
-   * Removes the keys of a product that are not in {@code names}.
-   */
+  /** Removes the keys of a product that are not in {@code names}. */
   private static void retain(
       String product, Product known, Set<String> names, List<Change> changes) {
     for (String name : known.keys.keySet()) {

@@ -15,14 +15,16 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock that guards changes to the files in a configuration directory. Only one thread of one process holds it at a time, and it is released when the process exits. Thread-safe.
+ * The lock that guards changes to the files in a configuration directory. Only one thread of one
+ * process holds it at a time, and it is released when the process exits. Thread-safe.
  */
 final class ConfigLock {
   /** Default timeout. Long enough for another process that stores many keys on a slow disk. */
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
-   * One in-process lock for all directories, because closing any channel of a file releases the process's lock on that file.
+   * One in-process lock for all directories, because closing any channel of a file releases the
+   * process's lock on that file.
    */
   private static final ReentrantLock PROCESS = new ReentrantLock(true);
 

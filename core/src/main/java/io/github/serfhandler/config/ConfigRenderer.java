@@ -36,20 +36,15 @@ import java.util.regex.Pattern;
 public final class ConfigRenderer implements Renderer {
   /** The format of the file. */
   public enum Format {
-    /**
-     * JSON, indented by 4 spaces.
-     */
+    /** JSON, indented by 4 spaces. */
     JSON,
-    /**
-     * YAML in block style.
-     */
+    /** YAML in block style. */
     YAML,
-    /**
-     * The format of {@code java.util.Properties}. Nested names are joined with dots.
-     */
+    /** The format of {@code java.util.Properties}. Nested names are joined with dots. */
     PROPERTIES,
     /**
-     * Environment variables for a shell, systemd or Docker. Nested names are joined with underscores.
+     * Environment variables for a shell, systemd or Docker. Nested names are joined with
+     * underscores.
      */
     ENV
   }
@@ -63,9 +58,7 @@ public final class ConfigRenderer implements Renderer {
   private final Format format;
   private final String file;
 
-  /**
-   * Creates a renderer for one key. {@code product} and {@code key} must be legal names.
-   */
+  /** Creates a renderer for one key. {@code product} and {@code key} must be legal names. */
   public ConfigRenderer(PublishedConfig config, String product, String key, Format format) {
     this(config, product, key, format, "a file");
   }
@@ -105,7 +98,8 @@ public final class ConfigRenderer implements Renderer {
   }
 
   /**
-   * The file is obsolete if the key was deleted, or if the key is gone because the node has left the product.
+   * The file is obsolete if the key was deleted, or if the key is gone because the node has left
+   * the product.
    */
   @Override
   public Optional<String> obsolete(Snapshot snapshot) {
@@ -141,12 +135,14 @@ public final class ConfigRenderer implements Renderer {
       case YAML -> yaml(content, "", out);
       case PROPERTIES -> properties(flat(content), content.order().isEmpty(), out);
       case ENV ->
-          flat(content).forEach((name, value) -> out.text(name + "=" + envValue(name, value) + "\n"));
+          flat(content)
+              .forEach((name, value) -> out.text(name + "=" + envValue(name, value) + "\n"));
     }
   }
 
   /**
    * Returns the variables that a {@code .env} file for the content would define, without quoting.
+   *
    * @throws RenderException if two values would have the same name
    */
   public static Map<String, String> variables(Key key, JsonObject content) {
@@ -198,7 +194,8 @@ public final class ConfigRenderer implements Renderer {
   }
 
   /**
-   * Formats a number so that {@code 1e5} becomes {@code 1.0e+5}, because YAML 1.1 reads the shorter forms as strings.
+   * Formats a number so that {@code 1e5} becomes {@code 1.0e+5}, because YAML 1.1 reads the shorter
+   * forms as strings.
    */
   private static String yamlNumber(JsonNumber number) {
     return number
@@ -220,9 +217,7 @@ public final class ConfigRenderer implements Renderer {
     }
   }
 
-  /**
-   * Returns all scalar values by their full names.
-   */
+  /** Returns all scalar values by their full names. */
   private Map<String, String> flat(JsonObject content) {
     Map<String, String> values = new LinkedHashMap<>();
     flatten("", content, values);
@@ -282,7 +277,9 @@ public final class ConfigRenderer implements Renderer {
   }
 
   /**
-   * Quotes a value for a {@code .env} file. Quotes are omitted where possible, because Docker treats them as part of the value. Otherwise single quotes are used, or double quotes if the value contains an apostrophe, because systemd does not concatenate {@code 'it'\''s'}.
+   * Quotes a value for a {@code .env} file. Quotes are omitted where possible, because Docker
+   * treats them as part of the value. Otherwise single quotes are used, or double quotes if the
+   * value contains an apostrophe, because systemd does not concatenate {@code 'it'\''s'}.
    */
   private String envValue(String name, String value) {
     if (PLAIN_VALUE.matcher(value).matches()) {

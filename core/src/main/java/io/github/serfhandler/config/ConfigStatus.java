@@ -15,13 +15,18 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A node's response to the query {@code config_status}, short enough for Serf. Immutable. The payload of the query is {@code PRODUCT/KEY}, {@code PRODUCT}, or empty for all products.
+ * A node's response to the query {@code config_status}, short enough for Serf. Immutable. The
+ * payload of the query is {@code PRODUCT/KEY}, {@code PRODUCT}, or empty for all products.
+ *
  * @param products the status of each product, if the query was about one or all products
  * @param more whether further products did not fit into the response
- * @param key the status of the key, if the query was about a key that the node knows; the key may be deleted
+ * @param key the status of the key, if the query was about a key that the node knows; the key may
+ *     be deleted
  * @param fleet the {@link FleetIdentity} for signatures; empty if the node accepts any
- * @param isRolling whether the node requires rolling updates for the key; also set if the node does not know the key
- * @param isEarlier whether the node runs a release that supports neither {@link Authorship} nor {@link Preview}; only set in a response about a key
+ * @param isRolling whether the node requires rolling updates for the key; also set if the node does
+ *     not know the key
+ * @param isEarlier whether the node runs a release that supports neither {@link Authorship} nor
+ *     {@link Preview}; only set in a response about a key
  */
 public record ConfigStatus(
     List<ProductStatus> products,
@@ -31,29 +36,24 @@ public record ConfigStatus(
     boolean isRolling,
     boolean isEarlier) {
   /**
-   * The drift value that means that the node knows of the key but could not fetch any version of it yet.
+   * The drift value that means that the node knows of the key but could not fetch any version of it
+   * yet.
    */
   static final String MISSING = "missing";
 
   private static final int MAX_PRODUCTS_BYTES = 850;
 
-  /**
-   * Maximum length of a reason, which must fit into the response.
-   */
+  /** Maximum length of a reason, which must fit into the response. */
   private static final int MAX_REASON = 160;
 
-  /**
-   * A reason is omitted rather than shortened below this length.
-   */
+  /** A reason is omitted rather than shortened below this length. */
   private static final int MIN_REASON = 40;
 
   public ConfigStatus {
     products = List.copyOf(products);
   }
 
-  /**
-   * Creates the status of a node that runs the current release.
-   */
+  /** Creates the status of a node that runs the current release. */
   public ConfigStatus(
       List<ProductStatus> products,
       boolean more,
@@ -65,12 +65,16 @@ public record ConfigStatus(
 
   /**
    * The status of a product on one node. Immutable.
+   *
    * @param keys the number of keys, excluding deleted ones
    * @param digest 16 hexadecimal digits that are equal on all nodes with the same configuration
    * @param drifted the number of files that differ from the published version
    * @param unreadable how many of those files the node has no permission to read
-   * @param versions the sum of the version numbers, including deleted keys, at most {@link Version#MAX_NUMBER}; lower on a node that is behind; -1 if the node does not report it
-   * @param reason one line with the first key whose newest version is rejected or not in effect, and the cause, such as {@code db: the reload of a.cfg failed}; empty if there is no such key
+   * @param versions the sum of the version numbers, including deleted keys, at most {@link
+   *     Version#MAX_NUMBER}; lower on a node that is behind; -1 if the node does not report it
+   * @param reason one line with the first key whose newest version is rejected or not in effect,
+   *     and the cause, such as {@code db: the reload of a.cfg failed}; empty if there is no such
+   *     key
    */
   public record ProductStatus(
       String product,
@@ -84,17 +88,13 @@ public record ConfigStatus(
       reason = SafeText.shorten(reason, MAX_REASON);
     }
 
-    /**
-     * Creates the status of a product whose newest versions are all in effect.
-     */
+    /** Creates the status of a product whose newest versions are all in effect. */
     public ProductStatus(
         String product, int keys, String digest, int drifted, int unreadable, long versions) {
       this(product, keys, digest, drifted, unreadable, versions, "");
     }
 
-    /**
-     * Returns the JSON array for a response. The last element is omitted if there is no reason.
-     */
+    /** Returns the JSON array for a response. The last element is omitted if there is no reason. */
     private JsonArray json(String shownReason) {
       List<JsonValue> cells =
           new ArrayList<>(
@@ -114,16 +114,22 @@ public record ConfigStatus(
 
   /**
    * The status of a key on one node. Immutable.
+   *
    * @param version the newest version; empty if the node has none or cannot read it
-   * @param drift how the file differs from that version, as a {@link Drift} in lower case; empty if it does not differ; {@code missing} if the node could not fetch any version yet
+   * @param drift how the file differs from that version, as a {@link Drift} in lower case; empty if
+   *     it does not differ; {@code missing} if the node could not fetch any version yet
    * @param rejected the number of a newer version that the node rejected
    * @param signature the signature of the version
    * @param fromStore whether the version comes from a configuration source
-   * @param time when the node stored the version, in epoch milliseconds by its own clock; 0 if unknown
-   * @param reason one line that says why the newest version was rejected or is not in effect; empty if it is in effect
-   * @param order the order of the JSON fields (see {@link Update#order}); empty if the node does not report it
+   * @param time when the node stored the version, in epoch milliseconds by its own clock; 0 if
+   *     unknown
+   * @param reason one line that says why the newest version was rejected or is not in effect; empty
+   *     if it is in effect
+   * @param order the order of the JSON fields (see {@link Update#order}); empty if the node does
+   *     not report it
    * @param takenBack the number of a newer staged version that the node recently rolled back
-   * @param previous the number of the version to which the node would roll back; empty if it keeps none
+   * @param previous the number of the version to which the node would roll back; empty if it keeps
+   *     none
    * @param isPlanned whether the reason describes an expected delay rather than a failure
    */
   public record KeyStatus(
@@ -144,9 +150,7 @@ public record ConfigStatus(
       reason = SafeText.shorten(reason, MAX_REASON);
     }
 
-    /**
-     * Creates the status of a node that does not report the remaining fields.
-     */
+    /** Creates the status of a node that does not report the remaining fields. */
     public KeyStatus(
         Optional<Version> version,
         String drift,
@@ -169,9 +173,7 @@ public record ConfigStatus(
           false);
     }
 
-    /**
-     * Returns the number of the version that is staged on the node; -1 if there is none.
-     */
+    /** Returns the number of the version that is staged on the node; -1 if there is none. */
     public long trying() {
       return drift.startsWith(TRYING) ? Version.parseNumber(drift.substring(TRYING.length())) : -1;
     }
@@ -188,31 +190,26 @@ public record ConfigStatus(
     }
   }
 
-  /**
-   * Returns the name of a drift in lower case; empty if there is no drift.
-   */
+  /** Returns the name of a drift in lower case; empty if there is no drift. */
   public static String word(Optional<Drift> drift) {
     return drift.isPresent() ? drift.get().name().toLowerCase(Locale.ROOT) : "";
   }
 
   /**
-   * Returns a copy in which the key's version has its full hash, if it matches {@code known}. Nodes that use the legacy format send only a prefix of the hash.
+   * Returns a copy in which the key's version has its full hash, if it matches {@code known}. Nodes
+   * that use the legacy format send only a prefix of the hash.
    */
   public ConfigStatus knowing(Version known) {
     return new ConfigStatus(
         products, more, key.map(status -> status.knowing(known)), fleet, isRolling, isEarlier);
   }
 
-  /**
-   * Returns the payload of the response. Products that do not fit are omitted.
-   */
+  /** Returns the payload of the response. Products that do not fit are omitted. */
   public byte[] payload() {
     return payload(ConfigStatus::json, isEarlier);
   }
 
-  /**
-   * Returns the payload of the response to a query in the legacy format.
-   */
+  /** Returns the payload of the response to a query in the legacy format. */
   byte[] legacyPayload() {
     return payload(LegacyStatusFormat::json, /* asEarlier= */ true);
   }
@@ -292,9 +289,7 @@ public record ConfigStatus(
     return object.build();
   }
 
-  /**
-   * Parses a response.
-   */
+  /** Parses a response. */
   public static ConfigStatus parse(byte[] payload) {
     try {
       JsonObject object = JsonValue.parseMessage(payload).asObject();

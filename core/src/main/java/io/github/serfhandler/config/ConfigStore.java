@@ -27,9 +27,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores this node's copy of the configuration. Thread-safe, also across processes that use the same directory: a lock ({@code .serf-handler/config.lock}) ensures that an older version never replaces a newer one. Reads need the lock only if something must be repaired.
- * <p>Each key has a history file with its versions, and a value file {@code PRODUCT/KEY.json} for users and programs; see {@link ConfigFiles}. The history file is written first. If the process crashes in between, the next access writes the value file. An edited value file is reported and is not overwritten until a newer version arrives, at which point a copy is kept. A value file without a history file counts as the version that it contains.
- * <p>Nodes that have received the same updates, in any order and any number of times, have the same files. The methods throw: <ul> <li>{@link StoreException} if a file or directory cannot be read or written, or the lock cannot be acquired within 30 s; a retry is safe; <li>{@link RejectedException} if the path to a key's files contains a symbolic link; <li>{@link InterruptedException} if the thread is interrupted while it waits for the lock. </ul>
+ * Stores this node's copy of the configuration. Thread-safe, also across processes that use the
+ * same directory: a lock ({@code .serf-handler/config.lock}) ensures that an older version never
+ * replaces a newer one. Reads need the lock only if something must be repaired.
+ *
+ * <p>Each key has a history file with its versions, and a value file {@code PRODUCT/KEY.json} for
+ * users and programs; see {@link ConfigFiles}. The history file is written first. If the process
+ * crashes in between, the next access writes the value file. An edited value file is reported and
+ * is not overwritten until a newer version arrives, at which point a copy is kept. A value file
+ * without a history file counts as the version that it contains.
+ *
+ * <p>Nodes that have received the same updates, in any order and any number of times, have the same
+ * files. The methods throw:
+ *
+ * <ul>
+ *   <li>{@link StoreException} if a file or directory cannot be read or written, or the lock cannot
+ *       be acquired within 30 s; a retry is safe;
+ *   <li>{@link RejectedException} if the path to a key's files contains a symbolic link;
+ *   <li>{@link InterruptedException} if the thread is interrupted while it waits for the lock.
+ * </ul>
  */
 public final class ConfigStore {
   /** Default number of older versions that are kept for each key. */
@@ -44,64 +60,49 @@ public final class ConfigStore {
   private static final Optional<Drift> BEHIND = Optional.of(Drift.BEHIND);
 
   /**
-   * How long an automatic rollback is remembered, since an operator may still try to abort that rolling update.
+   * How long an automatic rollback is remembered, since an operator may still try to abort that
+   * rolling update.
    */
   private static final long ROLLED_BACK_MILLIS = Duration.ofMinutes(10).toMillis();
 
-  /**
-   * How a key's value file differs from its history file.
-   */
+  /** How a key's value file differs from its history file. */
   public enum Drift {
-    /**
-     * The file contains a different value because it was edited.
-     */
+    /** The file contains a different value because it was edited. */
     EDITED,
-    /**
-     * The file does not contain a valid value, or is not a regular file.
-     */
+    /** The file does not contain a valid value, or is not a regular file. */
     BROKEN,
-    /**
-     * The file has no history file because no update has arrived yet.
-     */
+    /** The file has no history file because no update has arrived yet. */
     UNMANAGED,
-    /**
-     * The file is out of date because it could not be written.
-     */
+    /** The file is out of date because it could not be written. */
     BEHIND,
-    /**
-     * The current user has no permission to read the file or its history file.
-     */
+    /** The current user has no permission to read the file or its history file. */
     UNREADABLE,
-    /**
-     * The file contains a staged version that is not published yet; see {@link #lend}.
-     */
+    /** The file contains a staged version that is not published yet; see {@link #lend}. */
     TRYING
   }
 
   /**
    * The state of a key on this node. Immutable.
+   *
    * @param newest the newest version; empty if there is no history file
    * @param drift how the value file differs from that version; empty if it does not differ
    * @param lent the staged version that the value file contains; empty if there is none
    */
   public record KeyState(Optional<Entry> newest, Optional<Drift> drift, Optional<Version> lent) {
-    /**
-     * Creates the state of a key without a staged version.
-     */
+    /** Creates the state of a key without a staged version. */
     public KeyState(Optional<Entry> newest, Optional<Drift> drift) {
       this(newest, drift, Optional.empty());
     }
 
     /**
-     * Returns the version in effect on this node: the staged version, or else the newest one; empty if there is neither.
+     * Returns the version in effect on this node: the staged version, or else the newest one; empty
+     * if there is neither.
      */
     public Optional<Version> shown() {
       return lent.isPresent() ? lent : version();
     }
 
-    /**
-     * Returns the newest published version; empty if there is no history file.
-     */
+    /** Returns the newest published version; empty if there is no history file. */
     public Optional<Version> version() {
       return newest.isPresent() ? Optional.of(newest.get().version()) : Optional.empty();
     }
@@ -109,12 +110,14 @@ public final class ConfigStore {
 
   /**
    * A snapshot of a key's history file and value file. Immutable.
+   *
    * @param record the history file; empty if no update has arrived yet
    * @param lent a staged or rolled-back version
    */
   record StoredKey(Optional<KeyHistoryFile> record, VisibleFile file, Optional<StagingFile> lent) {
     /**
-     * Returns the version that an update must exceed; null if neither the history file nor the value file provides one.
+     * Returns the version that an update must exceed; null if neither the history file nor the
+     * value file provides one.
      */
     @Nullable Version version() {
       if (record.isPresent()) {
@@ -137,9 +140,7 @@ public final class ConfigStore {
           drift == Drift.TRYING ? lent.map(file -> file.staged().version()) : Optional.empty());
     }
 
-    /**
-     * Returns whether the value file should contain a staged version.
-     */
+    /** Returns whether the value file should contain a staged version. */
     boolean isStaged() {
       return lent.isPresent() && !lent.get().staged().isReturned();
     }
@@ -177,7 +178,8 @@ public final class ConfigStore {
     }
 
     /**
-     * Returns the drift caused by a different order of the JSON fields. If the history file has sorted fields, the order is unknown, because an earlier release may have written it.
+     * Returns the drift caused by a different order of the JSON fields. If the history file has
+     * sorted fields, the order is unknown, because an earlier release may have written it.
      */
     private @Nullable Drift orderDrift() {
       String published = record.orElseThrow().newest().order();
@@ -188,7 +190,8 @@ public final class ConfigStore {
     }
 
     /**
-     * Returns whether an update replaces the stored version. A value file without a history file adopts the update's field order, as on the other nodes.
+     * Returns whether an update replaces the stored version. A value file without a history file
+     * adopts the update's field order, as on the other nodes.
      */
     boolean isReplacedBy(Update update, Version version) {
       return record.isPresent()
@@ -199,17 +202,13 @@ public final class ConfigStore {
                   && !update.order().equals(file.order()));
     }
 
-    /**
-     * Returns whether the value file contains a published version or is missing.
-     */
+    /** Returns whether the value file contains a published version or is missing. */
     private boolean isPublished(@Nullable Version version) {
       return !file.isPresent()
           || (version != null && record.isPresent() && record.get().indexOf(version) >= 0);
     }
 
-    /**
-     * Returns whether the value file was edited since its last update.
-     */
+    /** Returns whether the value file was edited since its last update. */
     boolean isEdited() {
       Drift drift = drift();
       return drift == Drift.EDITED || drift == Drift.BROKEN;
@@ -227,14 +226,10 @@ public final class ConfigStore {
   /** Problems that are already reported. */
   private final Map<Key, String> reported = new ConcurrentHashMap<>();
 
-  /**
-   * Whether the restoration of set-aside history files has been reported. Guarded by the lock.
-   */
+  /** Whether the restoration of set-aside history files has been reported. Guarded by the lock. */
   private boolean reportedRestoredHistory;
 
-  /**
-   * Creates a store in which a new file gets the mode of the other files of its product.
-   */
+  /** Creates a store in which a new file gets the mode of the other files of its product. */
   public ConfigStore(
       Path confDir, FileStore store, Clock clock, int history, Consumer<String> notices) {
     this(confDir, store, clock, history, OptionalInt.empty(), notices);
@@ -242,9 +237,13 @@ public final class ConfigStore {
 
   /**
    * Creates a store. Directories are created on demand.
-   * @param history the number of older versions to keep for each key, 0 to {@link #MAX_HISTORY}; 0 is treated as 1, because a stale file left by a crash is recognized by its version
-   * @param mode the permission bits of new files; empty to use those of most files of the product, or {@link #DEFAULT_MODE} if there are none
-   * @param notices receives one-line messages for the user, which contain no configuration values; called on the thread that calls the store
+   *
+   * @param history the number of older versions to keep for each key, 0 to {@link #MAX_HISTORY}; 0
+   *     is treated as 1, because a stale file left by a crash is recognized by its version
+   * @param mode the permission bits of new files; empty to use those of most files of the product,
+   *     or {@link #DEFAULT_MODE} if there are none
+   * @param notices receives one-line messages for the user, which contain no configuration values;
+   *     called on the thread that calls the store
    */
   public ConfigStore(
       Path confDir,
@@ -293,6 +292,7 @@ public final class ConfigStore {
 
   /**
    * Stores an update if it is newer than the stored version, and writes or removes the value file.
+   *
    * @param origin how the update arrived, for the history; truncated to 128 characters
    * @throws RejectedException also if the file would be too long or there are too many keys
    */
@@ -330,7 +330,10 @@ public final class ConfigStore {
   }
 
   /**
-   * Stages a version: writes it to the key's value file before it is published. The history file is unchanged, and the version is not replicated to other nodes. The next newer published version replaces it.
+   * Stages a version: writes it to the key's value file before it is published. The history file is
+   * unchanged, and the version is not replicated to other nodes. The next newer published version
+   * replaces it.
+   *
    * @param lent the publisher and this node's batch
    * @throws RejectedException also if a newer version has been published in the meantime
    */
@@ -345,6 +348,7 @@ public final class ConfigStore {
 
   /**
    * Rolls a key's value file back from the staged version to the published version.
+   *
    * @return false if no version was staged
    */
   public boolean giveBack(Key key, String fault) throws InterruptedException {
@@ -361,7 +365,8 @@ public final class ConfigStore {
   }
 
   /**
-   * Stores an unpublished version that is too long for a message, so that {@link #content} can return it to this node and to nodes that fetch it. No file that programs read is changed.
+   * Stores an unpublished version that is too long for a message, so that {@link #content} can
+   * return it to this node and to nodes that fetch it. No file that programs read is changed.
    */
   public void offer(Update update) throws InterruptedException {
     lock.acquire();
@@ -374,9 +379,7 @@ public final class ConfigStore {
     }
   }
 
-  /**
-   * Removes the version that {@link #offer} stored for a key.
-   */
+  /** Removes the version that {@link #offer} stored for a key. */
   public void withdraw(Key key) throws InterruptedException {
     lock.acquire();
     try {
@@ -393,7 +396,8 @@ public final class ConfigStore {
   }
 
   /**
-   * Returns the staged versions, and the rolled-back versions that have not been superseded, by key. Also writes any staged version that a crash kept from reaching its value file.
+   * Returns the staged versions, and the rolled-back versions that have not been superseded, by
+   * key. Also writes any staged version that a crash kept from reaching its value file.
    */
   public Map<Key, LentVersion> lent() throws InterruptedException {
     Map<Key, LentVersion> found = new TreeMap<>();
@@ -409,9 +413,7 @@ public final class ConfigStore {
     return found;
   }
 
-  /**
-   * Returns a key's staged version, or its rolled-back version if that has not been superseded.
-   */
+  /** Returns a key's staged version, or its rolled-back version if that has not been superseded. */
   public Optional<LentVersion> lent(Key key) {
     try {
       return files.readStaged(key, files.readRecord(key)).map(StagingFile::staged);
@@ -420,9 +422,7 @@ public final class ConfigStore {
     }
   }
 
-  /**
-   * Returns the version that was rolled back in the last ten minutes; empty if there is none.
-   */
+  /** Returns the version that was rolled back in the last ten minutes; empty if there is none. */
   Optional<LentVersion> recentlyRolledBack(Key key) {
     return lent(key)
         .filter(LentVersion::isReturned)
@@ -430,22 +430,19 @@ public final class ConfigStore {
   }
 
   /**
-   * Records, for a later process, that a message from the publisher of a staged version has just arrived.
+   * Records, for a later process, that a message from the publisher of a staged version has just
+   * arrived.
    */
   public void heardOfLent(Key key) {
     files.touchStaged(key, clock.millis());
   }
 
-  /**
-   * Returns when {@link #heardOfLent} was last called, in epoch milliseconds.
-   */
+  /** Returns when {@link #heardOfLent} was last called, in epoch milliseconds. */
   public long lentHeardMillis(Key key) {
     return files.stagedMillis(key);
   }
 
-  /**
-   * Returns the versions of a key, newest first; empty if there is no history file.
-   */
+  /** Returns the versions of a key, newest first; empty if there is no history file. */
   public List<Entry> history(Key key) throws InterruptedException {
     files.checkProduct(key.product());
     try {
@@ -463,9 +460,7 @@ public final class ConfigStore {
     }
   }
 
-  /**
-   * Returns the newest earlier version that has a different content. Deletions are skipped.
-   */
+  /** Returns the newest earlier version that has a different content. Deletions are skipped. */
   public Optional<Version> previous(Key key) throws InterruptedException {
     List<Version> versions = history(key).stream().map(Entry::version).toList();
     return versions.stream()
@@ -473,24 +468,18 @@ public final class ConfigStore {
         .findFirst();
   }
 
-  /**
-   * Returns a key's value file, which may have been edited.
-   */
+  /** Returns a key's value file, which may have been edited. */
   public VisibleFile file(Key key) {
     files.checkProduct(key.product());
     return files.readFile(key);
   }
 
-  /**
-   * Returns whether a key has a history file, even an unreadable one.
-   */
+  /** Returns whether a key has a history file, even an unreadable one. */
   public boolean hasRecord(Key key) {
     return !Files.notExists(files.record(key));
   }
 
-  /**
-   * Returns when the newest version of a key was stored, in epoch milliseconds.
-   */
+  /** Returns when the newest version of a key was stored, in epoch milliseconds. */
   long storedMillis(Key key) {
     return FileFingerprint.of(files.record(key)).timeNanos() / 1_000_000;
   }
@@ -536,15 +525,14 @@ public final class ConfigStore {
   }
 
   /**
-   * Returns the version that an update must exceed: that of the history file, or else that of the value file. Empty if there is neither.
+   * Returns the version that an update must exceed: that of the history file, or else that of the
+   * value file. Empty if there is neither.
    */
   public Optional<Version> newest(Key key) throws InterruptedException {
     return entry(key).map(Entry::version);
   }
 
-  /**
-   * Returns the history entry of the {@link #newest} version.
-   */
+  /** Returns the history entry of the {@link #newest} version. */
   public Optional<Entry> entry(Key key) throws InterruptedException {
     List<Entry> entries = history(key);
     return entries.isEmpty()
@@ -553,22 +541,19 @@ public final class ConfigStore {
         : Optional.of(entries.get(0));
   }
 
-  /**
-   * Returns the products that have a history file or a value file.
-   */
+  /** Returns the products that have a history file or a value file. */
   public SortedSet<String> products() {
     return files.products();
   }
 
-  /**
-   * Returns the names of a product's keys that have a history file or a value file.
-   */
+  /** Returns the names of a product's keys that have a history file or a value file. */
   public SortedSet<String> names(String product) {
     return files.names(product);
   }
 
   /**
-   * Returns the state of all keys of a product, by name. Completes updates that a crash interrupted.
+   * Returns the state of all keys of a product, by name. Completes updates that a crash
+   * interrupted.
    */
   public SortedMap<String, KeyState> states(String product) throws InterruptedException {
     files.checkProduct(product);
@@ -582,9 +567,7 @@ public final class ConfigStore {
     return states;
   }
 
-  /**
-   * Returns the state of a key. Completes an update that a crash interrupted.
-   */
+  /** Returns the state of a key. Completes an update that a crash interrupted. */
   public KeyState state(Key key) throws InterruptedException {
     files.checkProduct(key.product());
     return readState(key);
@@ -592,6 +575,7 @@ public final class ConfigStore {
 
   /**
    * Removes a product that this node has left, including its history. Edited files are kept.
+   *
    * @return a message for each file
    */
   public List<String> forget(String product) throws InterruptedException {
@@ -599,7 +583,9 @@ public final class ConfigStore {
   }
 
   /**
-   * Removes keys to which an unsigned update gave such a high version number that hardly any later version is possible. Intended for nodes that switch to accepting only signed updates.
+   * Removes keys to which an unsigned update gave such a high version number that hardly any later
+   * version is possible. Intended for nodes that switch to accepting only signed updates.
+   *
    * @return a message for each file
    */
   public List<String> forgetBlocked() throws InterruptedException {
@@ -635,7 +621,8 @@ public final class ConfigStore {
                   .formatted(shown, reason));
           continue;
         }
-        // The order matters: a value file without a history file would be treated as another program's file.
+        // The order matters: a value file without a history file would be treated as another
+        // program's file.
         files.removeFile(key);
         files.sync();
         files.removeRecord(key);
@@ -656,7 +643,9 @@ public final class ConfigStore {
   }
 
   /**
-   * Rewrites a key's value file from its history file. If the value file was edited, a copy is kept.
+   * Rewrites a key's value file from its history file. If the value file was edited, a copy is
+   * kept.
+   *
    * @return what was done; empty if there is no history file
    */
   public Optional<UpdateResult> restore(Key key) throws InterruptedException {
@@ -688,15 +677,14 @@ public final class ConfigStore {
     return files.confDir();
   }
 
-  /**
-   * Returns the limit on the number of keys on this node.
-   */
+  /** Returns the limit on the number of keys on this node. */
   public KeyLimit limit() {
     return limit;
   }
 
   /**
    * Moves tombstones of a product to the archive, because other nodes have archived them.
+   *
    * @param names the keys; those that are not deleted are skipped
    */
   public void archive(String product, Collection<String> names) throws InterruptedException {
@@ -717,9 +705,7 @@ public final class ConfigStore {
     }
   }
 
-  /**
-   * Returns whether any tombstones have been archived, so that this node does not list them.
-   */
+  /** Returns whether any tombstones have been archived, so that this node does not list them. */
   public boolean archivesDeletions() {
     return files.archive().isUsed();
   }
@@ -728,9 +714,7 @@ public final class ConfigStore {
     return files;
   }
 
-  /**
-   * Returns the state of a key. The caller must have checked the product's directories.
-   */
+  /** Returns the state of a key. The caller must have checked the product's directories. */
   KeyState readState(Key key) throws InterruptedException {
     try {
       KeyState state = shown(key, files.readRecord(key)).state();
@@ -821,7 +805,8 @@ public final class ConfigStore {
   }
 
   /**
-   * Reads a key's value file, and looks for a staged version only if the file does not contain the published version.
+   * Reads a key's value file, and looks for a staged version only if the file does not contain the
+   * published version.
    */
   private StoredKey shown(Key key, Optional<KeyHistoryFile> record) {
     VisibleFile file = files.readFile(key);
@@ -839,6 +824,7 @@ public final class ConfigStore {
 
   /**
    * Reverts edits to a value file and keeps a copy of the edited file.
+   *
    * @param next the version that replaces the file, for the message
    * @return a message; empty if the file was not edited
    */
@@ -881,7 +867,8 @@ public final class ConfigStore {
   }
 
   /**
-   * Writes or removes the value file according to the staged version or the history file. Returns false if the content cannot be read.
+   * Writes or removes the value file according to the staged version or the history file. Returns
+   * false if the content cannot be read.
    */
   boolean writeFile(Key key, StoredKey stored) {
     Version version = stored.shown();

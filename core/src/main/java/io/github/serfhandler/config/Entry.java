@@ -4,9 +4,11 @@ import java.util.Optional;
 
 /**
  * A version of a key in this node's history, without its content. Immutable.
+ *
  * @param version the version
  * @param time when this node received it, such as {@code 2026-11-25T08:30:00Z}; only for display
- * @param origin one line that says how this node received it, such as {@code query}; only for display
+ * @param origin one line that says how this node received it, such as {@code query}; only for
+ *     display
  * @param signature the signature of the {@link Update}; empty if it is not signed
  * @param size the length of the content in canonical form, in bytes; 0 for a deletion
  * @param order the order of the JSON fields; see {@link Update#order}
@@ -20,30 +22,22 @@ public record Entry(
     int size,
     String order,
     Authorship authorship) {
-  /**
-   * The prefix of the origin of versions that come from a configuration source.
-   */
+  /** The prefix of the origin of versions that come from a configuration source. */
   public static final String STORE = "store: ";
 
-  /**
-   * Creates an entry for a content whose JSON fields are sorted by name.
-   */
+  /** Creates an entry for a content whose JSON fields are sorted by name. */
   public Entry(Version version, String time, String origin, Optional<String> signature, int size) {
     this(version, time, origin, signature, size, "", Authorship.UNKNOWN);
   }
 
-  /**
-   * Returns whether an update has the same content and the same field order.
-   */
+  /** Returns whether an update has the same content and the same field order. */
   public boolean hasContentOf(Update update) {
     // Nodes sort the fields of signed updates, so their order is irrelevant.
     return version.hasContentOf(update.version())
         && (signature.isPresent() || order.equals(update.order()));
   }
 
-  /**
-   * Returns whether the version comes from a configuration source.
-   */
+  /** Returns whether the version comes from a configuration source. */
   public boolean isFromStore() {
     return origin.startsWith(STORE);
   }

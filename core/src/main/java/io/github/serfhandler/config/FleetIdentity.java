@@ -12,13 +12,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies this node's cluster in signatures, so that updates signed for another cluster are rejected. The identity is derived from the setting {@code config.fleet}. Without that setting, the identity in the first signed update is saved to a file and used from then on. Thread-safe.
- * <p>A signature in the legacy format names no cluster, so it could come from any cluster that trusts the same key. It is accepted as long as {@code config.fleet} is not set, which allows such clusters to be upgraded node by node.
+ * Identifies this node's cluster in signatures, so that updates signed for another cluster are
+ * rejected. The identity is derived from the setting {@code config.fleet}. Without that setting,
+ * the identity in the first signed update is saved to a file and used from then on. Thread-safe.
+ *
+ * <p>A signature in the legacy format names no cluster, so it could come from any cluster that
+ * trusts the same key. It is accepted as long as {@code config.fleet} is not set, which allows such
+ * clusters to be upgraded node by node.
  */
 public final class FleetIdentity {
-  /**
-   * The length of an identity in base64url characters.
-   */
+  /** The length of an identity in base64url characters. */
   static final int LENGTH = 8;
 
   private static final int BYTES = 6;
@@ -34,9 +37,7 @@ public final class FleetIdentity {
     this.file = file;
   }
 
-  /**
-   * Returns the identity for the given {@code config.fleet} name.
-   */
+  /** Returns the identity for the given {@code config.fleet} name. */
   public static FleetIdentity of(String name) {
     byte[] hash = Sha256.of(("serf-handler fleet\n" + name).getBytes(StandardCharsets.UTF_8));
     return new FleetIdentity(encode(Arrays.copyOf(hash, BYTES)), null, Path.of(FILE));
@@ -52,9 +53,7 @@ public final class FleetIdentity {
     return Optional.of(SignatureFormat.fleet(signature)).filter(FleetIdentity::isValid);
   }
 
-  /**
-   * Returns the text of a new random identity.
-   */
+  /** Returns the text of a new random identity. */
   public static String random() {
     byte[] bytes = new byte[BYTES];
     new SecureRandom().nextBytes(bytes);
@@ -83,7 +82,8 @@ public final class FleetIdentity {
   }
 
   /**
-   * Returns whether the given identity is that of this cluster. If none is known yet, the given one is saved and accepted.
+   * Returns whether the given identity is that of this cluster. If none is known yet, the given one
+   * is saved and accepted.
    */
   boolean accepts(String other) {
     if (other.equals(SignatureFormat.NO_FLEET)) {

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 
 /**
  * The name of a configuration value, written {@code PRODUCT/NAME}. Immutable.
+ *
  * @param product the product that the key belongs to, a legal name
  * @param name the key's name within the product, a legal name
  */
@@ -24,9 +25,7 @@ public record Key(String product, String name) implements Comparable<Key>, KeySe
     return new Key(text.substring(0, slash), text.substring(slash + 1));
   }
 
-  /**
-   * Returns the name if it is legal, and otherwise throws {@link RejectedException}.
-   */
+  /** Returns the name if it is legal, and otherwise throws {@link RejectedException}. */
   public static String requireName(String what, String name) {
     try {
       return NameRules.requireLegal(what, name);

@@ -21,30 +21,31 @@ import java.util.Optional;
 
 /**
  * The history file of a key, with its recent versions and their contents. Immutable.
- * <p>The first line of the file is a JSON object that lists the versions. One line per content follows (see {@link JsonObject#line}); the line for a deletion is empty.
+ *
+ * <p>The first line of the file is a JSON object that lists the versions. One line per content
+ * follows (see {@link JsonObject#line}); the line for a deletion is empty.
+ *
  * @param entries the versions, newest first; at least one
  * @param contents the content of each version
- * @param access the mode and owner that the value file had before the newest version, used if that file is missing (see {@link FileStore#access}); empty if there was no file
+ * @param access the mode and owner that the value file had before the newest version, used if that
+ *     file is missing (see {@link FileStore#access}); empty if there was no file
  */
 record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access) {
-  /**
-   * Maximum total length of the older contents.
-   */
+  /** Maximum total length of the older contents. */
   static final int MAX_HISTORY_BYTES = 1024 * 1024;
 
   static final int MAX_ORIGIN = 128;
 
   private static final long FORMAT = 1;
 
-  /**
-   * Maximum length of the first line, sufficient for 101 versions with the longest origins.
-   */
+  /** Maximum length of the first line, sufficient for 101 versions with the longest origins. */
   private static final int MAX_LINE = 256 * 1024;
 
   private static final int MAX_BYTES = MAX_LINE + Update.MAX_FILE_BYTES + MAX_HISTORY_BYTES + 1024;
 
   /**
-   * Thrown if a history file is corrupt. The message gives the reason and contains no configuration values.
+   * Thrown if a history file is corrupt. The message gives the reason and contains no configuration
+   * values.
    */
   static final class BrokenException extends Exception {
     private static final long serialVersionUID = 1L;
@@ -54,9 +55,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     }
   }
 
-  /**
-   * Thrown if a history file has a format that only later releases support.
-   */
+  /** Thrown if a history file has a format that only later releases support. */
   static final class NewerFormatException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -65,15 +64,14 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     }
   }
 
-  /**
-   * Returns a history with a single version.
-   */
+  /** Returns a history with a single version. */
   static KeyHistoryFile of(Entry entry, byte[] content) {
     return new KeyHistoryFile(List.of(entry), List.of(content), "");
   }
 
   /**
-   * Returns a copy with the value file's mode and owner, or this object if {@code present} is empty.
+   * Returns a copy with the value file's mode and owner, or this object if {@code present} is
+   * empty.
    */
   KeyHistoryFile withAccess(String present) {
     return present.isEmpty() ? this : new KeyHistoryFile(entries, contents, present);
@@ -81,6 +79,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
 
   /**
    * Reads a history file; empty if it does not exist.
+   *
    * @throws StoreException if the file cannot be read or was written by a newer release
    */
   static Optional<KeyHistoryFile> read(FileStore store, Path file) throws BrokenException {
@@ -179,9 +178,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     return entries.get(0);
   }
 
-  /**
-   * Returns the index of a version; -1 if it is not in the history.
-   */
+  /** Returns the index of a version; -1 if it is not in the history. */
   int indexOf(Version version) {
     for (int i = 0; i < entries.size(); i++) {
       if (entries.get(i).version().equals(version)) {
@@ -193,6 +190,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
 
   /**
    * Returns the content of a version.
+   *
    * @throws BrokenException if its hash does not match the one in the first line
    */
   JsonObject content(int index) throws BrokenException {
@@ -209,6 +207,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
 
   /**
    * Verifies all contents.
+   *
    * @throws RejectedException if the newest content cannot be written as a value file
    */
   void check(Key key) throws BrokenException {
@@ -224,7 +223,9 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
   }
 
   /**
-   * Returns a copy with a newer version and at most {@code history} older ones. A version with the same content replaces the newest entry, so that republishing a value does not push the others out. The same version with a different field order also replaces it.
+   * Returns a copy with a newer version and at most {@code history} older ones. A version with the
+   * same content replaces the newest entry, so that republishing a value does not push the others
+   * out. The same version with a different field order also replaces it.
    */
   KeyHistoryFile with(Entry newest, byte[] content, int history) {
     List<Entry> keptEntries = new ArrayList<>();
@@ -247,9 +248,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     return new KeyHistoryFile(List.copyOf(keptEntries), keptContents, access);
   }
 
-  /**
-   * Returns the total length of all contents.
-   */
+  /** Returns the total length of all contents. */
   int contentBytes() {
     int bytes = 0;
     for (byte[] content : contents) {
@@ -296,9 +295,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     return out.toByteArray();
   }
 
-  /**
-   * Normalizes an origin for the history file to one short line of printable characters.
-   */
+  /** Normalizes an origin for the history file to one short line of printable characters. */
   static String origin(String text) {
     return SafeText.replace(text.substring(0, Math.min(text.length(), MAX_ORIGIN)), '?');
   }

@@ -8,17 +8,15 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * Enforces the limit on the number of keys on this node, including deleted keys. As the limit approaches, the user is warned and the oldest tombstones are archived. {@link #add} and {@link #recount} need the lock of {@link ConfigStore}.
+ * Enforces the limit on the number of keys on this node, including deleted keys. As the limit
+ * approaches, the user is warned and the oldest tombstones are archived. {@link #add} and {@link
+ * #recount} need the lock of {@link ConfigStore}.
  */
 public final class KeyLimit {
-  /**
-   * The limit for a process that keeps no per-key state in memory.
-   */
+  /** The limit for a process that keeps no per-key state in memory. */
   public static final int MAX = 100_000;
 
-  /**
-   * The memory per key of a daemon that serves the HTTP API and syncs from a directory.
-   */
+  /** The memory per key of a daemon that serves the HTTP API and syncs from a directory. */
   private static final int BYTES_PER_KEY = 3200;
 
   private static final String REMEDY =
@@ -30,13 +28,12 @@ public final class KeyLimit {
   private volatile int max;
   private volatile boolean warnedOfMemory;
 
-  /**
-   * The number of history files; -1 if unknown.
-   */
+  /** The number of history files; -1 if unknown. */
   private int keys = -1;
 
   /**
-   * The number of history files at which to check again whether to archive tombstones or warn the user.
+   * The number of history files at which to check again whether to archive tombstones or warn the
+   * user.
    */
   private int keysAtCheck;
 
@@ -47,7 +44,8 @@ public final class KeyLimit {
   }
 
   /**
-   * Returns how many keys fit into this process's heap: at least 10,000 with a 64 MB heap, of which Java reports about 62 MB as usable.
+   * Returns how many keys fit into this process's heap: at least 10,000 with a 64 MB heap, of which
+   * Java reports about 62 MB as usable.
    */
   public static int inMemory() {
     long keys = Runtime.getRuntime().maxMemory() / 2 / BYTES_PER_KEY;
@@ -55,7 +53,8 @@ public final class KeyLimit {
   }
 
   /**
-   * Lowers the limit to what fits into the heap. Must be called by any component that keeps per-key state in memory.
+   * Lowers the limit to what fits into the heap. Must be called by any component that keeps per-key
+   * state in memory.
    */
   void limitToHeap() {
     max = Math.min(max, inMemory());
@@ -66,9 +65,7 @@ public final class KeyLimit {
     return max;
   }
 
-  /**
-   * Warns the user, once, if there are more keys than this process has memory for.
-   */
+  /** Warns the user, once, if there are more keys than this process has memory for. */
   void checkMemory(int found) {
     if (found > max && !warnedOfMemory) {
       warnedOfMemory = true;
@@ -76,9 +73,7 @@ public final class KeyLimit {
     }
   }
 
-  /**
-   * Returns a warning if this node is close to its key limit.
-   */
+  /** Returns a warning if this node is close to its key limit. */
   public Optional<String> warning() {
     OptionalInt last = files.readMaxKeys();
     return last.isEmpty()
@@ -86,17 +81,17 @@ public final class KeyLimit {
         : notice(files.countRecords() - files.deletions().size(), last.getAsInt());
   }
 
-  /**
-   * Forces a recount of the history files before the next key is added.
-   */
+  /** Forces a recount of the history files before the next key is added. */
   void recount() {
     keys = -1;
   }
 
   /**
    * Counts a new key.
+   *
    * @param transaction committed before the history files on disk are counted
-   * @throws RejectedException if there are too many keys. Other processes also create history files, so the limit is approximate
+   * @throws RejectedException if there are too many keys. Other processes also create history
+   *     files, so the limit is approximate
    */
   void add(Key key, UpdateTransaction transaction) {
     if (keys < 0 || keys >= Math.min(keysAtCheck, max)) {
@@ -112,7 +107,8 @@ public final class KeyLimit {
   }
 
   /**
-   * Counts the history files and archives the oldest tombstones if there are too many. If most keys are live, archiving will not help for long, so the user is warned.
+   * Counts the history files and archives the oldest tombstones if there are too many. If most keys
+   * are live, archiving will not help for long, so the user is warned.
    */
   private void makeRoom() {
     keys = files.countRecords();
@@ -138,9 +134,7 @@ public final class KeyLimit {
     }
   }
 
-  /**
-   * Returns the number of keys at which the user is warned.
-   */
+  /** Returns the number of keys at which the user is warned. */
   private static int warningThreshold(int max) {
     return max - max / 5;
   }

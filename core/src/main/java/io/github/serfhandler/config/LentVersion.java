@@ -3,8 +3,11 @@ package io.github.serfhandler.config;
 import java.util.Set;
 
 /**
- * A staged version: one that this node uses during a rolling update before it is published, or has rolled back. Immutable.
- * @param turn the batch in which the node staged the version, starting at 1; 0 if it has rolled the version back
+ * A staged version: one that this node uses during a rolling update before it is published, or has
+ * rolled back. Immutable.
+ *
+ * @param turn the batch in which the node staged the version, starting at 1; 0 if it has rolled the
+ *     version back
  * @param position the node's position in the update order
  * @param from the publishing node
  * @param fault why this content must not be retried automatically; empty if it may be retried
@@ -21,30 +24,22 @@ public record LentVersion(
     brokenBefore = Set.copyOf(brokenBefore);
   }
 
-  /**
-   * Creates a staged version with no fault and no pre-existing failures.
-   */
+  /** Creates a staged version with no fault and no pre-existing failures. */
   public LentVersion(Version version, int turn, String position, String from) {
     this(version, turn, position, from, "", Set.of());
   }
 
-  /**
-   * Returns a copy with the failures that existed before the version was staged.
-   */
+  /** Returns a copy with the failures that existed before the version was staged. */
   public LentVersion after(Set<String> broken) {
     return new LentVersion(version, turn, position, from, fault, broken);
   }
 
-  /**
-   * Returns whether the node has rolled the version back and will never stage it again.
-   */
+  /** Returns whether the node has rolled the version back and will never stage it again. */
   public boolean isReturned() {
     return turn == 0;
   }
 
-  /**
-   * Returns a copy that is marked as rolled back, with the given fault.
-   */
+  /** Returns a copy that is marked as rolled back, with the given fault. */
   public LentVersion returned(String why) {
     return new LentVersion(version, 0, position, from, why, brokenBefore);
   }

@@ -5,35 +5,33 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 
 /**
- * A node's response to the query {@code config_preview}: what an update would do on that node. Immutable.
+ * A node's response to the query {@code config_preview}: what an update would do on that node.
+ * Immutable.
+ *
  * @param rejection why the node would reject the update; empty if it would accept it
- * @param effects one line, without configuration values, that lists the affected files, reloads, commands and programs
+ * @param effects one line, without configuration values, that lists the affected files, reloads,
+ *     commands and programs
  */
 public record Preview(String rejection, String effects) {
-  /**
-   * The text that is signed together with the version; see {@link Trust#checkTurn}.
-   */
+  /** The text that is signed together with the version; see {@link Trust#checkTurn}. */
   public static final String SIGNED_TEXT = "preview";
 
   private static final int MAX_TEXT = 280;
 
-  /**
-   * Shortens the texts so that the response fits Serf's size limit.
-   */
+  /** Shortens the texts so that the response fits Serf's size limit. */
   public Preview {
     rejection = SafeText.shorten(SafeText.replace(rejection, ' '), MAX_TEXT);
     effects = SafeText.shorten(SafeText.replace(effects, ' '), MAX_TEXT);
   }
 
-  /**
-   * Returns the payload of the response.
-   */
+  /** Returns the payload of the response. */
   public byte[] payload() {
     return JsonObject.builder().put("why", rejection).put("then", effects).build().line();
   }
 
   /**
    * Parses a response.
+   *
    * @throws JsonException if it is invalid
    */
   public static Preview parse(byte[] payload) {

@@ -30,6 +30,7 @@ public final class PublishedConfig {
 
   /**
    * Creates a reader for the given configuration directories.
+   *
    * @param directories the directories to search; the first one that has a key takes precedence
    */
   public PublishedConfig(List<Path> directories, FileStore store) {
@@ -38,9 +39,7 @@ public final class PublishedConfig {
     }
   }
 
-  /**
-   * Returns a reader that has no configuration.
-   */
+  /** Returns a reader that has no configuration. */
   public static PublishedConfig none() {
     return new PublishedConfig(List.of(), new FileStore(Clock.systemUTC(), notice -> {}));
   }
@@ -82,7 +81,8 @@ public final class PublishedConfig {
   }
 
   /**
-   * Returns a content with its fields in the published or staged order. Content that an earlier release stored stays sorted, so that upgrading serf-handler changes no rendered file.
+   * Returns a content with its fields in the published or staged order. Content that an earlier
+   * release stored stays sorted, so that upgrading serf-handler changes no rendered file.
    */
   private static JsonObject inOrder(JsonObject content, ConfigFiles files, Key key) {
     if (content.order().isEmpty()) {
@@ -115,9 +115,7 @@ public final class PublishedConfig {
     return false;
   }
 
-  /**
-   * Returns the sorted names of a product's keys, excluding service metadata.
-   */
+  /** Returns the sorted names of a product's keys, excluding service metadata. */
   public List<String> keys(String product) {
     if (!NameRules.isLegal(product)) {
       return List.of();
@@ -138,7 +136,8 @@ public final class PublishedConfig {
   }
 
   /**
-   * Returns the keys that the current pass has requested, as {@code PRODUCT/KEY}. Includes {@code PRODUCT/*} if a new key would change the result of the pass.
+   * Returns the keys that the current pass has requested, as {@code PRODUCT/KEY}. Includes {@code
+   * PRODUCT/*} if a new key would change the result of the pass.
    */
   public Set<String> used() {
     return Set.copyOf(used);

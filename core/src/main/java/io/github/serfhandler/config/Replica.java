@@ -29,7 +29,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's replica of the cluster's configuration. It verifies and stores updates, notifies listeners and reports its status. Thread-safe. A validator may run an external program, so applying an update can take as long as that program.
+ * This node's replica of the cluster's configuration. It verifies and stores updates, notifies
+ * listeners and reports its status. Thread-safe. A validator may run an external program, so
+ * applying an update can take as long as that program.
  */
 public final class Replica {
   private static final int DIGEST_DIGITS = 16;
@@ -40,21 +42,25 @@ public final class Replica {
   private static final Optional<Drift> UNREADABLE = Optional.of(Drift.UNREADABLE);
 
   /**
-   * Receives the events of a replica. Methods are called on the thread that caused the event, possibly concurrently. They must not throw, and in the daemon they must not block.
+   * Receives the events of a replica. Methods are called on the thread that caused the event,
+   * possibly concurrently. They must not throw, and in the daemon they must not block.
    */
   public interface Listener {
     /**
-     * Called when a trusted update of the key was seen on the network, whether or not it was applied.
+     * Called when a trusted update of the key was seen on the network, whether or not it was
+     * applied.
      */
     default void received(Key key, Version version) {}
 
     /**
-     * Called when the key's file has been written with this version or removed. Also called when the change is detected on disk, so the same change may be reported twice.
+     * Called when the key's file has been written with this version or removed. Also called when
+     * the change is detected on disk, so the same change may be reported twice.
      */
     default void changed(Key key, Version version) {}
 
     /**
      * Like {@link #changed(Key, Version)}, for listeners that need the order of the JSON fields.
+     *
      * @param order the field order, as {@link Update#order} returns it
      */
     default void changed(Key key, Version version, String order) {
@@ -62,29 +68,34 @@ public final class Replica {
     }
 
     /**
-     * Called instead of {@link #changed} when a newer version has the same content that the file already had.
+     * Called instead of {@link #changed} when a newer version has the same content that the file
+     * already had.
      */
     default void renewed(Key key, Version version) {
       changed(key, version);
     }
 
     /**
-     * Called when the key's file has been edited. {@link #changed} is called when the edit is reverted.
+     * Called when the key's file has been edited. {@link #changed} is called when the edit is
+     * reverted.
      */
     default void edited(Key key) {}
 
     /**
-     * Called when the key has been removed from this node, for example because the node has left the product.
+     * Called when the key has been removed from this node, for example because the node has left
+     * the product.
      */
     default void removed(Key key) {}
 
     /**
-     * Called when the validator has rejected a newer version. The reason contains no configuration values.
+     * Called when the validator has rejected a newer version. The reason contains no configuration
+     * values.
      */
     default void rejected(Key key, Version version, String reason) {}
 
     /**
      * Called when a trusted newer version exists whose content is too long for gossip.
+     *
      * @return whether this listener fetches the content
      */
     default boolean announced(Announcement announcement) {
@@ -92,7 +103,9 @@ public final class Replica {
     }
 
     /**
-     * Called when a node offers a trusted, unpublished version whose content is too long for a message.
+     * Called when a node offers a trusted, unpublished version whose content is too long for a
+     * message.
+     *
      * @param holder the node that has the content
      * @param problem receives the reason if the content cannot be fetched
      * @return whether this listener fetches the content into {@link ConfigStore#offer}
@@ -101,38 +114,36 @@ public final class Replica {
       return false;
     }
 
-    /**
-     * Called when {@link Replica#keep} has added a product.
-     */
+    /** Called when {@link Replica#keep} has added a product. */
     default void productAdded() {}
 
-    /**
-     * Called when another node has sent a digest of its configuration.
-     */
+    /** Called when another node has sent a digest of its configuration. */
     default void digestReceived(byte[] payload) {}
   }
 
-  /**
-   * The effects of a change on this node: rendered files, program reloads and commands.
-   */
+  /** The effects of a change on this node: rendered files, program reloads and commands. */
   @FunctionalInterface
   public interface Effects {
     /**
      * Waits until all effects of the last change of a key have completed.
+     *
      * @param timeout the maximum time to wait
-     * @return one line, without configuration values, that says what is incomplete and why; empty if all effects have completed
+     * @return one line, without configuration values, that says what is incomplete and why; empty
+     *     if all effects have completed
      */
     String await(Key key, Duration timeout) throws InterruptedException;
 
     /**
-     * Returns whether an incomplete effect has failed, rather than merely being delayed because a program is restarting or this node is waiting for its time slot.
+     * Returns whether an incomplete effect has failed, rather than merely being delayed because a
+     * program is restarting or this node is waiting for its time slot.
      */
     default boolean isStuck(Key key) {
       return true;
     }
 
     /**
-     * Describes the effects that a change of a key would have, in one line without configuration values.
+     * Describes the effects that a change of a key would have, in one line without configuration
+     * values.
      */
     default String describe(Key key) {
       return "not known: no serf-handler agent runs there";
@@ -140,21 +151,21 @@ public final class Replica {
   }
 
   /**
-   * Handles the messages of rolling updates, which stage a version on some nodes before it is published.
+   * Handles the messages of rolling updates, which stage a version on some nodes before it is
+   * published.
    */
   @FunctionalInterface
   public interface Turns {
     /**
      * Processes a rolling update message.
+     *
      * @param self the name of this node
      * @return the response; empty for no response
      * @throws RejectedException if the message is invalid
      */
     byte[] answer(byte[] payload, String self) throws InterruptedException;
 
-    /**
-     * Returns the rolling updates in progress. Does not block.
-     */
+    /** Returns the rolling updates in progress. Does not block. */
     default List<RolloutProgress> progress() {
       return List.of();
     }
@@ -171,24 +182,25 @@ public final class Replica {
   private volatile Turns turns = (payload, self) -> new byte[0];
 
   /**
-   * The newest version of each key that the validator rejected or that this process cannot fetch. The oldest entries are evicted.
+   * The newest version of each key that the validator rejected or that this process cannot fetch.
+   * The oldest entries are evicted.
    */
   @GuardedBy("rejected")
   private final Map<Key, Rejection> rejected = new LinkedHashMap<>();
 
   /**
-   * The last version that lacked a valid signature. Any member can send one, so it neither replaces another rejection nor affects the status of a product.
+   * The last version that lacked a valid signature. Any member can send one, so it neither replaces
+   * another rejection nor affects the status of a product.
    */
   private volatile Map.@Nullable Entry<Key, Rejection> distrusted;
 
   /**
    * A newer version that this node has rejected or failed to obtain.
+   *
    * @param isFinal whether the node rejects the version; otherwise it retries fetching it
    */
   public record Rejection(long number, String reason, boolean isFinal) {
-    /**
-     * Returns whether this version is newer than the stored one, or no version is stored.
-     */
+    /** Returns whether this version is newer than the stored one, or no version is stored. */
     public boolean isNewerThan(Optional<Version> version) {
       return version.isEmpty() || number > version.get().number();
     }
@@ -201,30 +213,25 @@ public final class Replica {
     this.validator = validator;
   }
 
-  /**
-   * Sets the component that tracks the effects of changes.
-   */
+  /** Sets the component that tracks the effects of changes. */
   public void effects(Effects known) {
     effects = known;
   }
 
   /**
-   * Sets the handler for rolling update messages. Without one, this node does not take part in rolling updates.
+   * Sets the handler for rolling update messages. Without one, this node does not take part in
+   * rolling updates.
    */
   public void turns(Turns member) {
     turns = member;
   }
 
-  /**
-   * Returns the response to a rolling update message; see {@link Turns#answer}.
-   */
+  /** Returns the response to a rolling update message; see {@link Turns#answer}. */
   public byte[] turn(byte[] payload, String self) throws InterruptedException {
     return turns.answer(payload, self);
   }
 
-  /**
-   * Returns the rolling updates in progress; see {@link Turns#progress}.
-   */
+  /** Returns the rolling updates in progress; see {@link Turns#progress}. */
   public List<RolloutProgress> progress() {
     return turns.progress();
   }
@@ -236,9 +243,7 @@ public final class Replica {
     return effects.await(key, timeout);
   }
 
-  /**
-   * Returns the underlying store.
-   */
+  /** Returns the underlying store. */
   public ConfigStore store() {
     return store;
   }
@@ -262,9 +267,7 @@ public final class Replica {
     index = refreshed;
   }
 
-  /**
-   * Makes this node store a product even if it does not subscribe to it.
-   */
+  /** Makes this node store a product even if it does not subscribe to it. */
   public void keep(String product) {
     if (kept.add(product)) {
       for (Listener listener : listeners) {
@@ -273,9 +276,7 @@ public final class Replica {
     }
   }
 
-  /**
-   * Sets the products that this node compares with other nodes and accepts updates for.
-   */
+  /** Sets the products that this node compares with other nodes and accepts updates for. */
   public void share(Set<String> products) {
     shared = Set.copyOf(products);
   }
@@ -292,9 +293,7 @@ public final class Replica {
     return kept.contains(product) || shared.contains(product);
   }
 
-  /**
-   * Returns the given products plus those added with {@link #keep}.
-   */
+  /** Returns the given products plus those added with {@link #keep}. */
   public Set<String> withKept(Set<String> products) {
     if (kept.isEmpty()) {
       return products;
@@ -306,8 +305,10 @@ public final class Replica {
 
   /**
    * Applies an update if it is newer than the stored version.
+   *
    * @param origin how the update arrived, for the history, such as {@code event}
-   * @throws RejectedException if the update is not trusted, or the validator or the store rejects it
+   * @throws RejectedException if the update is not trusted, or the validator or the store rejects
+   *     it
    * @throws StoreException if a file cannot be written
    */
   public UpdateResult apply(Update update, String origin) throws InterruptedException {
@@ -315,7 +316,8 @@ public final class Replica {
   }
 
   /**
-   * Applies an update that arrived over the network, like {@link #apply}, and tells the listeners that it was received.
+   * Applies an update that arrived over the network, like {@link #apply}, and tells the listeners
+   * that it was received.
    */
   public UpdateResult received(Update update, String origin) throws InterruptedException {
     return apply(update, origin, true);
@@ -337,6 +339,7 @@ public final class Replica {
 
   /**
    * Applies several updates. A failed update does not stop the others.
+   *
    * @return the results; for an error, the notice is the reason
    */
   public Map<Update, UpdateResult> applyAll(List<Update> updates, String origin)
@@ -366,15 +369,14 @@ public final class Replica {
   }
 
   /**
-   * Returns the last version that was rejected because of its signature. Any member can send such a version. Each occurrence yields a new object, so identity shows whether it was received again.
+   * Returns the last version that was rejected because of its signature. Any member can send such a
+   * version. Each occurrence yields a new object, so identity shows whether it was received again.
    */
   public Optional<Map.Entry<Key, Rejection>> distrusted() {
     return Optional.ofNullable(distrusted);
   }
 
-  /**
-   * Verifies a version's signature and returns the signer; see {@link Trust#check}.
-   */
+  /** Verifies a version's signature and returns the signer; see {@link Trust#check}. */
   private Optional<String> signer(Key key, Version version, Optional<String> signature) {
     try {
       return trust.check(key, version, signature);
@@ -384,9 +386,7 @@ public final class Replica {
     }
   }
 
-  /**
-   * Verifies and validates an update, and returns its origin with the signer's name appended.
-   */
+  /** Verifies and validates an update, and returns its origin with the signer's name appended. */
   private String check(Update update, String origin, boolean wasOnNetwork)
       throws InterruptedException {
     Key key = update.key();
@@ -416,7 +416,8 @@ public final class Replica {
   }
 
   /**
-   * Returns the newest versions that this node has rejected or cannot obtain. Another process may have stored them, or newer versions, in the meantime.
+   * Returns the newest versions that this node has rejected or cannot obtain. Another process may
+   * have stored them, or newer versions, in the meantime.
    */
   public Map<Key, Rejection> rejections() {
     synchronized (rejected) {
@@ -461,9 +462,7 @@ public final class Replica {
     }
   }
 
-  /**
-   * Notifies the listeners that a newer version has the same content as the previous one.
-   */
+  /** Notifies the listeners that a newer version has the same content as the previous one. */
   public void renewed(Key key, Version version) {
     for (Listener listener : listeners) {
       listener.renewed(key, version);
@@ -481,40 +480,33 @@ public final class Replica {
     }
   }
 
-  /**
-   * Notifies the listeners that a key's file has been edited.
-   */
+  /** Notifies the listeners that a key's file has been edited. */
   public void edited(Key key) {
     for (Listener listener : listeners) {
       listener.edited(key);
     }
   }
 
-  /**
-   * Notifies the listeners that a key was removed without a tombstone.
-   */
+  /** Notifies the listeners that a key was removed without a tombstone. */
   public void removed(Key key) {
     for (Listener listener : listeners) {
       listener.removed(key);
     }
   }
 
-  /**
-   * Verifies the signature of a rolling update message; see {@link Trust#checkTurn}.
-   */
+  /** Verifies the signature of a rolling update message; see {@link Trust#checkTurn}. */
   public void checkTurn(Key key, Version version, String turn, Optional<String> signature) {
     trust.checkTurn(key, version, turn, signature);
   }
 
-  /**
-   * Returns whether changes of a key should use a rolling update; see {@link UpdateValidator}.
-   */
+  /** Returns whether changes of a key should use a rolling update; see {@link UpdateValidator}. */
   public boolean requiresTurns(Key key) {
     return validator.requiresTurns(key);
   }
 
   /**
-   * Returns why this node rejects an update, without quoting its content; empty if it accepts the update.
+   * Returns why this node rejects an update, without quoting its content; empty if it accepts the
+   * update.
    */
   public Optional<String> rejection(Update update) throws InterruptedException {
     return validator.rejection(update);
@@ -522,6 +514,7 @@ public final class Replica {
 
   /**
    * Returns what an update would do. Runs the rules' validation commands but changes nothing.
+   *
    * @param signature the signature over {@link Preview#SIGNED_TEXT}
    * @param update the update; empty if there is no content to validate
    */
@@ -540,7 +533,8 @@ public final class Replica {
   }
 
   /**
-   * Stages a version before it is published and notifies the listeners; see {@link ConfigStore#lend}.
+   * Stages a version before it is published and notifies the listeners; see {@link
+   * ConfigStore#lend}.
    */
   public void lend(Update received, LentVersion lent) throws InterruptedException {
     Key key = received.key();
@@ -560,11 +554,13 @@ public final class Replica {
 
   /**
    * Rolls back from the staged version to the published version. If this fails, call it again.
+   *
    * @param fault see {@link LentVersion}
    */
   public void giveBack(Key key, String fault) throws InterruptedException {
     String order = store.file(key).order();
-    // The result is ignored: it is also false if an earlier call completed only part of the rollback.
+    // The result is ignored: it is also false if an earlier call completed only part of the
+    // rollback.
     boolean unused = store.giveBack(key, fault);
     Optional<LentVersion> returned = store.lent(key);
     // If it is absent, a newer version has been published in the meantime.
@@ -580,16 +576,15 @@ public final class Replica {
     }
   }
 
-  /**
-   * Returns whether a version is newer than the newest one in the history file.
-   */
+  /** Returns whether a version is newer than the newest one in the history file. */
   public boolean isNewer(Key key, Version version) throws InterruptedException {
     List<Entry> history = store.history(key);
     return history.isEmpty() || version.isNewerThan(history.get(0).version());
   }
 
   /**
-   * Returns whether the newest stored version passes the current signature check; true if there is no history file.
+   * Returns whether the newest stored version passes the current signature check; true if there is
+   * no history file.
    */
   public boolean isAccepted(Key key) throws InterruptedException {
     List<Entry> history = store.history(key);
@@ -606,7 +601,8 @@ public final class Replica {
   }
 
   /**
-   * Returns the newest version of a key for sending to other nodes; empty if there is no history file.
+   * Returns the newest version of a key for sending to other nodes; empty if there is no history
+   * file.
    */
   public Optional<Update> newest(Key key) throws InterruptedException {
     List<Entry> history = store.history(key);
@@ -623,9 +619,7 @@ public final class Replica {
                 .with(history.get(0).authorship()));
   }
 
-  /**
-   * Passes another node's digest to the listeners, which validate the payload.
-   */
+  /** Passes another node's digest to the listeners, which validate the payload. */
   public void digestReceived(byte[] payload) {
     for (Listener listener : listeners) {
       listener.digestReceived(payload);
@@ -633,7 +627,9 @@ public final class Replica {
   }
 
   /**
-   * Handles the announcement of a version that is too long for gossip. Starts fetching the content, or applies the version if this node already received the content before publication.
+   * Handles the announcement of a version that is too long for gossip. Starts fetching the content,
+   * or applies the version if this node already received the content before publication.
+   *
    * @return the result if the version was applied
    * @throws RejectedException if the version is not trusted, or this process cannot fetch it
    */
@@ -664,7 +660,9 @@ public final class Replica {
   }
 
   /**
-   * Starts fetching a version that a node offers; see {@link Listener#offered}. Does not block, and may safely be called while the same version is being fetched.
+   * Starts fetching a version that a node offers; see {@link Listener#offered}. Does not block, and
+   * may safely be called while the same version is being fetched.
+   *
    * @throws RejectedException if this process cannot fetch from peers
    */
   public void fetchOffered(Key key, Version version, String holder, Consumer<String> problem) {
@@ -678,7 +676,9 @@ public final class Replica {
   }
 
   /**
-   * Records, for the status, why this node does not yet have a newer version of a key that it will obtain later.
+   * Records, for the status, why this node does not yet have a newer version of a key that it will
+   * obtain later.
+   *
    * @param reason one line without configuration values
    */
   public void missed(Key key, Version version, String reason) {
@@ -686,7 +686,8 @@ public final class Replica {
   }
 
   /**
-   * Returns the {@link #status} as a response in the format of the query, which is either the current or the legacy format.
+   * Returns the {@link #status} as a response in the format of the query, which is either the
+   * current or the legacy format.
    */
   public Optional<byte[]> answerStatus(String question, Set<String> products)
       throws InterruptedException {
@@ -698,6 +699,7 @@ public final class Replica {
 
   /**
    * Returns the status of all products, one product or one key.
+   *
    * @param subject the payload of the query; see {@link ConfigStatus}
    * @param products the products of this node
    * @return the status; empty if the query is about another product
@@ -734,7 +736,8 @@ public final class Replica {
       rejection = unsigned.getValue();
     }
     KeyState state = store.state(key);
-    // The version in a value file without a history file is reported too, because the next update must exceed it.
+    // The version in a value file without a history file is reported too, because the next update
+    // must exceed it.
     boolean isKnown = state.newest().isPresent() || state.drift().equals(UNREADABLE);
     Optional<Version> version = isKnown ? state.version() : store.newest(key);
     if (!isKnown && version.isEmpty() && rejection == null) {
@@ -794,7 +797,8 @@ public final class Replica {
   }
 
   /**
-   * Returns the first key whose newest version is not in effect on this node, and why; empty if there is none.
+   * Returns the first key whose newest version is not in effect on this node, and why; empty if
+   * there is none.
    */
   private String reason(String product, Map<String, KeyState> states) throws InterruptedException {
     Map<Key, Rejection> missing;

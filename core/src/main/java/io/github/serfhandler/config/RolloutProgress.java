@@ -12,6 +12,7 @@ import java.util.TreeMap;
 
 /**
  * The progress of a rolling update, as reported by its publisher. Immutable.
+ *
  * @param having the number of nodes that have staged the version
  * @param nodes the number of participating nodes
  * @param from the publishing node
@@ -22,23 +23,20 @@ public record RolloutProgress(
     Key key, long version, long having, long nodes, String from, boolean isReturn, Place place) {
   /**
    * One node's position and state in a rolling update. Immutable.
-   * @param position the string by which nodes are sorted into update order; empty if the node does not report it, as with older releases
-   * @param turn the batch in which the node staged the version, starting at 1; otherwise {@link #WAITS} or {@link #RETURNED}
+   *
+   * @param position the string by which nodes are sorted into update order; empty if the node does
+   *     not report it, as with older releases
+   * @param turn the batch in which the node staged the version, starting at 1; otherwise {@link
+   *     #WAITS} or {@link #RETURNED}
    */
   public record Place(String position, long turn) {
-    /**
-     * The batch value of a node that has not staged the version.
-     */
+    /** The batch value of a node that has not staged the version. */
     public static final long WAITS = 0;
 
-    /**
-     * The batch value of a node that has rolled the version back.
-     */
+    /** The batch value of a node that has rolled the version back. */
     public static final long RETURNED = -1;
 
-    /**
-     * The value for a node that does not report its position.
-     */
+    /** The value for a node that does not report its position. */
     public static final Place UNKNOWN = new Place("", WAITS);
   }
 
@@ -47,23 +45,20 @@ public record RolloutProgress(
           .thenComparing(RolloutProgress::isReturn)
           .thenComparing(one -> one.isReturn ? -one.having : one.having);
 
-  /**
-   * Creates a progress report without a node's position.
-   */
+  /** Creates a progress report without a node's position. */
   public RolloutProgress(
       Key key, long version, long having, long nodes, String from, boolean isReturn) {
     this(key, version, having, nodes, from, isReturn, Place.UNKNOWN);
   }
 
-  /**
-   * Returns a copy with the reporting node's position and state.
-   */
+  /** Returns a copy with the reporting node's position and state. */
   public RolloutProgress at(Place own) {
     return new RolloutProgress(key, version, having, nodes, from, isReturn, own);
   }
 
   /**
-   * Returns the most recent report for each key. Reports differ because some nodes receive messages later than others.
+   * Returns the most recent report for each key. Reports differ because some nodes receive messages
+   * later than others.
    */
   public static List<RolloutProgress> latest(Collection<RolloutProgress> all) {
     SortedMap<String, RolloutProgress> latest = new TreeMap<>();
@@ -88,6 +83,7 @@ public record RolloutProgress(
 
   /**
    * Parses the array that {@link #json} returns.
+   *
    * @throws JsonException if a value has the wrong type
    * @throws RejectedException if there are too few values or the key is illegal
    */
@@ -108,9 +104,7 @@ public record RolloutProgress(
             : new Place(values.get(6).asText(), values.get(7).asLong()));
   }
 
-  /**
-   * Returns a sentence for users, without a final period.
-   */
+  /** Returns a sentence for users, without a final period. */
   @Override
   public String toString() {
     return isReturn

@@ -4,13 +4,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * The text format of a signature: the {@link FleetIdentity} followed by an Ed25519 signature (RFC 8032) in base64url without padding. Stateless.
- * <p>Signatures in the legacy format have no identity, which is represented by {@link #NO_FLEET}. {@link FleetIdentity} describes where they are accepted.
+ * The text format of a signature: the {@link FleetIdentity} followed by an Ed25519 signature (RFC
+ * 8032) in base64url without padding. Stateless.
+ *
+ * <p>Signatures in the legacy format have no identity, which is represented by {@link #NO_FLEET}.
+ * {@link FleetIdentity} describes where they are accepted.
  */
 public final class SignatureFormat {
-  /**
-   * The identity of a signature in the legacy format, which names no cluster.
-   */
+  /** The identity of a signature in the legacy format, which names no cluster. */
   public static final String NO_FLEET = "";
 
   private static final int LEGACY_LENGTH = 86;
@@ -27,9 +28,7 @@ public final class SignatureFormat {
     return (text.length() == LENGTH || text.length() == LEGACY_LENGTH) && isBase64Url(text);
   }
 
-  /**
-   * Returns the text if it is a well-formed signature. The signature is not verified.
-   */
+  /** Returns the text if it is a well-formed signature. The signature is not verified. */
   static String require(String text) {
     if (!isValid(text)) {
       throw new RejectedException(
@@ -52,22 +51,23 @@ public final class SignatureFormat {
     return fleet + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
   }
 
-  /**
-   * Returns the {@link FleetIdentity} part of a well-formed signature.
-   */
+  /** Returns the {@link FleetIdentity} part of a well-formed signature. */
   static String fleet(String text) {
     return text.substring(0, text.length() - LEGACY_LENGTH);
   }
 
-  /**
-   * Returns the Ed25519 part of a well-formed signature.
-   */
+  /** Returns the Ed25519 part of a well-formed signature. */
   static byte[] signature(String text) {
     return Base64.getUrlDecoder().decode(text.substring(text.length() - LEGACY_LENGTH));
   }
 
   /**
-   * Returns the bytes to sign: one line each for the purpose, cluster identity, product, key, version number, and the content's hash or {@code deleted}. No value can contain a line break. Signing the hash rather than the content allows an announcement to be verified before its content is fetched. A staged version has an additional line, so that its signature cannot be used to publish it.
+   * Returns the bytes to sign: one line each for the purpose, cluster identity, product, key,
+   * version number, and the content's hash or {@code deleted}. No value can contain a line break.
+   * Signing the hash rather than the content allows an announcement to be verified before its
+   * content is fetched. A staged version has an additional line, so that its signature cannot be
+   * used to publish it.
+   *
    * @param batchScope the nodes that may stage the version; empty for a publication
    */
   public static byte[] signedBytes(String fleet, Key key, Version version, String batchScope) {
@@ -75,6 +75,7 @@ public final class SignatureFormat {
     String number = Long.toString(version.number());
     String purpose = fleet.equals(NO_FLEET) ? LEGACY_PURPOSE : PURPOSE + "\n" + fleet;
     String text = String.join("\n", purpose, key.product(), key.name(), number, state);
-    return (batchScope.isEmpty() ? text : text + "\nturn " + batchScope).getBytes(StandardCharsets.US_ASCII);
+    return (batchScope.isEmpty() ? text : text + "\nturn " + batchScope)
+        .getBytes(StandardCharsets.US_ASCII);
   }
 }

@@ -6,8 +6,12 @@ import io.github.serfhandler.files.StoreException;
 import java.util.Optional;
 
 /**
- * Stages an unpublished version in a key's value file, and rolls the file back to the published version. The caller must hold the {@link ConfigLock}. Stateless.
- * <p>{@code KEY.turn} is written first, then the value file. If the process crashes in between, the next access writes the value file. The history file is not changed, so a staged version is never replicated to other nodes.
+ * Stages an unpublished version in a key's value file, and rolls the file back to the published
+ * version. The caller must hold the {@link ConfigLock}. Stateless.
+ *
+ * <p>{@code KEY.turn} is written first, then the value file. If the process crashes in between, the
+ * next access writes the value file. The history file is not changed, so a staged version is never
+ * replicated to other nodes.
  */
 final class Staging {
   private final ConfigStore store;
@@ -20,6 +24,7 @@ final class Staging {
 
   /**
    * Stages a version. An edited value file is replaced and a copy is kept, as for an update.
+   *
    * @return a message for the user if something is unusual
    */
   Optional<String> stage(Update update, LentVersion staged) {
@@ -51,7 +56,9 @@ final class Staging {
   }
 
   /**
-   * Rolls back to the published version. If the value file was edited in the meantime, a copy is kept. If this method fails, another call completes the rollback.
+   * Rolls back to the published version. If the value file was edited in the meantime, a copy is
+   * kept. If this method fails, another call completes the rollback.
+   *
    * @param fault see {@link LentVersion}
    * @return false if no version was staged
    */

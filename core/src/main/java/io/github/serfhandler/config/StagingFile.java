@@ -14,7 +14,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The file {@code KEY.turn}, which holds a staged version with its content, or a rolled-back version. Immutable.
+ * The file {@code KEY.turn}, which holds a staged version with its content, or a rolled-back
+ * version. Immutable.
+ *
  * @param content the content; empty after a rollback
  */
 record StagingFile(LentVersion staged, Optional<JsonObject> content) {
@@ -22,13 +24,12 @@ record StagingFile(LentVersion staged, Optional<JsonObject> content) {
   private static final int MAX_BYTES = Update.MAX_FILE_BYTES + 128 * 1024;
 
   /**
-   * Maximum number of pre-existing failures to save. A node has only a few services, each with a few checks.
+   * Maximum number of pre-existing failures to save. A node has only a few services, each with a
+   * few checks.
    */
   private static final int MAX_BROKEN = 200;
 
-  /**
-   * Reads the file; empty if it does not exist or is invalid.
-   */
+  /** Reads the file; empty if it does not exist or is invalid. */
   static Optional<StagingFile> read(FileStore store, Path file) {
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return Optional.empty();
@@ -88,9 +89,7 @@ record StagingFile(LentVersion staged, Optional<JsonObject> content) {
     return (object.build().compact() + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
-  /**
-   * Returns the file as it is after a rollback.
-   */
+  /** Returns the file as it is after a rollback. */
   StagingFile rolledBack(String fault) {
     return new StagingFile(staged.returned(fault), Optional.empty());
   }

@@ -14,9 +14,19 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Stores the old tombstones of a node that has many keys, as one line each instead of a history file and with nothing in memory. Writers must hold the {@link ConfigLock}; other threads may read.
- * <p>A tombstone is needed as long as any node may still have the key, for example a node that is switched off. It is therefore not simply dropped when a node has too many keys, but moved here with its signature. If a node later returns with the key, the tombstone becomes a history file again, and anti-entropy sends it to that node.
- * <p>The lines are spread over {@value #FILES} files by key hash, so that a lookup reads only a few kilobytes. Each file has a maximum length, beyond which the oldest lines are dropped. That happens after about 100,000 deletions.
+ * Stores the old tombstones of a node that has many keys, as one line each instead of a history
+ * file and with nothing in memory. Writers must hold the {@link ConfigLock}; other threads may
+ * read.
+ *
+ * <p>A tombstone is needed as long as any node may still have the key, for example a node that is
+ * switched off. It is therefore not simply dropped when a node has too many keys, but moved here
+ * with its signature. If a node later returns with the key, the tombstone becomes a history file
+ * again, and anti-entropy sends it to that node.
+ *
+ * <p>The lines are spread over {@value #FILES} files by key hash, so that a lookup reads only a few
+ * kilobytes. Each file has a maximum length, beyond which the oldest lines are dropped. That
+ * happens after about 100,000 deletions.
+ *
  * <pre>shop/db 7 2026-11-25T08:30:00Z SIGNATURE</pre>
  */
 final class TombstoneArchive {
@@ -28,14 +38,10 @@ final class TombstoneArchive {
   private final Path folder;
   private final int maxBytes;
 
-  /**
-   * A tombstone to be archived.
-   */
+  /** A tombstone to be archived. */
   record Deletion(Key key, Entry entry) {}
 
-  /**
-   * Creates an archive in a directory that is created on demand.
-   */
+  /** Creates an archive in a directory that is created on demand. */
   TombstoneArchive(FileStore store, Path folder) {
     this(store, folder, MAX_BYTES);
   }
@@ -46,25 +52,19 @@ final class TombstoneArchive {
     this.maxBytes = maxBytes;
   }
 
-  /**
-   * Returns whether any tombstone has been archived.
-   */
+  /** Returns whether any tombstone has been archived. */
   boolean isUsed() {
     return Files.exists(folder);
   }
 
-  /**
-   * Returns the archived tombstone of a key.
-   */
+  /** Returns the archived tombstone of a key. */
   Optional<Entry> find(Key key) {
     return isUsed()
         ? Optional.ofNullable(read(file(key)).get(key.toString())).flatMap(TombstoneArchive::parse)
         : Optional.empty();
   }
 
-  /**
-   * Adds tombstones, which must be ordered oldest first.
-   */
+  /** Adds tombstones, which must be ordered oldest first. */
   void add(List<Deletion> deletions) {
     Map<Path, List<Deletion>> byFile = new TreeMap<>();
     for (Deletion deletion : deletions) {
@@ -111,18 +111,14 @@ final class TombstoneArchive {
             entry.signature().orElse(UNSIGNED));
   }
 
-  /**
-   * Returns the file content with as many of the newest lines as fit.
-   */
+  /** Returns the file content with as many of the newest lines as fit. */
   private byte[] text(Iterable<String> lines) {
     String text = String.join("\n", lines) + "\n";
     int cut = text.length() > maxBytes ? text.indexOf('\n', text.length() - maxBytes - 1) + 1 : 0;
     return text.substring(cut).getBytes(StandardCharsets.US_ASCII);
   }
 
-  /**
-   * Parses the tombstone in a line; empty if the line is corrupt.
-   */
+  /** Parses the tombstone in a line; empty if the line is corrupt. */
   private static Optional<Entry> parse(String line) {
     String[] parts = line.split(" ", -1);
     long number = parts.length == 4 ? Version.parseNumber(parts[1]) : -1;

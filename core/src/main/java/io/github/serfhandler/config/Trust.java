@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whose updates this node accepts. Immutable, thread-safe.
- * <p>Without trusted keys, the node accepts all updates, so any member that can send a Serf event can publish. With trusted keys, it accepts only updates signed by one of them, whichever member sends them. Replaying an old signed update has no effect, because its version is older.
+ *
+ * <p>Without trusted keys, the node accepts all updates, so any member that can send a Serf event
+ * can publish. With trusted keys, it accepts only updates signed by one of them, whichever member
+ * sends them. Replaying an old signed update has no effect, because its version is older.
  */
 public final class Trust {
   /** Accepts all updates. */
@@ -23,21 +26,24 @@ public final class Trust {
   }
 
   /**
-   * Accepts updates that one of the keys has signed for any cluster, or all updates if there are no keys.
+   * Accepts updates that one of the keys has signed for any cluster, or all updates if there are no
+   * keys.
    */
   public static Trust of(List<PublicKey> keys) {
     return keys.isEmpty() ? EVERYONE : new Trust(keys, null);
   }
 
   /**
-   * Accepts updates that one of the keys has signed for the given cluster, or all updates if there are no keys.
+   * Accepts updates that one of the keys has signed for the given cluster, or all updates if there
+   * are no keys.
    */
   public static Trust of(List<PublicKey> keys, FleetIdentity fleet) {
     return keys.isEmpty() ? EVERYONE : new Trust(keys, fleet);
   }
 
   /**
-   * Returns the cluster identity that updates must be signed for; empty if there are no keys or the identity is unknown.
+   * Returns the cluster identity that updates must be signed for; empty if there are no keys or the
+   * identity is unknown.
    */
   public Optional<String> fleet() {
     return fleet == null ? Optional.empty() : fleet.known();
@@ -50,6 +56,7 @@ public final class Trust {
 
   /**
    * Verifies a signature and returns the name of its key; empty if all updates are trusted.
+   *
    * @throws RejectedException if no trusted key has signed this version for this cluster
    */
   public Optional<String> check(Key key, Version version, Optional<String> signature) {
@@ -58,8 +65,11 @@ public final class Trust {
 
   /**
    * Verifies the signature of a staged, unpublished version.
-   * @param turn one line that says which nodes may stage the version; it is signed, so that no other member can change it
-   * @throws RejectedException if no trusted key has signed exactly this version and line for this cluster
+   *
+   * @param turn one line that says which nodes may stage the version; it is signed, so that no
+   *     other member can change it
+   * @throws RejectedException if no trusted key has signed exactly this version and line for this
+   *     cluster
    */
   public void checkTurn(Key key, Version version, String turn, Optional<String> signature) {
     Optional<String> unused = check(key, version, turn, signature);
@@ -90,9 +100,7 @@ public final class Trust {
     return signer;
   }
 
-  /**
-   * Returns whether a trusted key has signed a version for any cluster.
-   */
+  /** Returns whether a trusted key has signed a version for any cluster. */
   public boolean hasSigned(Key key, Version version, Optional<String> signature) {
     return signer(key, version, "", signature).isPresent();
   }

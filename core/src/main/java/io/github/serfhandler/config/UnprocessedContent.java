@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Rejects configuration that is syntactically valid but still has to be processed by a tool: values encrypted with SOPS or Ansible Vault, Git LFS pointers, and Git merge conflicts. All user-written configuration goes through this check, however it arrives. Stateless.
+ * Rejects configuration that is syntactically valid but still has to be processed by a tool: values
+ * encrypted with SOPS or Ansible Vault, Git LFS pointers, and Git merge conflicts. All user-written
+ * configuration goes through this check, however it arrives. Stateless.
+ *
  * <p>Text that applications decrypt themselves, such as a PGP message, is accepted.
  */
 public final class UnprocessedContent {
@@ -17,6 +20,7 @@ public final class UnprocessedContent {
 
   /**
    * Returns the value unchanged if it contains nothing unprocessed.
+   *
    * @throws RejectedException otherwise; the reason names the JSON field, the tool and its command
    */
   public static <T extends JsonValue> T reject(T value) {

@@ -10,8 +10,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * A version of a key with its content, or the deletion of a key. Immutable. Create it with the {@code of} methods, which validate the content.
- * <p>The JSON fields of the content keep the order in which they were written. Nodes with earlier releases sort the fields, so {@link #version} does not depend on the order, which is compared separately; see {@link #replaces}. Signatures do not cover the order either, so signed content is sorted.
+ * A version of a key with its content, or the deletion of a key. Immutable. Create it with the
+ * {@code of} methods, which validate the content.
+ *
+ * <p>The JSON fields of the content keep the order in which they were written. Nodes with earlier
+ * releases sort the fields, so {@link #version} does not depend on the order, which is compared
+ * separately; see {@link #replaces}. Signatures do not cover the order either, so signed content is
+ * sorted.
+ *
  * @param content the content without {@link #VERSION_MEMBER}; empty for a deletion
  * @param signature the publisher's signature; see {@link Trust}
  * @param authorship only for the history; ignored by {@code equals}
@@ -22,16 +28,15 @@ public record Update(
     Optional<JsonObject> content,
     Optional<String> signature,
     Authorship authorship) {
-  /**
-   * The JSON field of a configuration file that holds the version number.
-   */
+  /** The JSON field of a configuration file that holds the version number. */
   public static final String VERSION_MEMBER = "_version";
 
   /** Maximum length of a configuration file: 1 MiB. */
   public static final int MAX_FILE_BYTES = 1024 * 1024;
 
   /**
-   * Maximum nesting depth of a content. It is lower than {@link JsonValue#MAX_DEPTH} because messages wrap the content in another object.
+   * Maximum nesting depth of a content. It is lower than {@link JsonValue#MAX_DEPTH} because
+   * messages wrap the content in another object.
    */
   public static final int MAX_DEPTH = 64;
 
@@ -75,51 +80,41 @@ public record Update(
     return content.isPresent() ? of(key, number, content.get()) : ofDeletion(key, number);
   }
 
-  /**
-   * Returns an unsigned update with the same content and another version number.
-   */
+  /** Returns an unsigned update with the same content and another version number. */
   public Update withNumber(long number) {
     Version other = new Version(number, version.deleted(), version.sha256());
     return new Update(key, other, content, Optional.empty(), authorship);
   }
 
-  /**
-   * Returns a copy with the given signature.
-   */
+  /** Returns a copy with the given signature. */
   public Update withSignature(String text) {
     return withSignature(Optional.of(text));
   }
 
-  /**
-   * Returns a copy with the given signature, or without a signature if the argument is empty.
-   */
+  /** Returns a copy with the given signature, or without a signature if the argument is empty. */
   public Update withSignature(Optional<String> text) {
     return new Update(key, version, content, text, authorship);
   }
 
-  /**
-   * Returns a copy with the given authorship.
-   */
+  /** Returns a copy with the given authorship. */
   public Update with(Authorship author) {
     return new Update(key, version, content, signature, author);
   }
 
-  /**
-   * Returns a copy whose JSON fields are sorted by name.
-   */
+  /** Returns a copy whose JSON fields are sorted by name. */
   Update sorted() {
     return new Update(key, version, content.map(JsonObject::sorted), signature, authorship);
   }
 
-  /**
-   * Returns the order of the JSON fields (see {@link JsonObject#order}); empty for a deletion.
-   */
+  /** Returns the order of the JSON fields (see {@link JsonObject#order}); empty for a deletion. */
   public String order() {
     return content.isPresent() ? content.get().order() : "";
   }
 
   /**
-   * Returns whether this update replaces the stored entry. If one version exists with two field orders, all nodes choose the same one. The sorted order, which may come from an earlier release, has the lowest precedence. A signed entry is never replaced just to change the order.
+   * Returns whether this update replaces the stored entry. If one version exists with two field
+   * orders, all nodes choose the same one. The sorted order, which may come from an earlier
+   * release, has the lowest precedence. A signed entry is never replaced just to change the order.
    */
   boolean replaces(Entry newest) {
     return version.isNewerThan(newest.version())
@@ -155,9 +150,7 @@ public record Update(
     return out.toByteArray();
   }
 
-  /**
-   * Returns the error text for a configuration value or file that is too large.
-   */
+  /** Returns the error text for a configuration value or file that is too large. */
   public static String tooLong(long bytes) {
     return "has %d bytes; the maximum is %d (1 MiB). Split it, or leave out blanks if it has many"
         .formatted(bytes, MAX_FILE_BYTES);
@@ -165,6 +158,7 @@ public record Update(
 
   /**
    * Parses a value that a user wants to publish.
+   *
    * @return the object, which may have a {@link #VERSION_MEMBER}
    * @throws RejectedException if the input is not an acceptable JSON object
    */
@@ -237,9 +231,7 @@ public record Update(
     return key.hashCode() * 31 + version.hashCode();
   }
 
-  /**
-   * Returns a description such as {@code shop/db version 12 (deleted)}.
-   */
+  /** Returns a description such as {@code shop/db version 12 (deleted)}. */
   @Override
   public String toString() {
     return key + " " + version;

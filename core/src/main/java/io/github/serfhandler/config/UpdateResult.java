@@ -12,29 +12,19 @@ import java.util.Optional;
 public record UpdateResult(Result result, Version stored, Optional<String> notice) {
   /** How an update compares with the stored version. */
   public enum Result {
-    /**
-     * The update is newer than the stored version, or is the first version.
-     */
+    /** The update is newer than the stored version, or is the first version. */
     APPLIED,
-    /**
-     * The update is newer but has the same content.
-     */
+    /** The update is newer but has the same content. */
     RENEWED,
     /** The same or a newer version was stored already. */
     OLDER_OR_EQUAL,
-    /**
-     * This node rejects the update; see {@link RejectedException}. The notice gives the reason.
-     */
+    /** This node rejects the update; see {@link RejectedException}. The notice gives the reason. */
     REJECTED,
-    /**
-     * The update could not be stored, and a retry is safe. The notice gives the reason.
-     */
+    /** The update could not be stored, and a retry is safe. The notice gives the reason. */
     FAILED
   }
 
-  /**
-   * Returns the result of an update that failed with the given exception.
-   */
+  /** Returns the result of an update that failed with the given exception. */
   static UpdateResult error(Update update, RuntimeException e) {
     Result result = e instanceof RejectedException ? Result.REJECTED : Result.FAILED;
     return new UpdateResult(result, update.version(), Optional.of(String.valueOf(e.getMessage())));

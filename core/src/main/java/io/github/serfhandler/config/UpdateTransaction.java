@@ -18,8 +18,13 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a group of updates. The caller must hold the {@link ConfigLock}. Each transaction is used once.
- * <p>{@link #add} compares an update with the stored version, and {@link #commit} writes all that are newer: first all history files, then the value files. After a crash at any point, a key therefore has either its old history file and old value file, or its new history file, from which the value file is written later.
+ * Stores a group of updates. The caller must hold the {@link ConfigLock}. Each transaction is used
+ * once.
+ *
+ * <p>{@link #add} compares an update with the stored version, and {@link #commit} writes all that
+ * are newer: first all history files, then the value files. After a crash at any point, a key
+ * therefore has either its old history file and old value file, or its new history file, from which
+ * the value file is written later.
  */
 final class UpdateTransaction {
   /** Approximate number of bytes after which the pending updates are written. */
@@ -52,9 +57,7 @@ final class UpdateTransaction {
     return results;
   }
 
-  /**
-   * Returns the result of the only update, or throws the exception with which it failed.
-   */
+  /** Returns the result of the only update, or throws the exception with which it failed. */
   UpdateResult singleResult() {
     if (failure != null) {
       throw failure;
@@ -93,7 +96,7 @@ final class UpdateTransaction {
     if (version != null && !isNewer) {
       if (record.isPresent()) {
         ConfigStore.KeyState unused = store.complete(key, stored);
-      // Adopt the unmanaged value file by giving it a history file.
+        // Adopt the unmanaged value file by giving it a history file.
       } else if (update.version().equals(version)) {
         store.limit().add(key, this);
         files.writeRecord(key, KeyHistoryFile.of(entry, content));
@@ -148,7 +151,8 @@ final class UpdateTransaction {
     }
     Version deleted = deletion.get().version();
     if (!update.version().equals(deleted)) {
-      // Another node still has the key. Restoring the history file makes this node send it the tombstone.
+      // Another node still has the key. Restoring the history file makes this node send it the
+      // tombstone.
       files.writeRecord(key, KeyHistoryFile.of(deletion.get(), NOTHING));
       files.sync();
     }
@@ -156,9 +160,7 @@ final class UpdateTransaction {
     return true;
   }
 
-  /**
-   * Returns a history file for the version that an unmanaged value file contains.
-   */
+  /** Returns a history file for the version that an unmanaged value file contains. */
   private KeyHistoryFile recordOf(Update update) {
     byte[] content = update.content().orElse(JsonObject.EMPTY).line();
     return KeyHistoryFile.of(entry(update, "the file", content), content);
@@ -176,7 +178,8 @@ final class UpdateTransaction {
   }
 
   /**
-   * Returns whether the content comes from a service registration. Nodes that register a service at the same time use the same version number, and correct any difference afterwards.
+   * Returns whether the content comes from a service registration. Nodes that register a service at
+   * the same time use the same version number, and correct any difference afterwards.
    */
   private static boolean isOfRegistration(Update update) {
     return update.key().name().startsWith(SharedMetadata.KEY_PREFIX)
@@ -187,9 +190,7 @@ final class UpdateTransaction {
             .isPresent();
   }
 
-  /**
-   * Returns a message if the update's version number was already used for a different content.
-   */
+  /** Returns a message if the update's version number was already used for a different content. */
   private static Optional<String> conflict(
       Update update, @Nullable Version stored, boolean isNewer) {
     if (stored == null
@@ -208,9 +209,7 @@ final class UpdateTransaction {
                 isNewer ? "new" : "stored"));
   }
 
-  /**
-   * Backs up an unmanaged value file, and returns a message about it.
-   */
+  /** Backs up an unmanaged value file, and returns a message about it. */
   private Optional<String> backUpUnmanaged(Update update, byte[] bytes, VisibleFile file) {
     if (!file.isPresent() || file.isOriginal()) {
       return Optional.empty();
@@ -230,15 +229,14 @@ final class UpdateTransaction {
             files.name(copy)));
   }
 
-  /**
-   * Writes the history files of all pending updates, and then their value files.
-   */
+  /** Writes the history files of all pending updates, and then their value files. */
   void commit() {
     boolean interrupted = false;
     try {
       for (int step = 0; step < 2; step++) {
         writeAll();
-        // An interrupt would close the directory that is being synced, so it is deferred until the end.
+        // An interrupt would close the directory that is being synced, so it is deferred until the
+        // end.
         interrupted |= Thread.interrupted();
         files.sync();
       }
@@ -259,7 +257,8 @@ final class UpdateTransaction {
   }
 
   /**
-   * Performs the next step of all pending updates. They are written in parallel, because a disk syncs several files almost as fast as one.
+   * Performs the next step of all pending updates. They are written in parallel, because a disk
+   * syncs several files almost as fast as one.
    */
   private void writeAll() {
     int count = Math.min(files.threads(), pending.size());
@@ -288,9 +287,7 @@ final class UpdateTransaction {
     }
   }
 
-  /**
-   * Writes an update's history file on the first call and its value file on the second.
-   */
+  /** Writes an update's history file on the first call and its value file on the second. */
   private final class Write implements Runnable {
     final int index;
     final Update update;
@@ -299,9 +296,7 @@ final class UpdateTransaction {
     boolean isRecorded;
     @Nullable StoreException failure;
 
-    /**
-     * Whether this update supersedes a staged version.
-     */
+    /** Whether this update supersedes a staged version. */
     final boolean hasStaged;
 
     Write(int index, Update update, byte[] bytes, KeyHistoryFile record, boolean hasStaged) {

@@ -17,7 +17,9 @@ public interface UpdateValidator {
   Optional<String> rejection(Update update) throws InterruptedException;
 
   /**
-   * Returns whether changes of a key should be published with a rolling update. This is advice for publishers, which ask before they publish. A published version is accepted regardless, so that all nodes stay consistent.
+   * Returns whether changes of a key should be published with a rolling update. This is advice for
+   * publishers, which ask before they publish. A published version is accepted regardless, so that
+   * all nodes stay consistent.
    */
   default boolean requiresTurns(Key key) {
     return false;

@@ -4,10 +4,14 @@ import io.github.serfhandler.json.JsonObject;
 
 /**
  * A version of a key, without its content. Immutable.
- * <p>All nodes order the versions of a key in the same way: first by number. With equal numbers, a content is newer than a deletion, and the content with the larger hash is newer.
+ *
+ * <p>All nodes order the versions of a key in the same way: first by number. With equal numbers, a
+ * content is newer than a deletion, and the content with the larger hash is newer.
+ *
  * @param number 0 to {@link #MAX_NUMBER}
  * @param deleted whether the key is deleted
- * @param sha256 the SHA-256 of the content in canonical form, as 64 lower-case hexadecimal digits; empty if deleted
+ * @param sha256 the SHA-256 of the content in canonical form, as 64 lower-case hexadecimal digits;
+ *     empty if deleted
  */
 public record Version(long number, boolean deleted, String sha256) implements Comparable<Version> {
   /** Highest number, 2^53-1: the largest integer that every JSON reader keeps exactly. */
@@ -35,7 +39,8 @@ public record Version(long number, boolean deleted, String sha256) implements Co
   }
 
   /**
-   * Parses a version number in ASCII digits, with optional leading zeros; returns -1 if it is invalid.
+   * Parses a version number in ASCII digits, with optional leading zeros; returns -1 if it is
+   * invalid.
    */
   public static long parseNumber(String text) {
     long number = text.isEmpty() ? -1 : 0;
@@ -54,16 +59,12 @@ public record Version(long number, boolean deleted, String sha256) implements Co
     return compareTo(other) > 0;
   }
 
-  /**
-   * Returns whether both versions have the same content or both are deletions.
-   */
+  /** Returns whether both versions have the same content or both are deletions. */
   public boolean hasContentOf(Version other) {
     return deleted == other.deleted && sha256.equals(other.sha256);
   }
 
-  /**
-   * Returns whether the other version has the same number and takes precedence over this one.
-   */
+  /** Returns whether the other version has the same number and takes precedence over this one. */
   public boolean losesConflictWith(Version other) {
     return number == other.number && other.isNewerThan(this);
   }

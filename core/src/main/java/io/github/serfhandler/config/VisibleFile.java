@@ -9,7 +9,9 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A snapshot of a key's value file {@code KEY.json}, which may be missing, valid or invalid. Immutable.
+ * A snapshot of a key's value file {@code KEY.json}, which may be missing, valid or invalid.
+ * Immutable.
+ *
  * @param start the first bytes of the file, at most {@link Update#MAX_FILE_BYTES}
  * @param update the configuration in the file
  * @param problem why the file is invalid; empty if it is valid or missing
@@ -49,15 +51,14 @@ public record VisibleFile(
   }
 
   /**
-   * Returns the order of the JSON fields (see {@link Update#order}); empty if the file is missing or invalid.
+   * Returns the order of the JSON fields (see {@link Update#order}); empty if the file is missing
+   * or invalid.
    */
   String order() {
     return update.isPresent() ? update.get().order() : "";
   }
 
-  /**
-   * Returns whether the bytes are exactly those that serf-handler would write.
-   */
+  /** Returns whether the bytes are exactly those that serf-handler would write. */
   boolean isOriginal() {
     try {
       return update.isPresent() && Arrays.equals(update.get().fileBytes(), start);
@@ -68,6 +69,7 @@ public record VisibleFile(
 
   /**
    * Returns the message that this file was replaced or removed and that a copy was kept.
+   *
    * @param reason why a copy was kept; used if the file is valid
    */
   String replaced(String name, String reason, Version next, String copy) {

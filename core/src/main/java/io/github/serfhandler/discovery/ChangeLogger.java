@@ -24,12 +24,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Logs each change that a {@link MembershipPoller} finds, once, and writes the current status to {@link #STATUS_FILE}. Not thread-safe, except for {@link #problems}.
+ * Logs each change that a {@link MembershipPoller} finds, once, and writes the current status to
+ * {@link #STATUS_FILE}. Not thread-safe, except for {@link #problems}.
  */
 public final class ChangeLogger implements SnapshotListener {
-  /**
-   * The name of the status file in {@link Discovery#OWN_FOLDER}.
-   */
+  /** The name of the status file in {@link Discovery#OWN_FOLDER}. */
   public static final String STATUS_FILE = "status.json";
 
   private static final int MAX_SHOWN = 3;
@@ -180,7 +179,8 @@ public final class ChangeLogger implements SnapshotListener {
   }
 
   /**
-   * Returns the current problems with the Serf agent and with the files that have no check or reload. Thread-safe.
+   * Returns the current problems with the Serf agent and with the files that have no check or
+   * reload. Thread-safe.
    */
   public List<Problem> problems() {
     return Stream.concat(agentProblems.stream(), fileProblems.stream()).toList();
@@ -196,9 +196,7 @@ public final class ChangeLogger implements SnapshotListener {
                 .because(Names.of(failures, "; ", MAX_SHOWN)));
   }
 
-  /**
-   * Writes the status file if the status has changed, at most once a second.
-   */
+  /** Writes the status file if the status has changed, at most once a second. */
   public void writeStatus() {
     if (statusDirty
         && !Duration.between(written, clock.instant()).abs().minusSeconds(1).isNegative()) {

@@ -45,12 +45,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Renders the service discovery files from the cluster's member list. Not thread-safe.
- * <p>Every pass examines every file, so it also repairs files that were edited or deleted, and retries failed writes.
+ *
+ * <p>Every pass examines every file, so it also repairs files that were edited or deleted, and
+ * retries failed writes.
  */
 public final class Discovery {
-  /**
-   * The subdirectory of the configuration directory in which serf-handler keeps its state.
-   */
+  /** The subdirectory of the configuration directory in which serf-handler keeps its state. */
   public static final String OWN_FOLDER = StateFile.FOLDER;
 
   private static final int MAX_PRODUCTS_BYTES = 1 << 20;
@@ -79,7 +79,9 @@ public final class Discovery {
 
   /**
    * Creates an instance and loads the state that the previous process saved.
-   * @param specs the output files; this class writes only those that are {@linkplain FileSpec#isPlain plain}
+   *
+   * @param specs the output files; this class writes only those that are {@linkplain
+   *     FileSpec#isPlain plain}
    * @param clock the wall clock
    * @param nanoTime a monotonic clock in nanoseconds
    * @param warnings receives a message if a state file is unusable
@@ -117,9 +119,7 @@ public final class Discovery {
     this.lastProducts = lastProducts(confDir, store, warnings);
   }
 
-  /**
-   * Enables round-trip time estimates. They are fetched only while a file uses them.
-   */
+  /** Enables round-trip time estimates. They are fetched only while a file uses them. */
   public void enableDistances(NodeDistances by) {
     distances = by;
     for (FileSpec spec : specs) {
@@ -134,24 +134,31 @@ public final class Discovery {
 
   /**
    * Makes later snapshots include local services that are missing from this node's tags.
-   * @param missing returns the healthy services that this node has announced but that its current tags no longer contain; must not block
+   *
+   * @param missing returns the healthy services that this node has announced but that its current
+   *     tags no longer contain; must not block
    */
   public void setMissingLocalServices(Function<Node, List<ServiceRegistration>> missing) {
     withoutTags = missing;
   }
 
   /**
-   * Makes later snapshots include the data that applications have registered and that the tags of their nodes do not carry.
+   * Makes later snapshots include the data that applications have registered and that the tags of
+   * their nodes do not carry.
+   *
    * @param ofCatalog adds the registered data to a catalog; must not block
-   * @param ofLost adds the registered data to an instance that is listed although no tags describe it
+   * @param ofLost adds the registered data to an instance that is listed although no tags describe
+   *     it
    */
-  public void setRegistrationOverlay(UnaryOperator<Catalog> ofCatalog, UnaryOperator<Instance> ofLost) {
+  public void setRegistrationOverlay(
+      UnaryOperator<Catalog> ofCatalog, UnaryOperator<Instance> ofLost) {
     registered = ofCatalog;
     registeredOfLost = ofLost;
   }
 
   /**
    * Returns the snapshot that the next pass would render, without writing anything.
+   *
    * @throws SerfConnectionException if the local Serf agent is not among the members
    */
   public Snapshot preview(String agentName, List<Member> members) {
@@ -164,9 +171,13 @@ public final class Discovery {
   }
 
   /**
-   * Updates the files once, for a process that exits afterwards. The files therefore list no instance that would have to be removed a few seconds later. A file that cannot be written does not affect the others.
+   * Updates the files once, for a process that exits afterwards. The files therefore list no
+   * instance that would have to be removed a few seconds later. A file that cannot be written does
+   * not affect the others.
+   *
    * @param agentName the name of the local Serf agent, whose tags may select the products
-   * @throws io.github.serfhandler.client.SerfException if distances are measured and the Serf agent does not respond
+   * @throws io.github.serfhandler.client.SerfException if distances are measured and the Serf agent
+   *     does not respond
    * @throws SerfConnectionException if the Serf agent is not among the members; nothing is written
    */
   public PassResult pass(String agentName, List<Member> members) {
@@ -175,7 +186,8 @@ public final class Discovery {
   }
 
   /**
-   * Updates the files, for a process that runs another pass after {@link PassResult#nextChange}. The listeners receive the snapshot before the files are written.
+   * Updates the files, for a process that runs another pass after {@link PassResult#nextChange}.
+   * The listeners receive the snapshot before the files are written.
    */
   PassResult pass(String agentName, Catalog catalog, List<SnapshotListener> listeners) {
     return pass(agentName, catalog, /* isOnce= */ false, listeners);
@@ -185,7 +197,8 @@ public final class Discovery {
       String agentName, Catalog catalog, boolean isOnce, List<SnapshotListener> listeners) {
     Instant now = guardTime();
     Snapshot snapshot = snapshot(agentName, catalog, guard, isOnce, now);
-    // Compare the names first, so that the members command avoids the first call of a record's equals, which takes 40 ms.
+    // Compare the names first, so that the members command avoids the first call of a record's
+    // equals, which takes 40 ms.
     if (snapshot.self().equals(last.self()) && snapshot.equals(last)) {
       snapshot = last; // Reusing the object lets later comparisons succeed by identity.
     }
@@ -209,7 +222,8 @@ public final class Discovery {
         failures.add(String.valueOf(e.getMessage()));
       }
     }
-    // Move failed files to the end, so that a slow failure does not delay the others in the next pass.
+    // Move failed files to the end, so that a slow failure does not delay the others in the next
+    // pass.
     files.removeAll(failed);
     files.addAll(failed);
     batch.sync();
@@ -229,7 +243,8 @@ public final class Discovery {
   }
 
   /**
-   * Returns the time for the mass-loss guard: the wall clock, except that adjustments of that clock are ignored while the guard is tracking a loss.
+   * Returns the time for the mass-loss guard: the wall clock, except that adjustments of that clock
+   * are ignored while the guard is tracking a loss.
    */
   private Instant guardTime() {
     long nanos = nanoTime.getAsLong();
@@ -277,7 +292,8 @@ public final class Discovery {
   }
 
   /**
-   * Returns the local services that this node keeps in its own files. They continue to run while the local Serf agent leaves or restarts.
+   * Returns the local services that this node keeps in its own files. They continue to run while
+   * the local Serf agent leaves or restarts.
    */
   private Own own(Node self) {
     List<Instance> instances = new ArrayList<>();
@@ -315,7 +331,8 @@ public final class Discovery {
   }
 
   /**
-   * Reads the last complete list of this node's products, which is the fallback when its {@code products} tag is unusable. The first entry is the default product.
+   * Reads the last complete list of this node's products, which is the fallback when its {@code
+   * products} tag is unusable. The first entry is the default product.
    */
   public static List<String> lastProducts(
       Path confDir, FileStore files, Consumer<String> warnings) {

@@ -12,13 +12,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One node's list of failed members, which is its response to the Serf query {@link #QUERY}. Immutable.
+ * One node's list of failed members, which is its response to the Serf query {@link #QUERY}.
+ * Immutable.
+ *
  * @param names the names of as many failed members as fit into a response
  * @param more whether the list was truncated
  */
 public record FailedMembers(List<String> names, boolean more) {
   /**
-   * The name of the query, which has no payload. Only nodes that run the older version 5235e92d send it.
+   * The name of the query, which has no payload. Only nodes that run the older version 5235e92d
+   * send it.
    */
   public static final String QUERY = "members_failed";
 
@@ -28,16 +31,12 @@ public record FailedMembers(List<String> names, boolean more) {
     names = List.copyOf(names);
   }
 
-  /**
-   * Returns the failed members of a catalog, truncated to the default response size.
-   */
+  /** Returns the failed members of a catalog, truncated to the default response size. */
   public static FailedMembers of(Catalog catalog) {
     return of(catalog, MAX_BYTES);
   }
 
-  /**
-   * Returns as many failed members of a catalog as fit into {@code maxBytes}.
-   */
+  /** Returns as many failed members of a catalog as fit into {@code maxBytes}. */
   public static FailedMembers of(Catalog catalog, int maxBytes) {
     List<String> names = new ArrayList<>();
     int room = maxBytes;
@@ -53,9 +52,7 @@ public record FailedMembers(List<String> names, boolean more) {
     return new FailedMembers(names, false);
   }
 
-  /**
-   * Encodes the response to {@link #QUERY}.
-   */
+  /** Encodes the response to {@link #QUERY}. */
   public byte[] payload() {
     return JsonObject.builder()
         .put("failed", JsonArray.ofTexts(names))

@@ -31,8 +31,13 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Persists the state of the mass-loss guard, so that the next process can resume from it. Not thread-safe.
- * <p>The file has one entry per line, with tab-separated fields, because a run of {@code members} reads and writes this faster than JSON (ADR 4). Node names are URL-encoded, and times are milliseconds since the epoch. The weight and the check follow the port:
+ * Persists the state of the mass-loss guard, so that the next process can resume from it. Not
+ * thread-safe.
+ *
+ * <p>The file has one entry per line, with tab-separated fields, because a run of {@code members}
+ * reads and writes this faster than JSON (ADR 4). Node names are URL-encoded, and times are
+ * milliseconds since the epoch. The weight and the check follow the port:
+ *
  * <pre>
  * serf-handler-guard 5
  * alive    shop  web
@@ -44,7 +49,9 @@ import java.util.function.Consumer;
  * wave     1  1767225600000  1767225600000  false  3  0  1  0
  * end
  * </pre>
- * <p>Older versions omit the numbers after {@code false} in the {@code wave} line, and can also read this format.
+ *
+ * <p>Older versions omit the numbers after {@code false} in the {@code wave} line, and can also
+ * read this format.
  */
 public final class GuardStateFile {
   private static final int MAX_BYTES = 16 << 20;
@@ -63,7 +70,8 @@ public final class GuardStateFile {
   }
 
   /**
-   * Reads the state. Returns the empty state if the file is missing or unusable; an unusable file also produces a warning.
+   * Reads the state. Returns the empty state if the file is missing or unusable; an unusable file
+   * also produces a warning.
    */
   public GuardState read(Consumer<String> warnings) {
     try {
@@ -83,15 +91,14 @@ public final class GuardStateFile {
     return last;
   }
 
-  /**
-   * Returns whether the file that was read is in the format of {@link LegacyGuardFormat}.
-   */
+  /** Returns whether the file that was read is in the format of {@link LegacyGuardFormat}. */
   boolean isFirstFormat() {
     return isFirstFormat;
   }
 
   /**
    * Writes the state if it has changed, or if another process has modified the file.
+   *
    * @throws StoreException if the file cannot be written
    */
   void write(GuardState state) {
@@ -106,7 +113,9 @@ public final class GuardStateFile {
   }
 
   /**
-   * Compares instances including their weights and checks, which {@link Instance#equals} ignores. The comparison is split into small methods so that the JIT compiles them within a single run of {@code members}.
+   * Compares instances including their weights and checks, which {@link Instance#equals} ignores.
+   * The comparison is split into small methods so that the JIT compiles them within a single run of
+   * {@code members}.
    */
   private static boolean areSame(
       SortedMap<String, SortedMap<String, List<Instance>>> products,

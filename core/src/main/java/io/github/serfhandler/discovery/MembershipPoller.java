@@ -13,9 +13,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls the local Serf agent and has {@link Discovery} update the files when something has changed. Confined to one thread, except for {@link #hint} and {@link #refresh}.
- * <p>The poller relies on the current state and never on events, so a missed event causes at most a delay. A step normally sends one request to the Serf agent. The agent's statistics are cheap to read in a cluster of any size, and reveal joins, leaves, failures and the tags of the local node. The member list reveals every change; reading it periodically uses at most 1/{@value #COST_SHARE} of a core. For a few seconds after a change, polling is faster. Under continuous change, the poller pauses three times as long as it worked, so that a large cluster does not keep the CPU busy. The first changes of a burst are not delayed.
- * <p>While the Serf agent does not respond, or a file cannot be written, the files stay unchanged. Requests are retried with exponential backoff, and writes after 3 s.
+ * Polls the local Serf agent and has {@link Discovery} update the files when something has changed.
+ * Confined to one thread, except for {@link #hint} and {@link #refresh}.
+ *
+ * <p>The poller relies on the current state and never on events, so a missed event causes at most a
+ * delay. A step normally sends one request to the Serf agent. The agent's statistics are cheap to
+ * read in a cluster of any size, and reveal joins, leaves, failures and the tags of the local node.
+ * The member list reveals every change; reading it periodically uses at most 1/{@value #COST_SHARE}
+ * of a core. For a few seconds after a change, polling is faster. Under continuous change, the
+ * poller pauses three times as long as it worked, so that a large cluster does not keep the CPU
+ * busy. The first changes of a burst are not delayed.
+ *
+ * <p>While the Serf agent does not respond, or a file cannot be written, the files stay unchanged.
+ * Requests are retried with exponential backoff, and writes after 3 s.
  */
 public final class MembershipPoller {
   static final int COST_SHARE = 400;
@@ -27,9 +37,7 @@ public final class MembershipPoller {
   private static final int PAUSE_FACTOR = 3;
   private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
 
-  /**
-   * How much pause time may accumulate before steps are actually delayed.
-   */
+  /** How much pause time may accumulate before steps are actually delayed. */
   private static final long BURST_ALLOWANCE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Supplier<AgentStats> stats;
@@ -44,7 +52,8 @@ public final class MembershipPoller {
   private volatile boolean isStale;
 
   /**
-   * The statistics at the last read of the member list; null before the first read and after a lost connection.
+   * The statistics at the last read of the member list; null before the first read and after a lost
+   * connection.
    */
   private @Nullable AgentStats known;
 
@@ -59,13 +68,12 @@ public final class MembershipPoller {
   private long nextPass;
   private long fastUntil;
 
-  /**
-   * The {@code nanoTime} at which the accumulated pause time will have elapsed.
-   */
+  /** The {@code nanoTime} at which the accumulated pause time will have elapsed. */
   private long throttledUntil;
 
   /**
    * Creates a poller, which does nothing until the first {@link #step}.
+   *
    * @param stats requests the statistics from the Serf agent
    * @param members requests the member list from the Serf agent
    * @param nanoTime a monotonic clock in nanoseconds
@@ -94,29 +102,27 @@ public final class MembershipPoller {
     throttledUntil = now;
   }
 
-  /**
-   * Makes the next step read the member list, because it may have changed. Thread-safe.
-   */
+  /** Makes the next step read the member list, because it may have changed. Thread-safe. */
   public void hint() {
     hinted = true;
   }
 
   /**
-   * Makes the next step update the files, because an input other than the member list has changed. Thread-safe.
+   * Makes the next step update the files, because an input other than the member list has changed.
+   * Thread-safe.
    */
   public void refresh() {
     isStale = true;
   }
 
-  /**
-   * Returns whether nothing has changed for a few seconds.
-   */
+  /** Returns whether nothing has changed for a few seconds. */
   public boolean isQuiet() {
     return nanoTime.getAsLong() - fastUntil >= 0;
   }
 
   /**
-   * Polls the Serf agent, updates the files if necessary, and returns the delay until the next step.
+   * Polls the Serf agent, updates the files if necessary, and returns the delay until the next
+   * step.
    */
   public Duration step() {
     long begin = nanoTime.getAsLong();
@@ -138,7 +144,8 @@ public final class MembershipPoller {
         fastUntil = end + FAST_TIME.toNanos();
         if (lastChanged) {
           long rest = Math.max(throttledUntil - begin, 0) + (1 + PAUSE_FACTOR) * (end - begin);
-          throttledUntil = Math.min(begin + rest, end + PAUSE_MAX.toNanos() + BURST_ALLOWANCE_NANOS);
+          throttledUntil =
+              Math.min(begin + rest, end + PAUSE_MAX.toNanos() + BURST_ALLOWANCE_NANOS);
         }
       }
       lastChanged = changed;
@@ -150,9 +157,7 @@ public final class MembershipPoller {
     }
   }
 
-  /**
-   * Polls the Serf agent and returns whether the members have changed.
-   */
+  /** Polls the Serf agent and returns whether the members have changed. */
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
   private boolean pollMembers(long begin) {
     boolean due = hinted || begin - nextRead >= 0;
@@ -172,9 +177,7 @@ public final class MembershipPoller {
     return changed;
   }
 
-  /**
-   * Compares only the statistics that depend on the membership and on nothing else.
-   */
+  /** Compares only the statistics that depend on the membership and on nothing else. */
   private static boolean showSameMembers(AgentStats a, AgentStats b) {
     return a.agentName().equals(b.agentName())
         && a.tags().equals(b.tags())
@@ -218,7 +221,9 @@ public final class MembershipPoller {
   }
 
   /**
-   * Computes the interval of a repeated action so that the action uses at most 1/{@value MembershipPoller#COST_SHARE} of a core. The cost is estimated as the minimum of the recent durations, because on a busy machine other programs inflate most of them.
+   * Computes the interval of a repeated action so that the action uses at most 1/{@value
+   * MembershipPoller#COST_SHARE} of a core. The cost is estimated as the minimum of the recent
+   * durations, because on a busy machine other programs inflate most of them.
    */
   private static final class Interval {
     private final long min;
@@ -232,7 +237,8 @@ public final class MembershipPoller {
     }
 
     /**
-     * Records the duration of an action and returns the delay until the next one, both in nanoseconds.
+     * Records the duration of an action and returns the delay until the next one, both in
+     * nanoseconds.
      */
     long after(long cost) {
       costs[count++ % costs.length] = cost;
@@ -246,10 +252,14 @@ public final class MembershipPoller {
 
   /**
    * The polling intervals of a {@link MembershipPoller}. Immutable. ADR 3 has the measurements.
-   * @param probe the interval between requests while nothing changes; also the longest delay before a change of the local node is detected
-   * @param membersMin the minimum interval between reads of the member list when nothing indicates a change
+   *
+   * @param probe the interval between requests while nothing changes; also the longest delay before
+   *     a change of the local node is detected
+   * @param membersMin the minimum interval between reads of the member list when nothing indicates
+   *     a change
    * @param membersMax the maximum interval between such reads
-   * @param retryMax the maximum retry delay while the Serf agent is unreachable; it is short because the tags of a restarted agent must be restored
+   * @param retryMax the maximum retry delay while the Serf agent is unreachable; it is short
+   *     because the tags of a restarted agent must be restored
    */
   public record FollowSettings(
       Duration probe, Duration membersMin, Duration membersMax, Duration retryMax) {

@@ -24,25 +24,32 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects machines that have the same node name, for example after a machine was cloned. Thread-safe.
- * <p>The Serf agents of the cluster vote on a conflict, and the agent that joined last exits about two seconds later. If systemd restarts it, this repeats every few seconds. The cause appears only in the logs of the Serf agents: in the log of the losing agent ({@link #reason}), and in the logs of the members that it tried to join ({@link #problems}). A conflict ends when the other machine has joined under another name or has stopped trying.
+ * Detects machines that have the same node name, for example after a machine was cloned.
+ * Thread-safe.
+ *
+ * <p>The Serf agents of the cluster vote on a conflict, and the agent that joined last exits about
+ * two seconds later. If systemd restarts it, this repeats every few seconds. The cause appears only
+ * in the logs of the Serf agents: in the log of the losing agent ({@link #reason}), and in the logs
+ * of the members that it tried to join ({@link #problems}). A conflict ends when the other machine
+ * has joined under another name or has stopped trying.
  */
 public final class NameConflict implements SnapshotListener, AutoCloseable {
   private static final Duration STARTUP_WINDOW = Duration.ofSeconds(10);
 
   /**
-   * How long a machine must claim the name of a live member before the conflict is reported. A machine that merely changed its address also claims its name, until the others notice that the old address is dead.
+   * How long a machine must claim the name of a live member before the conflict is reported. A
+   * machine that merely changed its address also claims its name, until the others notice that the
+   * old address is dead.
    */
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(20);
 
   /**
-   * The maximum lifetime of a conflict after its last log line. The losing agent may restart only about every 15 s.
+   * The maximum lifetime of a conflict after its last log line. The losing agent may restart only
+   * about every 15 s.
    */
   private static final Duration EXPIRY = Duration.ofMinutes(1);
 
-  /**
-   * How much later than expected the next join attempt may arrive.
-   */
+  /** How much later than expected the next join attempt may arrive. */
   private static final Duration DELAY = Duration.ofSeconds(5);
 
   /**
@@ -50,14 +57,10 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
    */
   private static final Duration REPLAY_WINDOW = Duration.ofSeconds(1);
 
-  /**
-   * Bounds the number of tracked conflicts, because any sender can claim names.
-   */
+  /** Bounds the number of tracked conflicts, because any sender can claim names. */
   private static final int MAX_NAMES = 10;
 
-  /**
-   * The message from {@code memberlist/state.go}. The other Serf agents log it too.
-   */
+  /** The message from {@code memberlist/state.go}. The other Serf agents log it too. */
   private static final Pattern LINE =
       Pattern.compile("Conflicting address for (.+)\\. Mine: (\\S+) Theirs: (\\S+)");
 
@@ -90,9 +93,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
               "give one of them another name: node_name in the configuration of Serf, or else its host name");
     }
 
-    /**
-     * Returns whether the node is one of the two machines and is alive under a different name.
-     */
+    /** Returns whether the node is one of the two machines and is alive under a different name. */
     boolean isEndedBy(Node node) {
       InetAddress addr = node.addr();
       if (addr == null || node.status() != MemberStatus.ALIVE) {
@@ -106,7 +107,8 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * The times of the first and the last log line about a conflict, and the longest gap between two lines.
+   * The times of the first and the last log line about a conflict, and the longest gap between two
+   * lines.
    */
   private record Lines(long first, long last, long pause) {
     Lines then(Lines next) {
@@ -118,7 +120,8 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     }
 
     /**
-     * Returns whether the conflict has expired or two expected join attempts have not occurred. The second test waits for the grace period, because the first lines do not reveal the interval.
+     * Returns whether the conflict has expired or two expected join attempts have not occurred. The
+     * second test waits for the grace period, because the first lines do not reveal the interval.
      */
     boolean isOver(long now) {
       return now - last >= EXPIRY.toNanos()
@@ -126,9 +129,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /**
-   * Creates a detector for a Serf agent that has not responded yet.
-   */
+  /** Creates a detector for a Serf agent that has not responded yet. */
   public NameConflict(SerfClient client, LongSupplier nanoTime) {
     this.client = client;
     this.nanoTime = nanoTime;
@@ -209,15 +210,14 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns an explanation and a remedy if the local Serf agent exits because of a name conflict; otherwise an empty string.
+   * Returns an explanation and a remedy if the local Serf agent exits because of a name conflict;
+   * otherwise an empty string.
    */
   public String reason() {
     return reason;
   }
 
-  /**
-   * Returns a problem for each persistent name conflict that the local Serf agent has logged.
-   */
+  /** Returns a problem for each persistent name conflict that the local Serf agent has logged. */
   public synchronized List<Problem> problems() {
     forgetOld();
     return conflicts.entrySet().stream()
@@ -232,9 +232,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     conflicts.values().removeIf(lines -> lines.isOver(now));
   }
 
-  /**
-   * Stops the thread that reads the log.
-   */
+  /** Stops the thread that reads the log. */
   @Override
   public void close() {
     LogStream log;

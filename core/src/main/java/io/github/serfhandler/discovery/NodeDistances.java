@@ -16,12 +16,18 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates the round-trip times to the nodes of a view from Serf's network coordinates. Not thread-safe.
- * <p>The Serf agent returns one coordinate per request. The daemon therefore requests at most {@link #MAX_CALLS} per pass, and refreshes each after 30 s, or later with more than a thousand nodes. Coordinates change constantly, so a distance is updated only when it is off by more than both 25% and 2 ms. This keeps files that are sorted by distance stable.
+ * Estimates the round-trip times to the nodes of a view from Serf's network coordinates. Not
+ * thread-safe.
+ *
+ * <p>The Serf agent returns one coordinate per request. The daemon therefore requests at most
+ * {@link #MAX_CALLS} per pass, and refreshes each after 30 s, or later with more than a thousand
+ * nodes. Coordinates change constantly, so a distance is updated only when it is off by more than
+ * both 25% and 2 ms. This keeps files that are sorted by distance stable.
  */
 public final class NodeDistances {
   /**
-   * The maximum number of nodes whose coordinates are requested in one pass; each request takes about 0.1 ms.
+   * The maximum number of nodes whose coordinates are requested in one pass; each request takes
+   * about 0.1 ms.
    */
   static final int MAX_CALLS = 100;
 
@@ -35,9 +41,7 @@ public final class NodeDistances {
   private final int maxCalls;
   private final Map<String, Double> distances = new HashMap<>();
 
-  /**
-   * The time of the last request for each node, oldest first.
-   */
+  /** The time of the last request for each node, oldest first. */
   private final LinkedHashMap<String, Long> lastRequested = new LinkedHashMap<>();
 
   private NodeDistances(
@@ -49,6 +53,7 @@ public final class NodeDistances {
 
   /**
    * Creates an instance for a daemon, which spreads its requests over several passes.
+   *
    * @param agent returns the coordinate of a node
    * @param nanoTime a monotonic clock in nanoseconds
    */
@@ -57,15 +62,15 @@ public final class NodeDistances {
     return new NodeDistances(agent, nanoTime, MAX_CALLS);
   }
 
-  /**
-   * Creates an instance for a single pass, which requests the coordinates of all nodes.
-   */
+  /** Creates an instance for a single pass, which requests the coordinates of all nodes. */
   public static NodeDistances once(Function<String, Optional<Coordinate>> agent) {
     return new NodeDistances(agent, System::nanoTime, Integer.MAX_VALUE);
   }
 
   /**
-   * Refreshes the distances that are due, and returns all known distances in milliseconds by node name.
+   * Refreshes the distances that are due, and returns all known distances in milliseconds by node
+   * name.
+   *
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   Map<String, Double> of(String self, View view) {

@@ -13,12 +13,16 @@ import java.util.Optional;
 
 /**
  * The result of one discovery pass, which renders the files from the member list. Immutable.
+ *
  * @param snapshot the data from which the files were rendered
  * @param retained the instances that the mass-loss guard began to retain in this pass
  * @param updated the files that were written because their content changed
- * @param failures error messages for files that could not be rendered or written; these files are unchanged
- * @param withoutInput messages for files that are waiting for their first configuration; these files are unchanged
- * @param nextChange the time until the guard next releases a retained instance; empty if it retains none
+ * @param failures error messages for files that could not be rendered or written; these files are
+ *     unchanged
+ * @param withoutInput messages for files that are waiting for their first configuration; these
+ *     files are unchanged
+ * @param nextChange the time until the guard next releases a retained instance; empty if it retains
+ *     none
  */
 public record PassResult(
     Snapshot snapshot,
@@ -27,22 +31,19 @@ public record PassResult(
     List<String> failures,
     List<String> withoutInput,
     Optional<Duration> nextChange) {
-  /**
-   * The placeholder result before the first pass.
-   */
+  /** The placeholder result before the first pass. */
   public static final PassResult NONE =
       new PassResult(
           Snapshot.of(View.EMPTY), List.of(), List.of(), List.of(), List.of(), Optional.empty());
 
-  /**
-   * The warning for a node that neither subscribes to nor observes any product.
-   */
+  /** The warning for a node that neither subscribes to nor observes any product. */
   public static final String NO_PRODUCTS =
       "this node subscribes to nothing and observes nothing, so the files are empty; set the tag"
           + " products of the local agent, or --products";
 
   /**
-   * The first remedy to try on a node that considers all other nodes failed, since those are probably healthy.
+   * The first remedy to try on a node that considers all other nodes failed, since those are
+   * probably healthy.
    */
   public static final String CUT_OFF_REMEDY =
       "check its own network, or the key (encrypt_key) of its Serf agent";
@@ -56,9 +57,7 @@ public record PassResult(
     withoutInput = List.copyOf(withoutInput);
   }
 
-  /**
-   * Returns a copy that also includes the updates and failures of other files.
-   */
+  /** Returns a copy that also includes the updates and failures of other files. */
   public PassResult with(List<Path> otherUpdated, List<String> otherFailures) {
     List<Path> allUpdated = new ArrayList<>(updated);
     allUpdated.addAll(otherUpdated);
@@ -77,30 +76,22 @@ public record PassResult(
     return failures.isEmpty();
   }
 
-  /**
-   * Returns the name of the local Serf agent.
-   */
+  /** Returns the name of the local Serf agent. */
   public String agentName() {
     return snapshot.self();
   }
 
-  /**
-   * Returns all members that the Serf agent knows, in any state.
-   */
+  /** Returns all members that the Serf agent knows, in any state. */
   public List<Member> members() {
     return snapshot.catalog().members();
   }
 
-  /**
-   * Returns the service instances that are visible to this node.
-   */
+  /** Returns the service instances that are visible to this node. */
   public View view() {
     return snapshot.view();
   }
 
-  /**
-   * Returns a message for each of the first 20 tag problems, followed by a count of any others.
-   */
+  /** Returns a message for each of the first 20 tag problems, followed by a count of any others. */
   public static List<String> messages(List<TagProblem> problems) {
     List<String> lines = new ArrayList<>();
     for (TagProblem problem : problems.subList(0, Math.min(problems.size(), MAX_LISTED))) {
@@ -114,7 +105,8 @@ public record PassResult(
   }
 
   /**
-   * Returns the warning about instances retained because this node lost contact with their nodes; empty if there are none.
+   * Returns the warning about instances retained because this node lost contact with their nodes;
+   * empty if there are none.
    */
   public Optional<String> retainedMessage() {
     return message(
@@ -124,7 +116,8 @@ public record PassResult(
   }
 
   /**
-   * Returns the message about instances retained because their Serf agent is probably restarting; empty if there are none.
+   * Returns the message about instances retained because their Serf agent is probably restarting;
+   * empty if there are none.
    */
   Optional<String> restartMessage() {
     return message(
@@ -145,7 +138,8 @@ public record PassResult(
   }
 
   /**
-   * Returns a log message with the names of the updated files and the numbers of instances, products and members.
+   * Returns a log message with the names of the updated files and the numbers of instances,
+   * products and members.
    */
   String updatedMessage() {
     List<String> names = new ArrayList<>();

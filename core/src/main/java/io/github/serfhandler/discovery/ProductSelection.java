@@ -15,7 +15,9 @@ import java.util.TreeSet;
 
 /**
  * The products (namespaces) that the settings select for this node. Immutable.
- * @param products the products to subscribe to, or {@code *}; empty to use the {@code products} tag of the local Serf agent
+ *
+ * @param products the products to subscribe to, or {@code *}; empty to use the {@code products} tag
+ *     of the local Serf agent
  * @param observed the products to observe, or {@code *}
  */
 public record ProductSelection(Optional<List<String>> products, List<String> observed) {
@@ -27,6 +29,7 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
 
   /**
    * Resolves this selection to the subscription of the named Serf agent.
+   *
    * @param recent products that {@code *} includes although no node currently has them
    * @throws IllegalArgumentException if a name is illegal; the message is one line
    */
@@ -43,8 +46,15 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
 
   /**
    * Returns the effective subscription from which a node renders its files.
-   * <p>It contains the currently selected products. While that list may be {@link #isIncomplete incomplete}, it also contains the products in {@code last}.
-   * <p>The first product is the default product, which must not change when a tag is lost or a product is added. The order is therefore: the products in the node's own tag (or {@code last} if the list is incomplete), those in the settings, those in {@code last}, and then all others by name.
+   *
+   * <p>It contains the currently selected products. While that list may be {@link #isIncomplete
+   * incomplete}, it also contains the products in {@code last}.
+   *
+   * <p>The first product is the default product, which must not change when a tag is lost or a
+   * product is added. The order is therefore: the products in the node's own tag (or {@code last}
+   * if the list is incomplete), those in the settings, those in {@code last}, and then all others
+   * by name.
+   *
    * @param recent products that {@code *} includes although no node currently has them
    * @param last the last complete list of products, in order
    */
@@ -86,7 +96,10 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
   }
 
   /**
-   * Returns the product list to save as a fallback for later passes. This is the current list, unless that is {@link #isIncomplete incomplete} or the settings name every product; then {@code last} is returned. The default product stays first even while no node has it, because it may return.
+   * Returns the product list to save as a fallback for later passes. This is the current list,
+   * unless that is {@link #isIncomplete incomplete} or the settings name every product; then {@code
+   * last} is returned. The default product stays first even while no node has it, because it may
+   * return.
    */
   List<String> productsToSave(
       Catalog catalog, String agentName, ProductSubscription shown, List<String> last) {
@@ -102,7 +115,8 @@ public record ProductSelection(Optional<List<String>> products, List<String> obs
   }
 
   /**
-   * Returns whether the subscription may be incomplete: the {@code products} tag of the Serf agent is missing or illegal, or all products are selected and the agent knows no other node.
+   * Returns whether the subscription may be incomplete: the {@code products} tag of the Serf agent
+   * is missing or illegal, or all products are selected and the agent knows no other node.
    */
   private boolean isIncomplete(Catalog catalog, String agentName) {
     List<String> subscribed = subscribed(catalog, agentName);

@@ -15,7 +15,8 @@ public final class OutputTail extends OutputStream {
   private static final int MAX_LINE = 500;
 
   /**
-   * Matches a terminal escape sequence, such as one that sets a colour, the title or the cursor position.
+   * Matches a terminal escape sequence, such as one that sets a colour, the title or the cursor
+   * position.
    */
   private static final Pattern ESCAPE =
       Pattern.compile(
@@ -55,7 +56,9 @@ public final class OutputTail extends OutputStream {
   }
 
   /**
-   * Returns at most {@code max} non-blank lines as a terminal would show them, sanitized for logging and without progress indicators. If there are more lines, error lines and the latest lines are preferred, and the final line is always kept.
+   * Returns at most {@code max} non-blank lines as a terminal would show them, sanitized for
+   * logging and without progress indicators. If there are more lines, error lines and the latest
+   * lines are preferred, and the final line is always kept.
    */
   public List<String> lines(int max) {
     List<String> lines = new ArrayList<>();
@@ -63,11 +66,11 @@ public final class OutputTail extends OutputStream {
     for (String line : ESCAPE.matcher(text).replaceAll("").split("\n", -1)) {
       String shown = shown(line.replace('\t', ' ').stripTrailing());
       if (!shown.isBlank()) {
-        lines.add(SafeText.replace(Cause.shorten(shown, MAX_LINE), '?'));
+        lines.add(SafeText.replace(FailureCause.shorten(shown, MAX_LINE), '?'));
       }
       if (lines.size() > max) {
         int dropped = 0;
-        while (dropped < max && Cause.isError(lines.get(dropped))) {
+        while (dropped < max && FailureCause.isError(lines.get(dropped))) {
           dropped++;
         }
         lines.remove(dropped < max ? dropped : Math.min(1, max - 1));
@@ -77,7 +80,8 @@ public final class OutputTail extends OutputStream {
   }
 
   /**
-   * Returns the text after the last carriage return in a line; empty if the line is a progress indicator.
+   * Returns the text after the last carriage return in a line; empty if the line is a progress
+   * indicator.
    */
   private static String shown(String line) {
     int start = line.lastIndexOf('\r') + 1;

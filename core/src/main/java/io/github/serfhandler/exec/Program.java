@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 
 /**
  * An external program with its arguments, timeout and environment. Immutable.
+ *
  * @param argv the program and its arguments; no shell interprets them
  * @param timeout the maximum duration of a run
  * @param environment variables in addition to those of this process
@@ -22,9 +23,7 @@ public record Program(
     Duration timeout,
     Map<String, String> environment,
     Optional<Path> directory) {
-  /**
-   * The placeholder for the path of the file that a check command reads.
-   */
+  /** The placeholder for the path of the file that a check command reads. */
   public static final String FILE = "{}";
 
   private static final Pattern IN_SCRIPT = Pattern.compile("'[^']*'|\"\\{}\"|\\{}");
@@ -32,7 +31,9 @@ public record Program(
 
   /**
    * Validates the components.
-   * @throws IllegalArgumentException if the program cannot be run; the one-line message explains how to fix it
+   *
+   * @throws IllegalArgumentException if the program cannot be run; the one-line message explains
+   *     how to fix it
    */
   public Program {
     argv = List.copyOf(argv);
@@ -62,7 +63,8 @@ public record Program(
   }
 
   /**
-   * Returns a copy with additional environment variables, which override existing ones with the same names.
+   * Returns a copy with additional environment variables, which override existing ones with the
+   * same names.
    */
   public Program with(Map<String, String> variables) {
     Map<String, String> all = new TreeMap<>(environment);
@@ -71,8 +73,13 @@ public record Program(
   }
 
   /**
-   * Returns a copy in which the path of a file replaces each argument that is exactly {@value #FILE}.
-   * <p>If there is no such argument, the placeholder is replaced inside arguments, as {@code find} does: in options such as {@code --config={}} and in a shell script. In a script, longer single-quoted strings are left alone, because their {@value #FILE} may belong to jq. The whole script is left alone if it uses the placeholder for {@code find} or {@code xargs}.
+   * Returns a copy in which the path of a file replaces each argument that is exactly {@value
+   * #FILE}.
+   *
+   * <p>If there is no such argument, the placeholder is replaced inside arguments, as {@code find}
+   * does: in options such as {@code --config={}} and in a shell script. In a script, longer
+   * single-quoted strings are left alone, because their {@value #FILE} may belong to jq. The whole
+   * script is left alone if it uses the placeholder for {@code find} or {@code xargs}.
    */
   public Program withFile(Path file) {
     return new Program(withFile(argv, file.toString()), timeout, environment, directory);
@@ -111,16 +118,12 @@ public record Program(
                     found.group().matches("['\"]?\\{}['\"]?") ? word : found.group()));
   }
 
-  /**
-   * Returns whether the arguments have the form {@code sh -c SCRIPT}, with any shell.
-   */
+  /** Returns whether the arguments have the form {@code sh -c SCRIPT}, with any shell. */
   public static boolean isShell(List<String> argv) {
     return argv.size() > 2 && argv.get(0).endsWith("sh") && argv.get(1).equals("-c");
   }
 
-  /**
-   * Returns a copy with a different timeout.
-   */
+  /** Returns a copy with a different timeout. */
   public Program with(Duration newTimeout) {
     return new Program(argv, newTimeout, environment, directory);
   }
@@ -132,9 +135,7 @@ public record Program(
     }
   }
 
-  /**
-   * Returns only the program's path, because arguments and variables may contain secrets.
-   */
+  /** Returns only the program's path, because arguments and variables may contain secrets. */
   @Override
   public String toString() {
     return argv.get(0);

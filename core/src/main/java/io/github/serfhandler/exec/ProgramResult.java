@@ -5,18 +5,20 @@ import java.util.List;
 
 /**
  * The result of running an external program. Immutable.
+ *
  * @param end how the run ended
- * @param status the exit status, which is above 128 after a signal; -1 if the program did not exit by itself
+ * @param status the exit status, which is above 128 after a signal; -1 if the program did not exit
+ *     by itself
  * @param took the duration of the run
- * @param output the last lines of standard output and standard error, sanitized for logging; they may contain the program's input
- * @param problem one line that says why the program could not be started and how to fix it; otherwise empty
+ * @param output the last lines of standard output and standard error, sanitized for logging; they
+ *     may contain the program's input
+ * @param problem one line that says why the program could not be started and how to fix it;
+ *     otherwise empty
  */
 public record ProgramResult(
     End end, int status, Duration took, List<String> output, String problem) {
 
-  /**
-   * The text that is logged instead of the output of a program that may have printed secrets.
-   */
+  /** The text that is logged instead of the output of a program that may have printed secrets. */
   public static final String HIDDEN =
       "its output is not logged, since it may contain secrets; run it by hand";
 
@@ -39,9 +41,7 @@ public record ProgramResult(
     return end == End.EXITED && status == 0;
   }
 
-  /**
-   * Describes how the run ended, without the output, for example {@code status 3}.
-   */
+  /** Describes how the run ended, without the output, for example {@code status 3}. */
   public String reason() {
     return switch (end) {
       case EXITED -> "status " + status;
@@ -50,9 +50,7 @@ public record ProgramResult(
     };
   }
 
-  /**
-   * Describes why the given program failed, with a remedy if it timed out or could not start.
-   */
+  /** Describes why the given program failed, with a remedy if it timed out or could not start. */
   public String reason(Program program) {
     if (!problem.isEmpty()) {
       return problem;

@@ -21,7 +21,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs external programs, blocking the calling thread. Thread-safe.
- * <p>A run ends when the program exits, even if a background process still holds its output pipe. On a timeout, or when the calling thread is interrupted, the program and all its descendants receive SIGTERM, and SIGKILL two seconds later. Daemons whose parent has exited cannot be found and keep running. A command that restarts serf-handler itself ({@link OwnRestart}) is not killed on an interrupt and is reported as successful.
+ *
+ * <p>A run ends when the program exits, even if a background process still holds its output pipe.
+ * On a timeout, or when the calling thread is interrupted, the program and all its descendants
+ * receive SIGTERM, and SIGKILL two seconds later. Daemons whose parent has exited cannot be found
+ * and keep running. A command that restarts serf-handler itself ({@link SelfRestart}) is not killed
+ * on an interrupt and is reported as successful.
  */
 public class ProgramRunner {
   /** The time from SIGTERM to SIGKILL. */
@@ -30,61 +35,48 @@ public class ProgramRunner {
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * How long to wait for output after the program has exited, for example from {@code exec > >(tee log)}.
+   * How long to wait for output after the program has exited, for example from {@code exec > >(tee
+   * log)}.
    */
   private static final Duration OUTPUT_TIMEOUT = Duration.ofMillis(250);
 
-  /**
-   * The longest time that a call needs to return after a timeout or an interrupt.
-   */
-  public static final Duration MAX_TERMINATION_TIME = TERM_TIMEOUT.plus(KILL_TIMEOUT).plus(OUTPUT_TIMEOUT);
+  /** The longest time that a call needs to return after a timeout or an interrupt. */
+  public static final Duration MAX_TERMINATION_TIME =
+      TERM_TIMEOUT.plus(KILL_TIMEOUT).plus(OUTPUT_TIMEOUT);
 
-  /**
-   * Empty standard input.
-   */
+  /** Empty standard input. */
   public static final byte[] NO_INPUT = new byte[0];
 
   private static final int OUTPUT_BYTES = 64 * 1024;
   private static final int OUTPUT_LINES = 5;
   private static final int BUFFER_BYTES = 8 * 1024;
 
-  /**
-   * The minimum capacity of a pipe, even if the user has exceeded the limit on pipe buffers.
-   */
+  /** The minimum capacity of a pipe, even if the user has exceeded the limit on pipe buffers. */
   private static final int MIN_PIPE_BYTES = 4096;
 
-  /**
-   * The exit status of a shell that cannot find a program.
-   */
+  /** The exit status of a shell that cannot find a program. */
   private static final int NOT_FOUND = 127;
 
   private static final int KILL_ROUNDS = 5;
 
   private static final long POLL_MILLIS = 10;
 
-  /**
-   * The interval between calls of the {@link Meanwhile} callback.
-   */
+  /** The interval between calls of the {@link Meanwhile} callback. */
   private static final long MEANWHILE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /**
-   * The variables set by {@link #export}.
-   */
+  /** The variables set by {@link #export}. */
   private static volatile Map<String, String> exported = Map.of();
 
-  /**
-   * A callback that the calling thread runs periodically while it waits for a program.
-   */
+  /** A callback that the calling thread runs periodically while it waits for a program. */
   @FunctionalInterface
   public interface Meanwhile {
-    /**
-     * Runs the periodic work. Throwing {@code InterruptedException} kills the program.
-     */
+    /** Runs the periodic work. Throwing {@code InterruptedException} kills the program. */
     void run() throws InterruptedException;
   }
 
   /**
-   * Sets environment variables for all programs that this process starts later, like {@code export} in a shell. This is needed because Java cannot change its own environment.
+   * Sets environment variables for all programs that this process starts later, like {@code export}
+   * in a shell. This is needed because Java cannot change its own environment.
    */
   public static void export(Map<String, String> variables) {
     exported = Map.copyOf(variables);
@@ -94,8 +86,10 @@ public class ProgramRunner {
 
   /**
    * Runs a program and waits for it to exit.
+   *
    * @param input the program's standard input, which it may ignore
-   * @throws InterruptedException if the thread was interrupted; the program and its descendants have then been killed
+   * @throws InterruptedException if the thread was interrupted; the program and its descendants
+   *     have then been killed
    */
   public ProgramResult run(Program program, byte[] input) throws InterruptedException {
     return run(program, input, new OutputTail(OUTPUT_BYTES));
@@ -111,6 +105,7 @@ public class ProgramRunner {
 
   /**
    * Like {@link #run(Program, byte[])}, but lets the program exceed its timeout.
+   *
    * @param grace how long the program may keep running after its timeout
    * @param overdue called on this thread when the timeout expires
    * @param meanwhile called on this thread several times a second
@@ -122,8 +117,11 @@ public class ProgramRunner {
   }
 
   /**
-   * Runs a program without ever killing it, for a process that is about to exit. On a timeout or an interrupt the program keeps running, because it may be restarting an application.
-   * @param keepsOutput whether to capture the output in a temporary file, if there is space for one; a program that keeps running then writes to a deleted file
+   * Runs a program without ever killing it, for a process that is about to exit. On a timeout or an
+   * interrupt the program keeps running, because it may be restarting an application.
+   *
+   * @param keepsOutput whether to capture the output in a temporary file, if there is space for
+   *     one; a program that keeps running then writes to a deleted file
    * @throws InterruptedException if the thread was interrupted
    */
   public ProgramResult runWithoutKilling(Program program, byte[] input, boolean keepsOutput)
@@ -149,7 +147,8 @@ public class ProgramRunner {
   }
 
   /**
-   * Creates a temporary output file. Returns null if the disk is full or read-only, because running the program matters more than its output.
+   * Creates a temporary output file. Returns null if the disk is full or read-only, because running
+   * the program matters more than its output.
    */
   private static @Nullable Path outputFile() {
     try {
@@ -229,8 +228,8 @@ public class ProgramRunner {
       }
       reader.join(OUTPUT_TIMEOUT.toMillis());
     } catch (InterruptedException e) {
-      if (OwnRestart.isRestarting(process.toHandle())) {
-        OwnRestart.drainOutput(process);
+      if (SelfRestart.isRestarting(process.toHandle())) {
+        SelfRestart.drainOutput(process);
         return new ProgramResult(ProgramResult.End.EXITED, 0, since(begin), List.of(), "");
       }
       kill(process);
@@ -268,9 +267,7 @@ public class ProgramRunner {
         SafeText.replace(problem.map(text -> "status " + status + ": " + text).orElse(""), ' '));
   }
 
-  /**
-   * Returns the operating system's error text, without the program name and the error number.
-   */
+  /** Returns the operating system's error text, without the program name and the error number. */
   private static String reason(IOException e) {
     String reason = String.valueOf((e.getCause() == null ? e : e.getCause()).getMessage());
     // "error=2, REASON", since Java 25 "Exec failed, error: 2 (REASON) ".
@@ -310,7 +307,9 @@ public class ProgramRunner {
   }
 
   /**
-   * Returns the path of the initial working directory if that directory was deleted and then recreated, as often happens to a service's directory. In a deleted working directory, shells print errors and Java does not start.
+   * Returns the path of the initial working directory if that directory was deleted and then
+   * recreated, as often happens to a service's directory. In a deleted working directory, shells
+   * print errors and Java does not start.
    */
   private static Optional<Path> recreatedWorkingDirectory() {
     try {
@@ -342,7 +341,8 @@ public class ProgramRunner {
   }
 
   /**
-   * Returns whether a variable describes a Serf event. This process inherits such variables if the Serf agent started it as an event handler.
+   * Returns whether a variable describes a Serf event. This process inherits such variables if the
+   * Serf agent started it as an event handler.
    */
   private static boolean isEventVariable(String name) {
     return name.startsWith("SERF_SELF_")
@@ -372,8 +372,13 @@ public class ProgramRunner {
   }
 
   /**
-   * Starts a process and reads its output until every writer has closed the pipe. The output of a leftover background process is read and discarded, because closing the pipe would kill that process.
-   * <p>This thread holds the stream's monitor from the start. Otherwise the JDK would copy the pipe into memory when the process exits ({@code ProcessImpl.ProcessPipeInputStream}), which never ends if a background process writes quickly.
+   * Starts a process and reads its output until every writer has closed the pipe. The output of a
+   * leftover background process is read and discarded, because closing the pipe would kill that
+   * process.
+   *
+   * <p>This thread holds the stream's monitor from the start. Otherwise the JDK would copy the pipe
+   * into memory when the process exits ({@code ProcessImpl.ProcessPipeInputStream}), which never
+   * ends if a background process writes quickly.
    */
   private static final class OutputReader extends Thread {
     private final ProcessBuilder builder;
@@ -419,9 +424,7 @@ public class ProgramRunner {
     }
   }
 
-  /**
-   * Terminates a process and its descendants. A further interrupt sends SIGKILL immediately.
-   */
+  /** Terminates a process and its descendants. A further interrupt sends SIGKILL immediately. */
   private static void kill(Process process) {
     // Collect the descendants first, because they are reparented when the process exits.
     Set<ProcessHandle> tree = new LinkedHashSet<>();
@@ -444,9 +447,7 @@ public class ProgramRunner {
     }
   }
 
-  /**
-   * Removes exited processes from the set until it is empty or the timeout expires.
-   */
+  /** Removes exited processes from the set until it is empty or the timeout expires. */
   private static void awaitEnd(Set<ProcessHandle> tree, Duration timeout)
       throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();

@@ -12,7 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Diagnoses why an existing script does not start. For example, the operating system reports "not found" when the interpreter in the {@code #!} line is missing. Stateless.
+ * Diagnoses why an existing script does not start. For example, the operating system reports "not
+ * found" when the interpreter in the {@code #!} line is missing. Stateless.
  */
 public final class ScriptFile {
   private static final int MAX_LINE = 256;
@@ -24,7 +25,8 @@ public final class ScriptFile {
   private ScriptFile() {}
 
   /**
-   * Returns the first word of a shell command if it is a plain name or path; otherwise an empty string.
+   * Returns the first word of a shell command if it is a plain name or path; otherwise an empty
+   * string.
    */
   public static String firstWord(String shellText) {
     Matcher word = FIRST_WORD.matcher(shellText);
@@ -32,7 +34,8 @@ public final class ScriptFile {
   }
 
   /**
-   * Diagnoses why a program's executable, or the first command of its shell script, cannot be started.
+   * Diagnoses why a program's executable, or the first command of its shell script, cannot be
+   * started.
    */
   static Optional<String> problem(Program program) {
     List<String> argv = program.argv();
@@ -46,7 +49,9 @@ public final class ScriptFile {
   }
 
   /**
-   * Returns what is wrong with the first line of a script, with a remedy; empty if the file is not a script or nothing is wrong.
+   * Returns what is wrong with the first line of a script, with a remedy; empty if the file is not
+   * a script or nothing is wrong.
+   *
    * @param path the search path for programs, in the format of the variable PATH
    */
   public static Optional<String> problem(Path file, String path) {

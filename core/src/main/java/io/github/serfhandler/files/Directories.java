@@ -23,14 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Creates directories and opens files in a way that is safe even in directories that other users can write to.
+ * Creates directories and opens files in a way that is safe even in directories that other users
+ * can write to.
  */
 public final class Directories {
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(10);
 
-  /**
-   * Limits concurrent opens. An open that is blocked on a named pipe keeps its permit.
-   */
+  /** Limits concurrent opens. An open that is blocked on a named pipe keeps its permit. */
   private static final Semaphore OPENING = new Semaphore(64);
 
   private static final Set<OpenOption> READ =
@@ -39,7 +38,8 @@ public final class Directories {
   private Directories() {}
 
   /**
-   * Creates a directory and any missing parents. A directory that root creates inside another user's directory is given to that user.
+   * Creates a directory and any missing parents. A directory that root creates inside another
+   * user's directory is given to that user.
    */
   static void make(SafePath directory) throws IOException {
     Optional<FileStat> existing = FileStat.of(directory.file());
@@ -60,7 +60,9 @@ public final class Directories {
   }
 
   /**
-   * Opens a regular file, refusing a symbolic link. Creates the file and its directory if they are missing.
+   * Opens a regular file, refusing a symbolic link. Creates the file and its directory if they are
+   * missing.
+   *
    * @param mode the permissions of a new file, for example {@code rw-------}
    */
   public static FileChannel open(Path file, String mode, Set<OpenOption> options)
@@ -79,9 +81,7 @@ public final class Directories {
     }
   }
 
-  /**
-   * Opens an existing regular file for reading, refusing a symbolic link.
-   */
+  /** Opens an existing regular file for reading, refusing a symbolic link. */
   public static FileChannel openToRead(Path file) throws IOException {
     SafePath path = SafePath.ofEntry(file);
     // Skip the further checks if no other user can change the path; they take longer than the read.
@@ -92,6 +92,7 @@ public final class Directories {
 
   /**
    * Returns the path of a directory with symbolic links resolved.
+   *
    * @throws IOException if the directory is missing or the path contains a link of another user
    */
   public static Path real(Path directory) throws IOException {
@@ -101,15 +102,11 @@ public final class Directories {
   /** An operation on a file. */
   @FunctionalInterface
   interface Operation<T> {
-    /**
-     * Applies the operation to the file at the given path.
-     */
+    /** Applies the operation to the file at the given path. */
     T apply(Path file) throws IOException;
   }
 
-  /**
-   * Applies an operation to a directory entry, through a path that other users cannot redirect.
-   */
+  /** Applies an operation to a directory entry, through a path that other users cannot redirect. */
   static <T> T with(Path file, Operation<T> operation) throws IOException {
     SafePath path = SafePath.ofEntry(file);
     if (!path.shared() || !Files.exists(path.file(), LinkOption.NOFOLLOW_LINKS)) {
@@ -147,7 +144,8 @@ public final class Directories {
   }
 
   /**
-   * Opens a file that another user could replace with a named pipe at any moment. Opening a pipe blocks uninterruptibly until its other end is opened, so a separate thread opens the file.
+   * Opens a file that another user could replace with a named pipe at any moment. Opening a pipe
+   * blocks uninterruptibly until its other end is opened, so a separate thread opens the file.
    */
   static FileChannel openWithTimeout(Path file, Set<OpenOption> options, Duration timeout)
       throws IOException {
@@ -186,9 +184,7 @@ public final class Directories {
     }
   }
 
-  /**
-   * Calls fsync on a directory, which makes its new entries durable.
-   */
+  /** Calls fsync on a directory, which makes its new entries durable. */
   static void sync(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory.resolve("."), StandardOpenOption.READ)) {
       channel.force(true);

@@ -14,30 +14,26 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The desired mode, owner and group of a file. Immutable. An empty component leaves the attribute unchanged, or at its default for a new file.
+ * The desired mode, owner and group of a file. Immutable. An empty component leaves the attribute
+ * unchanged, or at its default for a new file.
+ *
  * @param mode the permission bits, 0 to 07777
  * @param owner a user name or numeric ID
  * @param group a group name or numeric ID
  */
 public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<String> group) {
-  /**
-   * Leaves mode, owner and group unchanged.
-   */
+  /** Leaves mode, owner and group unchanged. */
   public static final FileAccess AS_IT_IS =
       new FileAccess(OptionalInt.empty(), Optional.empty(), Optional.empty());
 
   private static final LinkOption NO_LINK = LinkOption.NOFOLLOW_LINKS;
 
-  /**
-   * Returns an instance that sets only the mode.
-   */
+  /** Returns an instance that sets only the mode. */
   public static FileAccess mode(int mode) {
     return new FileAccess(OptionalInt.of(mode), Optional.empty(), Optional.empty());
   }
 
-  /**
-   * Returns whether a file exists and is not world-readable.
-   */
+  /** Returns whether a file exists and is not world-readable. */
   public static boolean isPrivate(Path file) {
     try {
       return (FileStat.read(file).permissions() & 0004) == 0;
@@ -47,7 +43,8 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
   }
 
   /**
-   * Returns the mode of a file without the permission bits for others; 0600 if the mode cannot be read.
+   * Returns the mode of a file without the permission bits for others; 0600 if the mode cannot be
+   * read.
    */
   public static int withoutOthers(Path file) {
     try {
@@ -59,6 +56,7 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
 
   /**
    * Verifies, before a file is written, that the desired owner and group exist on this machine.
+   *
    * @throws StoreException if one of them does not exist
    */
   public void requireOwners(Path file) {
@@ -75,7 +73,8 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
   }
 
   /**
-   * Returns whether a file already has the desired mode, owner and group. The path must not be a symbolic link.
+   * Returns whether a file already has the desired mode, owner and group. The path must not be a
+   * symbolic link.
    */
   public boolean isSet(Path file) throws IOException {
     if (mode.isPresent() && mode.getAsInt() != permissions(file)) {
@@ -90,7 +89,8 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
   }
 
   /**
-   * Sets the mode, owner and group of a file, which must not be a symbolic link. No intermediate state grants more access than the old and the new state.
+   * Sets the mode, owner and group of a file, which must not be a symbolic link. No intermediate
+   * state grants more access than the old and the new state.
    */
   void apply(Path file) throws IOException {
     if (isAsItIs()) {
@@ -116,9 +116,7 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
     }
   }
 
-  /**
-   * Returns the desired group and owner, keyed by file attribute name.
-   */
+  /** Returns the desired group and owner, keyed by file attribute name. */
   private Map<String, UserPrincipal> owners(Path file) throws IOException {
     Map<String, UserPrincipal> owners = new LinkedHashMap<>();
     UserPrincipalLookupService names = file.getFileSystem().getUserPrincipalLookupService();

@@ -11,7 +11,8 @@ import java.util.Set;
 /** Reads, compares and writes the bytes of files. */
 final class FileContents {
   /**
-   * Limits the size of one read or write, because the JDK caches a direct buffer of the largest size used by each thread.
+   * Limits the size of one read or write, because the JDK caches a direct buffer of the largest
+   * size used by each thread.
    */
   private static final int CHUNK = 64 * 1024;
 
@@ -27,7 +28,8 @@ final class FileContents {
       }
       ByteBuffer found = ByteBuffer.wrap(read(channel, bytes.remaining()));
       int start = bytes.position();
-      // Compare in small pieces, so that the JIT compiles the comparison within a single run of the members command.
+      // Compare in small pieces, so that the JIT compiles the comparison within a single run of the
+      // members command.
       for (int i = 0; i < found.limit(); i += PIECE) {
         int length = Math.min(PIECE, found.limit() - i);
         if (!found.slice(i, length).equals(bytes.slice(start + i, length))) {
@@ -36,14 +38,13 @@ final class FileContents {
       }
       return true;
     } catch (AccessDeniedException | NoSuchFileException e) {
-      // The file is unreadable or was just deleted. It may still be writable, so treat it as different.
+      // The file is unreadable or was just deleted. It may still be writable, so treat it as
+      // different.
       return false;
     }
   }
 
-  /**
-   * Reads exactly {@code count} bytes, and fails if the file is shorter.
-   */
+  /** Reads exactly {@code count} bytes, and fails if the file is shorter. */
   static byte[] read(FileChannel channel, int count) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(count);
     while (bytes.hasRemaining()) {
@@ -67,7 +68,8 @@ final class FileContents {
   }
 
   /**
-   * Overwrites an open file in place. The part beyond the old length is written first, so that a full disk is detected while the old content is still intact.
+   * Overwrites an open file in place. The part beyond the old length is written first, so that a
+   * full disk is detected while the old content is still intact.
    */
   static void overwrite(FileChannel channel, ByteBuffer bytes) throws IOException {
     long oldSize = channel.size();

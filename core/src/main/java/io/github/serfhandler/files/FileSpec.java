@@ -10,20 +10,26 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Describes a generated file and how the programs that read it are updated. Use each instance in one place only, because its renderer and its live update may be stateful.
+ * Describes a generated file and how the programs that read it are updated. Use each instance in
+ * one place only, because its renderer and its live update may be stateful.
+ *
  * @param path the location of the file
  * @param renderer produces the content
- * @param block present if serf-handler manages only one block of the file; the value is the block's name, which may be empty
+ * @param block present if serf-handler manages only one block of the file; the value is the block's
+ *     name, which may be empty
  * @param inPlace whether an existing file is overwritten in place, so that it keeps its inode
  * @param access the file's mode and owner
- * @param checkFrame given the path of the new file, returns the content of a wrapper file that includes it, for a check that cannot validate a fragment
- * @param check validates the new file, passed as {@link Program#FILE}, before it replaces the old one
+ * @param checkFrame given the path of the new file, returns the content of a wrapper file that
+ *     includes it, for a check that cannot validate a fragment
+ * @param check validates the new file, passed as {@link Program#FILE}, before it replaces the old
+ *     one
  * @param reload makes the programs that read the file reload it
  * @param live updates the running program directly, so that it need not reload for each change
  * @param waits the debounce delay for changes
  * @param logsOutput whether to log the output of a failed check or reload
  * @param spread the period over which the nodes stagger their reloads; zero to reload immediately
- * @param isPlain whether each discovery pass writes the file synchronously; only for serf-handler's own formats and directories, which are never slow
+ * @param isPlain whether each discovery pass writes the file synchronously; only for serf-handler's
+ *     own formats and directories, which are never slow
  */
 public record FileSpec(
     Path path,
@@ -40,15 +46,14 @@ public record FileSpec(
     Duration spread,
     boolean isPlain) {
 
-  /**
-   * Returns a builder for a file with the renderer's output and no other options.
-   */
+  /** Returns a builder for a file with the renderer's output and no other options. */
   public static Builder of(Path path, Renderer renderer) {
     return new Builder(path, renderer);
   }
 
   /**
-   * Returns a {@link #isPlain plain} file for each renderer, with the renderer's default file name in the given directory.
+   * Returns a {@link #isPlain plain} file for each renderer, with the renderer's default file name
+   * in the given directory.
    */
   public static List<FileSpec> plain(Path folder, Renderer... renderers) {
     List<FileSpec> files = new ArrayList<>(renderers.length);
@@ -60,9 +65,7 @@ public record FileSpec(
     return List.copyOf(files);
   }
 
-  /**
-   * Returns whether serf-handler manages only one block of the file.
-   */
+  /** Returns whether serf-handler manages only one block of the file. */
   public boolean isBlock() {
     return block.isPresent();
   }
@@ -74,9 +77,7 @@ public record FileSpec(
     return check.isEmpty() && reload.isEmpty() && live.isEmpty() && waits.isNone();
   }
 
-  /**
-   * Returns whether the output of the check and reload commands must be kept out of the log.
-   */
+  /** Returns whether the output of the check and reload commands must be kept out of the log. */
   public boolean hidesOutput() {
     return !logsOutput || renderer.isSecret();
   }
@@ -87,7 +88,8 @@ public record FileSpec(
   }
 
   /**
-   * Builds a {@link FileSpec}. If the file has a check, a reload or a live update, the debounce delay defaults to {@link DebounceDelay#DEFAULT}. Not thread-safe.
+   * Builds a {@link FileSpec}. If the file has a check, a reload or a live update, the debounce
+   * delay defaults to {@link DebounceDelay#DEFAULT}. Not thread-safe.
    */
   public static final class Builder {
     private final Path path;

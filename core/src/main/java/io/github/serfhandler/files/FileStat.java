@@ -16,14 +16,10 @@ import java.util.Optional;
  * @param links the number of its hard links
  */
 record FileStat(int mode, int uid, int gid, long size, int links) {
-  /**
-   * The write permission bit for others.
-   */
+  /** The write permission bit for others. */
   static final int OTHERS = 0002;
 
-  /**
-   * The write permission bits for the group and for others.
-   */
+  /** The write permission bits for the group and for others. */
   static final int GROUP_OR_OTHERS = 0022;
 
   private static final int TYPE = 0170000;
@@ -48,7 +44,8 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
   }
 
   /**
-   * Reads the attributes of a file without following a symbolic link; empty if the file does not exist.
+   * Reads the attributes of a file without following a symbolic link; empty if the file does not
+   * exist.
    */
   static Optional<FileStat> of(Path path) throws IOException {
     try {
@@ -70,6 +67,7 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
 
   /**
    * Parses a string produced by {@link #access}; empty if it is malformed.
+   *
    * @param text the saved attributes of a file that has since been removed
    */
   static Optional<FileStat> parseAccess(String text) {
@@ -88,9 +86,7 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
     }
   }
 
-  /**
-   * Serializes the mode, owner and group for storage.
-   */
+  /** Serializes the mode, owner and group for storage. */
   String access() {
     // A formatter would take longer to load than the whole update.
     return Integer.toOctalString(permissions()) + " " + uid + " " + gid;
@@ -103,9 +99,7 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
     throw new IOException("the file system has no attribute " + name);
   }
 
-  /**
-   * Returns an exception for a file with the given reason.
-   */
+  /** Returns an exception for a file with the given reason. */
   static FileSystemException problem(Path file, String reason) {
     return new FileSystemException(file.toString(), null, reason);
   }
@@ -131,9 +125,7 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
     return uid == USER;
   }
 
-  /**
-   * Returns whether the file is owned by root or the current user.
-   */
+  /** Returns whether the file is owned by root or the current user. */
   boolean isTrusted() {
     return uid == 0 || uid == USER;
   }
@@ -145,8 +137,11 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
 
   /**
    * Returns whether other users can replace an entry of this directory.
-   * @param entry the entry's attributes; empty for an entry that the current user is about to create
-   * @param writers the permission bits that count as write access for other users: {@link #OTHERS} or {@link #GROUP_OR_OTHERS}
+   *
+   * @param entry the entry's attributes; empty for an entry that the current user is about to
+   *     create
+   * @param writers the permission bits that count as write access for other users: {@link #OTHERS}
+   *     or {@link #GROUP_OR_OTHERS}
    */
   boolean othersCanReplace(Optional<FileStat> entry, int writers) {
     boolean isProtected = (mode & STICKY) != 0 && (entry.isEmpty() || entry.get().isTrusted());
@@ -162,16 +157,19 @@ record FileStat(int mode, int uid, int gid, long size, int links) {
 
   /**
    * Copies this owner and group to a new file, and returns whether the file has both afterwards.
+   *
    * @param now the current attributes of the new file
    */
   boolean copyOwnerTo(Path file, FileStat now) {
-    // Set the group first: users may change it to one of their groups, but may not change the owner.
+    // Set the group first: users may change it to one of their groups, but may not change the
+    // owner.
     boolean hasGroup = setIfChanged(file, "unix:gid", gid, now.gid);
     return setIfChanged(file, "unix:uid", uid, now.uid) && hasGroup;
   }
 
   /**
-   * Sets an attribute unless it already has the value. Returns false if the change is not permitted.
+   * Sets an attribute unless it already has the value. Returns false if the change is not
+   * permitted.
    */
   static boolean setIfChanged(Path file, String attribute, int value, int present) {
     if (value == present) {

@@ -13,10 +13,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * Reads and atomically writes whole files on a POSIX system. Thread-safe, and safe when other processes write the same files: a reader always sees a complete file, and the last writer wins. A failed operation throws {@link StoreException} and leaves the file unchanged.
- * <p>A write does nothing if the file already has the content. Otherwise it fills a temporary file in the same directory, syncs it, renames it to the target and syncs the directory. It preserves the mode, owner, access control list and other attributes, but not other hard links. Missing directories are created.
- * <p>A symbolic link is preserved, and the file that it points to is replaced. Only links owned by root or the current user are followed, and other users of a shared directory cannot redirect a write.
- * <p>A file that cannot be replaced by a rename is overwritten in place. This applies to a mount point, such as {@code /etc/hosts} in a container, and to a file in a directory that is not writable. A reader may then briefly see a mix of old and new content, and a crash at that moment leaves the mix behind.
+ * Reads and atomically writes whole files on a POSIX system. Thread-safe, and safe when other
+ * processes write the same files: a reader always sees a complete file, and the last writer wins. A
+ * failed operation throws {@link StoreException} and leaves the file unchanged.
+ *
+ * <p>A write does nothing if the file already has the content. Otherwise it fills a temporary file
+ * in the same directory, syncs it, renames it to the target and syncs the directory. It preserves
+ * the mode, owner, access control list and other attributes, but not other hard links. Missing
+ * directories are created.
+ *
+ * <p>A symbolic link is preserved, and the file that it points to is replaced. Only links owned by
+ * root or the current user are followed, and other users of a shared directory cannot redirect a
+ * write.
+ *
+ * <p>A file that cannot be replaced by a rename is overwritten in place. This applies to a mount
+ * point, such as {@code /etc/hosts} in a container, and to a file in a directory that is not
+ * writable. A reader may then briefly see a mix of old and new content, and a crash at that moment
+ * leaves the mix behind.
  */
 public final class FileStore {
   private static final StagedFile.Options TEMPORARY =
@@ -28,6 +41,7 @@ public final class FileStore {
 
   /**
    * Creates a store.
+   *
    * @param clock used to determine the age of temporary files
    * @param warnings receives one-line warnings on the writing thread, each once per file
    */
@@ -47,7 +61,8 @@ public final class FileStore {
   }
 
   /**
-   * Makes the file contain exactly the remaining bytes of the buffer, and sets its mode and owner. A change of mode or owner alone also counts as an update.
+   * Makes the file contain exactly the remaining bytes of the buffer, and sets its mode and owner.
+   * A change of mode or owner alone also counts as an update.
    */
   public WriteResult write(Path file, ByteBuffer bytes, FileAccess access) {
     WriteBatch batch = batch();
@@ -57,7 +72,8 @@ public final class FileStore {
   }
 
   /**
-   * Writes a file without fsync, so after a machine crash it may be outdated, empty or missing. Use this for data that is worthless after a crash, or call {@link #sync} later.
+   * Writes a file without fsync, so after a machine crash it may be outdated, empty or missing. Use
+   * this for data that is worthless after a crash, or call {@link #sync} later.
    */
   public WriteResult writeUnsynced(Path file, byte[] bytes, FileAccess access) {
     return batch()
@@ -67,9 +83,7 @@ public final class FileStore {
             new StagedFile.Options(access, false, false, false, "", /* synced= */ false));
   }
 
-  /**
-   * Makes a file durable that was written with {@link #writeUnsynced}.
-   */
+  /** Makes a file durable that was written with {@link #writeUnsynced}. */
   void sync(Path file) {
     try (FileChannel channel =
         Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
@@ -80,16 +94,17 @@ public final class FileStore {
     }
   }
 
-  /**
-   * Starts a batch of changes whose directories are synced together.
-   */
+  /** Starts a batch of changes whose directories are synced together. */
   public WriteBatch batch() {
     return new WriteBatch(this);
   }
 
   /**
-   * Writes new content next to a file, so that it can replace the file later. Returns empty if the file already has this content, mode and owner.
-   * <p>The staged file has the mode and owner of the target. If the target's directory is not writable, the staged file is a private file in the system's temporary directory.
+   * Writes new content next to a file, so that it can replace the file later. Returns empty if the
+   * file already has this content, mode and owner.
+   *
+   * <p>The staged file has the mode and owner of the target. If the target's directory is not
+   * writable, the staged file is a private file in the system's temporary directory.
    */
   public Optional<StagedFile> stage(Path file, ByteBuffer bytes, StagedFile.Options options) {
     try {
@@ -106,17 +121,18 @@ public final class FileStore {
   }
 
   /**
-   * Writes a temporary file for an external program, readable only by the current user. Closing the result deletes the file.
-   * @param name a path that must not exist; the temporary file is created in the same directory with the same extension
+   * Writes a temporary file for an external program, readable only by the current user. Closing the
+   * result deletes the file.
+   *
+   * @param name a path that must not exist; the temporary file is created in the same directory
+   *     with the same extension
    */
   public StagedFile temporary(Path name, byte[] bytes) {
     return stage(name, ByteBuffer.wrap(bytes), TEMPORARY)
         .orElseThrow(() -> new IllegalStateException(name + " exists"));
   }
 
-  /**
-   * Resolves the path of a file that is about to be written, and creates missing directories.
-   */
+  /** Resolves the path of a file that is about to be written, and creates missing directories. */
   private static SafePath target(Path file) throws IOException {
     SafePath target = SafePath.of(file);
     Optional<FileStat> existing = FileStat.of(target.file());
@@ -131,7 +147,9 @@ public final class FileStore {
   }
 
   /**
-   * Returns the serialized mode and owner of a file, so that {@link WriteBatch#write(Path, ByteBuffer, FileAccess, String)} can restore them when the file is recreated; empty if it is missing or not a regular file.
+   * Returns the serialized mode and owner of a file, so that {@link WriteBatch#write(Path,
+   * ByteBuffer, FileAccess, String)} can restore them when the file is recreated; empty if it is
+   * missing or not a regular file.
    */
   public static String access(Path file) {
     try {
@@ -142,7 +160,8 @@ public final class FileStore {
   }
 
   /**
-   * Creates the missing parent directories of a file. Fails if the path exists and is not a regular file.
+   * Creates the missing parent directories of a file. Fails if the path exists and is not a regular
+   * file.
    */
   public void prepare(Path file) {
     try {
@@ -154,6 +173,7 @@ public final class FileStore {
 
   /**
    * Returns a manager for backups of files that serf-handler did not write.
+   *
    * @param ownFolder the state directory of serf-handler
    */
   public Originals originals(Path ownFolder) {
@@ -172,7 +192,8 @@ public final class FileStore {
   }
 
   /**
-   * Reads a whole file, and fails if it is larger than {@code maxBytes}. Returns empty if it does not exist.
+   * Reads a whole file, and fails if it is larger than {@code maxBytes}. Returns empty if it does
+   * not exist.
    */
   public Optional<byte[]> read(Path file, int maxBytes) {
     try (FileChannel channel =
@@ -190,7 +211,8 @@ public final class FileStore {
   }
 
   /**
-   * Reads up to {@code maxBytes} from the start of a file, which must not be a symbolic link. Returns empty if it does not exist.
+   * Reads up to {@code maxBytes} from the start of a file, which must not be a symbolic link.
+   * Returns empty if it does not exist.
    */
   public Optional<Part> readStart(Path file, int maxBytes) {
     try (FileChannel channel = Directories.openToRead(file)) {
@@ -208,9 +230,7 @@ public final class FileStore {
     return temps;
   }
 
-  /**
-   * Emits a warning, unless this method has already warned about the file.
-   */
+  /** Emits a warning, unless this method has already warned about the file. */
   void warnOnce(Path file, String text) {
     if (warned.add(file)) {
       warn(file, text);
@@ -223,6 +243,7 @@ public final class FileStore {
 
   /**
    * The first bytes of a file. Immutable, provided that callers do not modify the array.
+   *
    * @param size the size of the whole file in bytes
    */
   // Never compared, and copying a megabyte would be expensive.

@@ -11,13 +11,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Applies changes directly to a running program, so that it need not reload each time its file changes. Confined to one thread.
+ * Applies changes directly to a running program, so that it need not reload each time its file
+ * changes. Confined to one thread.
  */
 public interface LiveUpdate {
   /**
    * The outcome of a live update. Immutable.
+   *
    * @param needsReload whether the program must still reload its file
-   * @param again the delay after which to update again even without a change, for example while connections are draining
+   * @param again the delay after which to update again even without a change, for example while
+   *     connections are draining
    * @param done a short description of the changes for the log; empty if nothing changed
    * @param unreached the instances that the program cannot reach
    */
@@ -34,13 +37,16 @@ public interface LiveUpdate {
   }
 
   /**
-   * Brings the running program in line with a snapshot that its file already reflects. May be called repeatedly with the same snapshot.
+   * Brings the running program in line with a snapshot that its file already reflects. May be
+   * called repeatedly with the same snapshot.
+   *
    * @throws LiveUpdateException if the program cannot be reached
    */
   Result update(Snapshot snapshot) throws LiveUpdateException, InterruptedException;
 
   /**
    * Asks the running program which instances of a service are out of rotation. Changes nothing.
+   *
    * @param product the product of the service
    * @return the reason and the remedy for each such instance
    * @throws LiveUpdateException if the program cannot be reached
@@ -52,7 +58,8 @@ public interface LiveUpdate {
   }
 
   /**
-   * Thrown when a running program cannot be updated. The message is one line that explains how to fix it.
+   * Thrown when a running program cannot be updated. The message is one line that explains how to
+   * fix it.
    */
   class LiveUpdateException extends Exception {
     private static final long serialVersionUID = 1L;
@@ -69,7 +76,8 @@ public interface LiveUpdate {
   }
 
   /**
-   * Thrown when the program has exited and therefore sends no traffic to any service. It reads its file when it starts.
+   * Thrown when the program has exited and therefore sends no traffic to any service. It reads its
+   * file when it starts.
    */
   final class NotRunningException extends LiveUpdateException {
     private static final long serialVersionUID = 1L;
@@ -81,7 +89,8 @@ public interface LiveUpdate {
   }
 
   /**
-   * Thrown when the program's socket does not exist. The program has probably not started, but it may be running with an older file and still be sending traffic to services.
+   * Thrown when the program's socket does not exist. The program has probably not started, but it
+   * may be running with an older file and still be sending traffic to services.
    */
   final class NoSocketException extends LiveUpdateException {
     private static final long serialVersionUID = 1L;

@@ -20,17 +20,15 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Backs up files that serf-handler did not write, before it replaces them for the first time. A list in the state directory records the paths of the files that serf-handler has written. Thread-safe, and safe to use from several processes.
+ * Backs up files that serf-handler did not write, before it replaces them for the first time. A
+ * list in the state directory records the paths of the files that serf-handler has written.
+ * Thread-safe, and safe to use from several processes.
  */
 public final class Originals {
-  /**
-   * The name of the file that lists the files written by serf-handler.
-   */
+  /** The name of the file that lists the files written by serf-handler. */
   static final String LIST = "written";
 
-  /**
-   * The suffix of a backup file. No program reads files with this extension.
-   */
+  /** The suffix of a backup file. No program reads files with this extension. */
   static final String BACKUP_SUFFIX = ".before-serf-handler";
 
   private static final int MAX_COPIES = 99;
@@ -47,7 +45,8 @@ public final class Originals {
   }
 
   /**
-   * Returns a block name that is unique to this state directory: the path of its configuration directory. The name is used when several processes manage blocks in the same file.
+   * Returns a block name that is unique to this state directory: the path of its configuration
+   * directory. The name is used when several processes manage blocks in the same file.
    */
   public String blockName() {
     return blockName(list.resolve("../.."));
@@ -59,8 +58,11 @@ public final class Originals {
   }
 
   /**
-   * Backs up a file if serf-handler did not write it. Call this before replacing the file, and do not replace it if the call fails.
-   * @param replaces whether the file will get a new inode, so that a hard link suffices as the backup
+   * Backs up a file if serf-handler did not write it. Call this before replacing the file, and do
+   * not replace it if the call fails.
+   *
+   * @param replaces whether the file will get a new inode, so that a hard link suffices as the
+   *     backup
    */
   public synchronized void keep(Path target, boolean replaces) {
     try {
@@ -77,7 +79,8 @@ public final class Originals {
       if (!isListed(file)) {
         Optional<FileStat> existing = FileStat.of(file);
         boolean isForeign = existing.isPresent() && existing.get().size() > 0;
-        // If the list is not writable, back up only once; otherwise every process would make another backup.
+        // If the list is not writable, back up only once; otherwise every process would make
+        // another backup.
         if (isForeign && (append("") || !Files.exists(copyName(file, 1)))) {
           Path copy = copyAnywhere(file, replaces);
           store.warnOnce(
@@ -93,7 +96,9 @@ public final class Originals {
   }
 
   /**
-   * Records a file written by an older release that kept no list, so that it is not backed up as a foreign file. Formats that support comments must contain serf-handler's marker; files in other formats are assumed to be serf-handler's.
+   * Records a file written by an older release that kept no list, so that it is not backed up as a
+   * foreign file. Formats that support comments must contain serf-handler's marker; files in other
+   * formats are assumed to be serf-handler's.
    */
   public synchronized void adopt(FileSpec spec) {
     try {
@@ -112,7 +117,10 @@ public final class Originals {
   }
 
   /**
-   * Removes an obsolete file, and fails unless serf-handler wrote it. A file that has to be overwritten in place, for example because it is bind-mounted, is truncated instead. Returns whether anything was removed.
+   * Removes an obsolete file, and fails unless serf-handler wrote it. A file that has to be
+   * overwritten in place, for example because it is bind-mounted, is truncated instead. Returns
+   * whether anything was removed.
+   *
    * @param reason why the file is obsolete
    * @param inPlace whether the file must keep its inode
    */
@@ -161,14 +169,16 @@ public final class Originals {
   }
 
   /**
-   * Returns the path of the state file that stores data about a target which the target's own content cannot hold.
+   * Returns the path of the state file that stores data about a target which the target's own
+   * content cannot hold.
    */
   public Path memory(Path target) {
     return own("services-", target.toAbsolutePath().normalize());
   }
 
   /**
-   * Returns the path of the state file that stores the mode and owner of a target that serf-handler removed.
+   * Returns the path of the state file that stores the mode and owner of a target that serf-handler
+   * removed.
    */
   public Path access(Path target) {
     return own("access-", target.toAbsolutePath().normalize());
@@ -193,7 +203,8 @@ public final class Originals {
   }
 
   /**
-   * Appends to the list and returns whether that succeeded. A full or read-only state directory must not prevent writes elsewhere.
+   * Appends to the list and returns whether that succeeded. A full or read-only state directory
+   * must not prevent writes elsewhere.
    */
   private boolean append(String text) {
     try (FileChannel out = Directories.open(list, "rw-r--r--", Set.of(StandardOpenOption.APPEND))) {
@@ -205,9 +216,7 @@ public final class Originals {
     }
   }
 
-  /**
-   * Backs up a file in its own directory, or in the state directory if its own is not writable.
-   */
+  /** Backs up a file in its own directory, or in the state directory if its own is not writable. */
   private Path copyAnywhere(Path file, boolean replaces) throws IOException {
     try {
       return copy(file, file, replaces);
@@ -217,7 +226,10 @@ public final class Originals {
   }
 
   /**
-   * Backs up a file with its attributes and returns the backup's path. An existing backup with the same content is reused. Only the last of the {@link #MAX_COPIES} backups is ever replaced, because without a backup the file could not be written.
+   * Backs up a file with its attributes and returns the backup's path. An existing backup with the
+   * same content is reused. Only the last of the {@link #MAX_COPIES} backups is ever replaced,
+   * because without a backup the file could not be written.
+   *
    * @param beside the path of the backup without its suffix
    * @param link whether a hard link suffices
    */
@@ -244,7 +256,8 @@ public final class Originals {
   }
 
   private static Path copyName(Path file, int number) {
-    return file.resolveSibling(file.getFileName() + BACKUP_SUFFIX + (number == 1 ? "" : "." + number));
+    return file.resolveSibling(
+        file.getFileName() + BACKUP_SUFFIX + (number == 1 ? "" : "." + number));
   }
 
   private static void copyTo(Path copy, Path file, boolean link) throws IOException {
@@ -269,7 +282,8 @@ public final class Originals {
   }
 
   /**
-   * Copies a file that other users could replace at any moment, for example with a link to a secret or with a pipe. Only the current user can read the copy.
+   * Copies a file that other users could replace at any moment, for example with a link to a secret
+   * or with a pipe. Only the current user can read the copy.
    */
   private static void copyShared(Path copy, Path file) throws IOException {
     try (FileChannel in = Directories.openToRead(file);

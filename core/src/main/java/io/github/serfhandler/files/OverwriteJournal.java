@@ -28,7 +28,8 @@ public final class OverwriteJournal {
   }
 
   /**
-   * Records an overwrite before it begins. If the journal cannot be written, the overwrite proceeds without it.
+   * Records an overwrite before it begins. If the journal cannot be written, the overwrite proceeds
+   * without it.
    */
   void begin(ByteBuffer next) {
     try {
@@ -76,7 +77,8 @@ public final class OverwriteJournal {
   }
 
   /**
-   * Returns whether the content looks like a torn write: every byte is the old byte, the new byte, or zero because it never reached the disk.
+   * Returns whether the content looks like a torn write: every byte is the old byte, the new byte,
+   * or zero because it never reached the disk.
    */
   private static boolean isTornWrite(byte[] now, byte[] old, ByteBuffer next) {
     if (now.length > Math.max(old.length, next.remaining())) {

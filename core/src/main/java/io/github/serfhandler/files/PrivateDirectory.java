@@ -21,18 +21,25 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A temporary directory, accessible only to the current user, inside the directory of a target file. New files get their content and attributes here and are then renamed into place. Confined to one thread.
- * <p>In a shared directory, other users can replace any entry at any moment. They cannot affect the files in this directory, because all paths go through its open file descriptor. Even {@code ..} is safe, since only the owner of a directory can move it to another parent.
- * <p>A file that root creates in another user's directory is given to that user, so that a service can replace what an administrator's command left there. Its permissions follow that directory and not the administrator's umask, because the service would otherwise preserve the administrator's mode forever.
+ * A temporary directory, accessible only to the current user, inside the directory of a target
+ * file. New files get their content and attributes here and are then renamed into place. Confined
+ * to one thread.
+ *
+ * <p>In a shared directory, other users can replace any entry at any moment. They cannot affect the
+ * files in this directory, because all paths go through its open file descriptor. Even {@code ..}
+ * is safe, since only the owner of a directory can move it to another parent.
+ *
+ * <p>A file that root creates in another user's directory is given to that user, so that a service
+ * can replace what an administrator's command left there. Its permissions follow that directory and
+ * not the administrator's umask, because the service would otherwise preserve the administrator's
+ * mode forever.
  */
 final class PrivateDirectory implements AutoCloseable {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
 
   private final Path path;
 
-  /**
-   * A path to this directory that other users cannot redirect.
-   */
+  /** A path to this directory that other users cannot redirect. */
   private final Path pinnedPath;
 
   private final @Nullable DirectoryStream<Path> open;
@@ -46,9 +53,7 @@ final class PrivateDirectory implements AutoCloseable {
     this.parent = parent;
   }
 
-  /**
-   * Creates a private directory inside the given directory.
-   */
+  /** Creates a private directory inside the given directory. */
   static PrivateDirectory in(SafePath directory) throws IOException {
     Path path = directory.file().resolve(randomName());
     Files.createDirectory(
@@ -64,19 +69,20 @@ final class PrivateDirectory implements AutoCloseable {
   }
 
   /**
-   * Uses the given directory itself, in which only the current user must be able to replace entries. Other users can see the temporary files, but no subdirectory has to be created and removed.
+   * Uses the given directory itself, in which only the current user must be able to replace
+   * entries. Other users can see the temporary files, but no subdirectory has to be created and
+   * removed.
    */
   static PrivateDirectory itself(SafePath directory) throws IOException {
     Path file = directory.file();
     return new PrivateDirectory(file.resolve(TempFiles.PREFIX), file, null, FileStat.read(file));
   }
 
-  /**
-   * Removes a private directory that a crashed process left behind, including its files.
-   */
+  /** Removes a private directory that a crashed process left behind, including its files. */
   static void remove(Path path) throws IOException {
     try (PrivateDirectory left = open(path, true);
-        DirectoryStream<Path> files = Files.newDirectoryStream(left.pinnedPath, TempFiles.PREFIX + "*")) {
+        DirectoryStream<Path> files =
+            Files.newDirectoryStream(left.pinnedPath, TempFiles.PREFIX + "*")) {
       for (Path file : files) {
         Files.deleteIfExists(file);
       }
@@ -102,7 +108,8 @@ final class PrivateDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens a directory handle, which keeps referring to the same directory even if the path is redirected.
+   * Opens a directory handle, which keeps referring to the same directory even if the path is
+   * redirected.
    */
   @SuppressWarnings("StreamResourceLeak") // The caller closes it.
   static SecureDirectoryStream<Path> openHandle(Path directory) throws IOException {
@@ -118,6 +125,7 @@ final class PrivateDirectory implements AutoCloseable {
 
   /**
    * Returns the path under {@code /proc/self/fd} of an open directory.
+   *
    * @throws FileSystemException if the directory is no longer at the given path
    */
   static Path descriptor(Path path, SecureDirectoryStream<Path> open) throws IOException {
@@ -142,9 +150,7 @@ final class PrivateDirectory implements AutoCloseable {
     return FileStat.problem(directory, "another user replaced a directory on the way to it");
   }
 
-  /**
-   * Returns a temporary name that other users cannot predict.
-   */
+  /** Returns a temporary name that other users cannot predict. */
   private static String randomName() throws IOException {
     try (InputStream random = Files.newInputStream(Path.of("/dev/urandom"))) {
       return TempFiles.PREFIX + HexFormat.of().formatHex(random.readNBytes(8)) + TempFiles.SUFFIX;
@@ -152,29 +158,24 @@ final class PrivateDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns the attributes of the parent directory if its owner must own new files; empty if the current user owns them.
+   * Returns the attributes of the parent directory if its owner must own new files; empty if the
+   * current user owns them.
    */
   Optional<FileStat> inheritedOwner() {
     return FileStat.isRoot() && !parent.isOwn() ? Optional.of(parent) : Optional.empty();
   }
 
-  /**
-   * Returns an unused path in this directory.
-   */
+  /** Returns an unused path in this directory. */
   Path newName() throws IOException {
     return pinnedPath.resolve(randomName());
   }
 
-  /**
-   * Returns the path of an entry in the target's directory.
-   */
+  /** Returns the path of an entry in the target's directory. */
   Path beside(Path name) {
     return open == null ? path.resolveSibling(name) : pinnedPath.resolve("..").resolve(name);
   }
 
-  /**
-   * Creates a directory in the target's directory, unless it already exists.
-   */
+  /** Creates a directory in the target's directory, unless it already exists. */
   void makeDirectory(Path name) throws IOException {
     Path made = Files.createDirectory(newName());
     applyInheritedOwner(made);
@@ -191,9 +192,7 @@ final class PrivateDirectory implements AutoCloseable {
     }
   }
 
-  /**
-   * Creates an empty file in the target's directory, unless it already exists.
-   */
+  /** Creates an empty file in the target's directory, unless it already exists. */
   void makeFile(Path name, FileAttribute<?>... attributes) throws IOException {
     Path made = Files.createFile(newName(), attributes);
     try {

@@ -12,38 +12,39 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * An absolute path with symbolic links resolved. Only links owned by root or the current user are followed. Immutable.
+ * An absolute path with symbolic links resolved. Only links owned by root or the current user are
+ * followed. Immutable.
+ *
  * @param file the resolved path, which need not exist
- * @param shared whether other users can replace a component of the path, so that it may lead elsewhere at any moment
+ * @param shared whether other users can replace a component of the path, so that it may lead
+ *     elsewhere at any moment
  */
 public record SafePath(Path file, boolean shared) {
   /** The limit of Linux (path_resolution(7)). */
   private static final int MAX_LINKS = 40;
 
   /**
-   * How long a resolved directory is cached, so that writing many files into it does not resolve it each time.
+   * How long a resolved directory is cached, so that writing many files into it does not resolve it
+   * each time.
    */
   private static final long MAX_AGE_NANOS = 100_000_000;
 
   private static final int MAX_KNOWN = 1000;
 
   /**
-   * A cache of directories whose paths contain no links and can be changed only by root and the current user.
+   * A cache of directories whose paths contain no links and can be changed only by root and the
+   * current user.
    */
   private static final Map<Path, Known> CACHE = new ConcurrentHashMap<>();
 
   private record Known(Path path, FileStat stat, long readAt) {}
 
-  /**
-   * Resolves all symbolic links in a path.
-   */
+  /** Resolves all symbolic links in a path. */
   public static SafePath of(Path path) throws IOException {
     return resolve(path, true);
   }
 
-  /**
-   * Resolves the symbolic links in all but the last component of a path.
-   */
+  /** Resolves the symbolic links in all but the last component of a path. */
   static SafePath ofEntry(Path path) throws IOException {
     return resolve(path, false);
   }

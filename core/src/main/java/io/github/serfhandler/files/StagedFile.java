@@ -21,17 +21,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The new content of a file, written to disk next to it and ready to replace it. Confined to one thread. The caller must not modify the buffer until this object is closed.
- * <p>A target that cannot be replaced, or that must keep its inode, is overwritten in place instead. In that case a temporary file exists only if a check command needs one.
+ * The new content of a file, written to disk next to it and ready to replace it. Confined to one
+ * thread. The caller must not modify the buffer until this object is closed.
+ *
+ * <p>A target that cannot be replaced, or that must keep its inode, is overwritten in place
+ * instead. In that case a temporary file exists only if a check command needs one.
  */
 public final class StagedFile implements AutoCloseable {
   /**
    * Options for writing a file. Immutable.
+   *
    * @param access the mode and owner to set, if any
-   * @param secret whether a new file is accessible only to its owner, and an existing file is never overwritten in place as a fallback
+   * @param secret whether a new file is accessible only to its owner, and an existing file is never
+   *     overwritten in place as a fallback
    * @param checked whether a check command reads the new file before it replaces the old one
    * @param inPlace whether an existing file is overwritten in place, so that it keeps its inode
-   * @param earlier the saved mode and owner from {@link FileStore#access}, applied to a new file where {@code access} does not specify them; empty for the defaults
+   * @param earlier the saved mode and owner from {@link FileStore#access}, applied to a new file
+   *     where {@code access} does not specify them; empty for the defaults
    * @param synced whether to fsync the file
    */
   public record Options(
@@ -65,17 +71,17 @@ public final class StagedFile implements AutoCloseable {
   private final Options options;
 
   /**
-   * The attributes from which the new file takes its mode and owner: those of the existing file, or the saved ones of a removed file.
+   * The attributes from which the new file takes its mode and owner: those of the existing file, or
+   * the saved ones of a removed file.
    */
   private final Optional<FileStat> inheritedAttributes;
 
-  /**
-   * The directory that contains the temporary file; null if there is no temporary file.
-   */
+  /** The directory that contains the temporary file; null if there is no temporary file. */
   private @Nullable PrivateDirectory directory;
 
   /**
-   * Whether the temporary file is renamed to the target. Otherwise it exists only for the check command.
+   * Whether the temporary file is renamed to the target. Otherwise it exists only for the check
+   * command.
    */
   private final boolean replaces;
 
@@ -84,7 +90,9 @@ public final class StagedFile implements AutoCloseable {
   private boolean committed;
 
   /**
-   * Writes the content to a temporary file if one is needed. Nothing is left behind after an exception.
+   * Writes the content to a temporary file if one is needed. Nothing is left behind after an
+   * exception.
+   *
    * @param named the path as the caller gave it
    * @param target the resolved path
    * @param existing the attributes of the existing file
@@ -103,12 +111,15 @@ public final class StagedFile implements AutoCloseable {
     this.existing = existing;
     this.bytes = bytes;
     this.options = options;
-    this.inheritedAttributes = existing.isPresent() ? existing : FileStat.parseAccess(options.earlier);
+    this.inheritedAttributes =
+        existing.isPresent() ? existing : FileStat.parseAccess(options.earlier);
     SafePath parent = target.parent();
     boolean overwrites =
         existing.isPresent()
             && (options.inPlace || FileStat.read(parent.file()).forbidsToReplace(existing.get()));
-    // The file may be writable although its directory is not, because it is mounted into a read-only directory or belongs to this user. The private state files of serf-handler must survive a crash, so they are never overwritten in place.
+    // The file may be writable although its directory is not, because it is mounted into a
+    // read-only directory or belongs to this user. The private state files of serf-handler must
+    // survive a crash, so they are never overwritten in place.
     boolean isClosed =
         existing.isPresent()
             && !options.secret
@@ -123,14 +134,16 @@ public final class StagedFile implements AutoCloseable {
   private void fill(SafePath parent) throws IOException {
     store.temps().sweep(parent.file());
     boolean keepsAccess = options.access.isAsItIs();
-    // A copy of the old file has the old permissions, which might let other users read the new content.
+    // A copy of the old file has the old permissions, which might let other users read the new
+    // content.
     boolean isHidden = parent.shared() || (existing.isPresent() && !keepsAccess);
     PrivateDirectory own = isHidden ? PrivateDirectory.in(parent) : PrivateDirectory.itself(parent);
     directory = own;
     temp = own.newName();
     try {
       boolean beside = parent.file().equals(target.parent().file());
-      // A secret file grants no access to other users, so there is no access control list to preserve.
+      // A secret file grants no access to other users, so there is no access control list to
+      // preserve.
       boolean copies = existing.isPresent() && beside && !options.secret;
       try (FileChannel channel = create(own, copies)) {
         FileContents.write(channel, bytes);
@@ -142,7 +155,8 @@ public final class StagedFile implements AutoCloseable {
         }
       }
       if (options.checked) {
-        // The check command may look for other files in the same directory, and may depend on the extension.
+        // The check command may look for other files in the same directory, and may depend on the
+        // extension.
         Path name = TempFiles.nameToCheck(named);
         Files.move(temp, own.beside(name), StandardCopyOption.ATOMIC_MOVE);
         temp = own.beside(name);
@@ -159,7 +173,8 @@ public final class StagedFile implements AutoCloseable {
     try {
       return createOnce(own, copies);
     } catch (NoSuchFileException e) {
-      // A copy of an old file briefly looks like a stale temporary file, and another process removed it.
+      // A copy of an old file briefly looks like a stale temporary file, and another process
+      // removed it.
       return createOnce(own, copies);
     }
   }
@@ -168,7 +183,8 @@ public final class StagedFile implements AutoCloseable {
     if (copies && copyOldFile(own)) {
       Path unused = Files.setLastModifiedTime(temp, FileTime.from(Instant.now()));
     } else {
-      boolean isPrivate = options.secret || inheritedAttributes.isPresent() || !options.access.isAsItIs();
+      boolean isPrivate =
+          options.secret || inheritedAttributes.isPresent() || !options.access.isAsItIs();
       Path unused = Files.createFile(temp, isPrivate ? PRIVATE : BY_UMASK);
     }
     return FileChannel.open(
@@ -179,10 +195,12 @@ public final class StagedFile implements AutoCloseable {
   }
 
   /**
-   * Gives the new file the mode and owner of the old one, and then applies those that the caller requested.
+   * Gives the new file the mode and owner of the old one, and then applies those that the caller
+   * requested.
    */
   private void setAccess(PrivateDirectory own) throws IOException {
-    Optional<FileStat> like = inheritedAttributes.isPresent() ? inheritedAttributes : own.inheritedOwner();
+    Optional<FileStat> like =
+        inheritedAttributes.isPresent() ? inheritedAttributes : own.inheritedOwner();
     if (like.isPresent()) {
       FileStat old = like.get();
       FileStat now = FileStat.read(temp, LinkOption.NOFOLLOW_LINKS);
@@ -190,7 +208,8 @@ public final class StagedFile implements AutoCloseable {
       boolean keptMode = true;
       // Skip this if a mode was requested, because the old mode could be more permissive.
       if (inheritedAttributes.isPresent() && options.access.mode().isEmpty()) {
-        // Set the mode after chown, which clears the set-id bits. Keep those bits only if the owner was kept.
+        // Set the mode after chown, which clears the set-id bits. Keep those bits only if the owner
+        // was kept.
         int mode = keptOwner ? old.permissions() : old.permissions() & ~SET_ID_BITS;
         if (now.uid() != old.uid() || now.gid() != old.gid()) {
           now = FileStat.read(temp, LinkOption.NOFOLLOW_LINKS);
@@ -211,14 +230,17 @@ public final class StagedFile implements AutoCloseable {
   }
 
   /**
-   * Creates the temporary file as a copy of the old file, and returns whether that succeeded. Java has no other way to preserve the access control list, the SELinux type and other extended attributes.
+   * Creates the temporary file as a copy of the old file, and returns whether that succeeded. Java
+   * has no other way to preserve the access control list, the SELinux type and other extended
+   * attributes.
    */
   private boolean copyOldFile(PrivateDirectory own) throws IOException {
     Path old = target.file();
     if (!target.shared()) {
       return copy(old);
     }
-    // Other users can replace the file, for example with a pipe, but not a hard link in the private directory.
+    // Other users can replace the file, for example with a pipe, but not a hard link in the private
+    // directory.
     Path link = own.newName();
     try {
       Files.createLink(link, own.beside(old.getFileName()));
@@ -245,14 +267,16 @@ public final class StagedFile implements AutoCloseable {
   }
 
   /**
-   * Returns the path at which a check command can read the new content. Valid only for a file staged with {@code checked}.
+   * Returns the path at which a check command can read the new content. Valid only for a file
+   * staged with {@code checked}.
    */
   public Path path() {
     return visible;
   }
 
   /**
-   * Returns whether the target gets a new inode, so that hard links to the old inode keep the old content.
+   * Returns whether the target gets a new inode, so that hard links to the old inode keep the old
+   * content.
    */
   public boolean replaces() {
     return replaces;
@@ -260,14 +284,17 @@ public final class StagedFile implements AutoCloseable {
 
   /**
    * Replaces the target or overwrites it in place.
-   * @param journal records an in-place overwrite, so that the next start can roll back an incomplete one
+   *
+   * @param journal records an in-place overwrite, so that the next start can roll back an
+   *     incomplete one
    * @param unsynced receives the directory that the caller must sync to make the rename durable
    * @return the fingerprint of the new file, unless another process has already changed it again
    */
   public FileFingerprint commit(Optional<OverwriteJournal> journal, Set<Path> unsynced) {
     try {
       if (replaces && directory != null) {
-        // Take the fingerprint before the rename, because afterwards another process may replace the file.
+        // Take the fingerprint before the rename, because afterwards another process may replace
+        // the file.
         FileFingerprint fingerprint = FileFingerprint.of(temp);
         if (rename(directory.beside(target.file().getFileName()))) {
           unsynced.add(target.parent().file());
@@ -282,7 +309,8 @@ public final class StagedFile implements AutoCloseable {
   }
 
   /**
-   * Renames the temporary file. Returns false if an existing file cannot be replaced, for example a mount point (EBUSY).
+   * Renames the temporary file. Returns false if an existing file cannot be replaced, for example a
+   * mount point (EBUSY).
    */
   private boolean rename(Path to) throws IOException {
     try {

@@ -19,12 +19,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file in serf-handler's state directory, {@link #FOLDER}, that is rewritten when its content changes. No other process may modify it. Errors are logged and not thrown, except by {@link #writeOrThrow}. Not thread-safe.
+ * A file in serf-handler's state directory, {@link #FOLDER}, that is rewritten when its content
+ * changes. No other process may modify it. Errors are logged and not thrown, except by {@link
+ * #writeOrThrow}. Not thread-safe.
  */
 public final class StateFile {
-  /**
-   * The name of serf-handler's state directory inside the configuration directory.
-   */
+  /** The name of serf-handler's state directory inside the configuration directory. */
   public static final String FOLDER = ".serf-handler";
 
   private static final int MAX_BYTES = 64 * 1024 * 1024;
@@ -40,23 +40,20 @@ public final class StateFile {
   /** The text that was written last. */
   private String last = "";
 
-  /**
-   * Whether the last write has been synced to disk.
-   */
+  /** Whether the last write has been synced to disk. */
   private boolean isSynced = true;
 
   private boolean isFailing;
   private @Nullable JsonObject lastStatus;
 
-  /**
-   * Creates an instance without reading or writing the file.
-   */
+  /** Creates an instance without reading or writing the file. */
   public StateFile(FileStore store, Path confDir, String name, Logger log) {
     this(store, confDir, name, FileAccess.AS_IT_IS, log);
   }
 
   /**
-   * Creates an instance for a file with the given mode and owner, without reading or writing the file.
+   * Creates an instance for a file with the given mode and owner, without reading or writing the
+   * file.
    */
   public StateFile(FileStore store, Path confDir, String name, FileAccess access, Logger log) {
     this.store = store;
@@ -67,8 +64,10 @@ public final class StateFile {
 
   /**
    * Reads and parses the file. A corrupt file is ignored with a warning.
+   *
    * @param missing the result if the file is missing or unusable
-   * @param parser may throw {@link JsonException}, {@link IllegalArgumentException} or {@link DateTimeException}
+   * @param parser may throw {@link JsonException}, {@link IllegalArgumentException} or {@link
+   *     DateTimeException}
    */
   public <T> T read(T missing, Function<JsonValue, T> parser) {
     try {
@@ -84,9 +83,7 @@ public final class StateFile {
     }
   }
 
-  /**
-   * Writes a status object with the ID of this process added, without fsync.
-   */
+  /** Writes a status object with the ID of this process added, without fsync. */
   public void writeStatus(JsonObject.Builder status) {
     JsonObject now = status.build();
     if (Objects.equals(now, lastStatus) && !isFailing && file.toFile().exists()) {
@@ -97,24 +94,26 @@ public final class StateFile {
   }
 
   /**
-   * Writes the text without fsync. Until the next {@link #retry}, a machine crash can lose both this text and the previous one.
+   * Writes the text without fsync. Until the next {@link #retry}, a machine crash can lose both
+   * this text and the previous one.
    */
   public void writeUnsynced(String text) {
     latest = text;
     tryToWrite(/* synced= */ false);
   }
 
-  /**
-   * Writes the text durably if it has changed or the file is missing.
-   */
+  /** Writes the text durably if it has changed or the file is missing. */
   public void write(String text) {
     latest = text;
     retry();
   }
 
   /**
-   * Like {@link #write}, but throws on failure, for callers that confirm to a client that the text was persisted.
-   * @throws StoreException if the file cannot be written; the previous text then remains the desired content
+   * Like {@link #write}, but throws on failure, for callers that confirm to a client that the text
+   * was persisted.
+   *
+   * @throws StoreException if the file cannot be written; the previous text then remains the
+   *     desired content
    */
   public void writeOrThrow(String text) {
     String before = latest;
@@ -128,7 +127,8 @@ public final class StateFile {
   }
 
   /**
-   * Writes the latest text again if the last write failed or the file was removed, and syncs an unsynced write.
+   * Writes the latest text again if the last write failed or the file was removed, and syncs an
+   * unsynced write.
    */
   public void retry() {
     tryToWrite(/* synced= */ true);
@@ -161,9 +161,7 @@ public final class StateFile {
     isFailing = false;
   }
 
-  /**
-   * Returns the text that the file should have; empty before the first write. Thread-safe.
-   */
+  /** Returns the text that the file should have; empty before the first write. Thread-safe. */
   public String latest() {
     return latest;
   }

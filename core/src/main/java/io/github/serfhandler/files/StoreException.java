@@ -20,6 +20,7 @@ public final class StoreException extends RuntimeException {
 
   /**
    * Creates an exception that explains an I/O error.
+   *
    * @param path the path as the caller gave it
    */
   public StoreException(String operation, Path path, IOException cause) {
@@ -77,9 +78,7 @@ public final class StoreException extends RuntimeException {
     return "";
   }
 
-  /**
-   * Returns whether the cause is a denied permission.
-   */
+  /** Returns whether the cause is a denied permission. */
   public boolean isDenied() {
     return getCause() instanceof AccessDeniedException;
   }

@@ -19,9 +19,7 @@ import java.util.regex.Pattern;
 
 /** Names temporary files, and removes those of crashed processes. Thread-safe. */
 final class TempFiles {
-  /**
-   * The age after which a temporary file is assumed to be left over from a crashed process.
-   */
+  /** The age after which a temporary file is assumed to be left over from a crashed process. */
   static final Duration STALE = Duration.ofHours(1);
 
   // Temporary names omit the target's name, which may already have the maximum length.
@@ -58,9 +56,7 @@ final class TempFiles {
     }
   }
 
-  /**
-   * Removes stale temporary files from a directory, at most once an hour per directory.
-   */
+  /** Removes stale temporary files from a directory, at most once an hour per directory. */
   void sweep(Path directory) {
     Instant now = clock.instant();
     Instant oldest = now.minus(STALE);

@@ -9,15 +9,16 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The instances of a service that fail the checks of this node's load balancer, although their own nodes consider them healthy. Immutable.
+ * The instances of a service that fail the checks of this node's load balancer, although their own
+ * nodes consider them healthy. Immutable.
+ *
  * @param service the service name with its product, as in {@code shop/web}
  * @param reasons the failure reason by the instance's node name; has at least one entry
- * @param isRejected whether the instances reject the check request itself, so that they stay in rotation unchecked
+ * @param isRejected whether the instances reject the check request itself, so that they stay in
+ *     rotation unchecked
  */
 public record Unreached(String service, SortedMap<String, String> reasons, boolean isRejected) {
-  /**
-   * The prefix of a reason when the instance accepts connections but returns a bad response.
-   */
+  /** The prefix of a reason when the instance accepts connections but returns a bad response. */
   public static final String ANSWERS = LegacyReasons.ANSWERS;
 
   public Unreached {
@@ -25,7 +26,8 @@ public record Unreached(String service, SortedMap<String, String> reasons, boole
   }
 
   /**
-   * Returns a warning if the instances reject the check request. Unreachable instances are evaluated elsewhere.
+   * Returns a warning if the instances reject the check request. Unreachable instances are
+   * evaluated elsewhere.
    */
   public Stream<Problem> rejection() {
     return !isRejected

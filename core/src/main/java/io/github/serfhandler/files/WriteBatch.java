@@ -13,7 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A batch of file changes whose directories are synced together. Thread-safe.
- * <p>The content of a file reaches the disk before its directory entry does. An entry is durable after a {@link #sync} that started after the change. If the machine crashes earlier, any subset of the changes may survive.
+ *
+ * <p>The content of a file reaches the disk before its directory entry does. An entry is durable
+ * after a {@link #sync} that started after the change. If the machine crashes earlier, any subset
+ * of the changes may survive.
  */
 public final class WriteBatch {
   private final FileStore store;
@@ -29,16 +32,16 @@ public final class WriteBatch {
   }
 
   /**
-   * Writes a file. If the file is new, it gets a previously saved mode and owner, where {@code access} does not specify them and the current user may set them.
+   * Writes a file. If the file is new, it gets a previously saved mode and owner, where {@code
+   * access} does not specify them and the current user may set them.
+   *
    * @param earlier the result of {@link FileStore#access}; empty for the defaults
    */
   public WriteResult write(Path file, ByteBuffer bytes, FileAccess access, String earlier) {
     return write(file, bytes, new StagedFile.Options(access, false, false, false, earlier));
   }
 
-  /**
-   * Writes a file. If the file is new, only its owner can access it.
-   */
+  /** Writes a file. If the file is new, only its owner can access it. */
   public WriteResult writePrivate(Path file, ByteBuffer bytes) {
     return write(
         file, bytes, new StagedFile.Options(FileAccess.AS_IT_IS, /* secret= */ true, false, false));
@@ -70,6 +73,7 @@ public final class WriteBatch {
 
   /**
    * Renames a file if it exists, replacing any file that has the new name.
+   *
    * @param other the new path, in the same directory
    */
   public void rename(Path file, Path other) {
@@ -91,7 +95,8 @@ public final class WriteBatch {
   }
 
   /**
-   * Syncs all changed directories, which makes the changes durable. Only one thread at a time may call this.
+   * Syncs all changed directories, which makes the changes durable. Only one thread at a time may
+   * call this.
    */
   public void sync() {
     for (Path directory : List.copyOf(unsynced)) {

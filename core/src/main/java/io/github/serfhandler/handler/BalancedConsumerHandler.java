@@ -15,9 +15,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handler for nodes that run a load balancer or another program that reads generated service files. It updates these files in addition to those of {@link ConsumerHandler}. Each new file is validated before it replaces the old one. Afterwards the program is reloaded, once for all files that share a reload command.
- * <p>If a check fails, the old file is kept and the call fails with the reason. A failed or interrupted reload is retried at the next member event, even by the next process. Until then, {@code drain --wait} reports that this node still has the service in rotation.
- * <p>Each event that changes a file causes a reload. To debounce changes, use the setting {@code files.render} of {@code agent}.
+ * A handler for nodes that run a load balancer or another program that reads generated service
+ * files. It updates these files in addition to those of {@link ConsumerHandler}. Each new file is
+ * validated before it replaces the old one. Afterwards the program is reloaded, once for all files
+ * that share a reload command.
+ *
+ * <p>If a check fails, the old file is kept and the call fails with the reason. A failed or
+ * interrupted reload is retried at the next member event, even by the next process. Until then,
+ * {@code drain --wait} reports that this node still has the service in rotation.
+ *
+ * <p>Each event that changes a file causes a reload. To debounce changes, use the setting {@code
+ * files.render} of {@code agent}.
  */
 public class BalancedConsumerHandler extends ConsumerHandler {
   private final List<FileSpec> files;
@@ -27,6 +35,7 @@ public class BalancedConsumerHandler extends ConsumerHandler {
 
   /**
    * Creates a handler for the given files, which no other handler or setting may write.
+   *
    * @throws IllegalArgumentException if two files have the same path
    */
   public BalancedConsumerHandler(FileSpec... files) {
@@ -77,9 +86,7 @@ public class BalancedConsumerHandler extends ConsumerHandler {
     return super.isPending() || (reload != null && Files.exists(legacyMarker()));
   }
 
-  /**
-   * Returns the legacy marker file that exists while a reload is pending.
-   */
+  /** Returns the legacy marker file that exists while a reload is pending. */
   private Path legacyMarker() {
     String name = name().replaceAll("[^a-zA-Z0-9]", "_");
     return node()

@@ -34,9 +34,7 @@ public final class Call {
     return handler.timeout().orElse(usual);
   }
 
-  /**
-   * Returns whether the sender of a query receives an error response if the handler fails.
-   */
+  /** Returns whether the sender of a query receives an error response if the handler fails. */
   public static boolean tellsAskers(Handler handler) {
     return handler.tellsAskers();
   }

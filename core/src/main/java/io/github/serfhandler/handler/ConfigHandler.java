@@ -24,14 +24,23 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies configuration messages to this node's {@link Replica}, which writes the files {@code PRODUCT/KEY.json}. It handles the user events and queries {@code config_updated}, {@code config_deleted} and {@code config_announced}, the user event {@code config_digest}, and the queries {@code config_status}, {@code config_turn} and {@code config_preview}.
- * <p>Messages for products that the node neither subscribes to nor stores are ignored. The response to a query with an update is {@code ok} if the node has that version or a newer one afterwards, and {@code error: REASON} if the update is rejected. A second line after {@code ok} reports a conflict, in which the node keeps different content with the same version number, or says which files, reloads or commands are still pending. A rejected update changes nothing, and is logged and counted. If this node cannot store an update, the handler fails, and the response to a query says why.
+ * Applies configuration messages to this node's {@link Replica}, which writes the files {@code
+ * PRODUCT/KEY.json}. It handles the user events and queries {@code config_updated}, {@code
+ * config_deleted} and {@code config_announced}, the user event {@code config_digest}, and the
+ * queries {@code config_status}, {@code config_turn} and {@code config_preview}.
+ *
+ * <p>Messages for products that the node neither subscribes to nor stores are ignored. The response
+ * to a query with an update is {@code ok} if the node has that version or a newer one afterwards,
+ * and {@code error: REASON} if the update is rejected. A second line after {@code ok} reports a
+ * conflict, in which the node keeps different content with the same version number, or says which
+ * files, reloads or commands are still pending. A rejected update changes nothing, and is logged
+ * and counted. If this node cannot store an update, the handler fails, and the response to a query
+ * says why.
+ *
  * <p>The log and the responses never contain configuration values.
  */
 public class ConfigHandler extends SerfHandler {
-  /**
-   * The name of the user event and the query that carry a configuration update.
-   */
+  /** The name of the user event and the query that carry a configuration update. */
   public static final String CONFIG_UPDATED = "config_updated";
 
   private static final Payload OK = Payload.ofText("ok");
@@ -40,20 +49,17 @@ public class ConfigHandler extends SerfHandler {
   private static final int MAX_LOGGED = 256;
 
   /**
-   * How long a response waits for an update to be applied. This suffices for writing files; the sender must poll for anything slower.
+   * How long a response waits for an update to be applied. This suffices for writing files; the
+   * sender must poll for anything slower.
    */
   private static final Duration EFFECTS_TIMEOUT = Duration.ofMillis(300);
 
-  /**
-   * The timeout is long because an interrupted update is lost if no other node has it.
-   */
+  /** The timeout is long because an interrupted update is lost if no other node has it. */
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final AtomicLong rejected = new AtomicLong();
 
-  /**
-   * Recent rejections, so that a message that other nodes repeat is logged only once.
-   */
+  /** Recent rejections, so that a message that other nodes repeat is logged only once. */
   private final Set<String> logged = new HashSet<>();
 
   /** Creates a handler for the configuration of the local node. */
@@ -70,7 +76,8 @@ public class ConfigHandler extends SerfHandler {
     }
   }
 
-  // This is a class and not a lambda because the first lambda in a process costs milliseconds, and Serf forks a process for every event of any kind.
+  // This is a class and not a lambda because the first lambda in a process costs milliseconds, and
+  // Serf forks a process for every event of any kind.
   private final class MessageMethod implements EventMethod, QueryMethod {
     private final ConfigEvent kind;
 
@@ -89,9 +96,7 @@ public class ConfigHandler extends SerfHandler {
     }
   }
 
-  /**
-   * Returns 5 minutes, regardless of {@code handlers.timeout}.
-   */
+  /** Returns 5 minutes, regardless of {@code handlers.timeout}. */
   @Override
   public Optional<Duration> timeout() {
     return Optional.of(TIMEOUT);
@@ -142,7 +147,8 @@ public class ConfigHandler extends SerfHandler {
   }
 
   /**
-   * Handles a rolling update query about a staged version, which some nodes receive before it is published.
+   * Handles a rolling update query about a staged version, which some nodes receive before it is
+   * published.
    */
   private @Nullable Payload turn(Payload payload) throws InterruptedException {
     if (!isInterested(ConfigMessage.parse(payload.bytes()))) {

@@ -17,30 +17,40 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handler for nodes that consume services. It updates the discovery files ({@code services.json}, {@code services.yml}, {@code fakedhosts.txt}) when the membership changes.
- * <p>Override {@link #servicesChanged} to react to changes. A subclass that overrides {@link #memberJoin} or another member method must call the superclass method first, or the files are not updated for that event. If a process has two instances of the same class, override {@link #name}, so that each retries only its own failed calls.
- * <p>Under {@code agent}, {@link #memberUpdate} is also called with an event that has no members. This happens when the services may have changed without a membership change, for example when the hold time of the mass-loss guard expires.
+ * A handler for nodes that consume services. It updates the discovery files ({@code services.json},
+ * {@code services.yml}, {@code fakedhosts.txt}) when the membership changes.
+ *
+ * <p>Override {@link #servicesChanged} to react to changes. A subclass that overrides {@link
+ * #memberJoin} or another member method must call the superclass method first, or the files are not
+ * updated for that event. If a process has two instances of the same class, override {@link #name},
+ * so that each retries only its own failed calls.
+ *
+ * <p>Under {@code agent}, {@link #memberUpdate} is also called with an event that has no members.
+ * This happens when the services may have changed without a membership change, for example when the
+ * hold time of the mass-loss guard expires.
  */
 public class ConsumerHandler extends SerfHandler {
   /** The last view for which {@link #servicesChanged} succeeded. */
   private @Nullable View handled;
 
-  /**
-   * The failures of the last pass, kept so that each is reported only once.
-   */
+  /** The failures of the last pass, kept so that each is reported only once. */
   private List<String> failures = List.of();
 
   /**
-   * Called after the files were updated because the visible services changed. For the first event of a process, it is called only if a file was written or the previous call failed. Does nothing by default.
-   * <p>The {@code event} command runs in a new process for each event. If another process, such as {@code members}, has already written the files, this method is not called. To reload a program reliably, use {@link BalancedConsumerHandler}.
+   * Called after the files were updated because the visible services changed. For the first event
+   * of a process, it is called only if a file was written or the previous call failed. Does nothing
+   * by default.
+   *
+   * <p>The {@code event} command runs in a new process for each event. If another process, such as
+   * {@code members}, has already written the files, this method is not called. To reload a program
+   * reliably, use {@link BalancedConsumerHandler}.
+   *
    * @param view the services that the files list
    * @throws Exception on failure; the method is then called again at the next member event
    */
   protected void servicesChanged(View view) throws Exception {}
 
-  /**
-   * Called for each member event after the discovery files have been written.
-   */
+  /** Called for each member event after the discovery files have been written. */
   void passed(PassResult result) throws Exception {}
 
   @Override
@@ -78,7 +88,8 @@ public class ConsumerHandler extends SerfHandler {
       throw new HandlerException(String.valueOf(e.getMessage()), e);
     }
     View view = result.view();
-    // handled is null for the first event, so a forked process never compares views, which would cost 40 ms.
+    // handled is null for the first event, so a forked process never compares views, which would
+    // cost 40 ms.
     boolean changed =
         handled == null ? !result.updated().isEmpty() || isPending() : !handled.equals(view);
     try {
@@ -107,16 +118,15 @@ public class ConsumerHandler extends SerfHandler {
     return Files.exists(marker(node()));
   }
 
-  /**
-   * Returns the marker file that makes the next process call {@link #servicesChanged}.
-   */
+  /** Returns the marker file that makes the next process call {@link #servicesChanged}. */
   private Path marker(LocalNode node) {
     String name = "services-changed-" + Integer.toHexString(name().hashCode());
     return node.confDir().resolve(StateFile.FOLDER).resolve(name);
   }
 
   /**
-   * Makes the next process call {@link #servicesChanged} even if the files are up to date. serf-handler calls this when the current process cannot finish handling a change.
+   * Makes the next process call {@link #servicesChanged} even if the files are up to date.
+   * serf-handler calls this when the current process cannot finish handling a change.
    */
   public final void repeatAfterRestart(LocalNode node) {
     boolean interrupted = Thread.interrupted(); // An interrupted thread cannot write a file.

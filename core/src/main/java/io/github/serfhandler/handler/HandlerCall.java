@@ -9,6 +9,7 @@ import java.util.Optional;
 
 /**
  * One call of a handler and its result. Immutable.
+ *
  * @param handler the name of the handler
  * @param outcome how the call ended
  * @param answer the response to a query; empty if there is none
@@ -24,9 +25,7 @@ public record HandlerCall(
 
   /** How a call ended. */
   public enum Outcome {
-    /**
-     * The handler completed normally.
-     */
+    /** The handler completed normally. */
     HANDLED,
     /** The handler was not called, because it does not handle such events. */
     NOT_HANDLED,
@@ -37,8 +36,11 @@ public record HandlerCall(
   }
 
   /**
-   * Calls a handler on the current thread. Anything that the handler throws is returned in the result.
-   * <p>A call that fails after an interrupt counts as timed out, because handlers are interrupted for no other reason. The thread's interrupt flag is cleared.
+   * Calls a handler on the current thread. Anything that the handler throws is returned in the
+   * result.
+   *
+   * <p>A call that fails after an interrupt counts as timed out, because handlers are interrupted
+   * for no other reason. The thread's interrupt flag is cleared.
    */
   public static HandlerCall run(Handler handler, SerfEvent event, LocalNode node) {
     long begin = System.nanoTime();
@@ -50,7 +52,8 @@ public record HandlerCall(
         answer = handler.handle(event, node);
         outcome = Outcome.HANDLED;
       }
-    // Catch errors too, such as a missing class or a stack overflow, so that the next handler runs.
+      // Catch errors too, such as a missing class or a stack overflow, so that the next handler
+      // runs.
     } catch (Throwable e) {
       boolean interrupted =
           e instanceof InterruptedException
@@ -78,7 +81,8 @@ public record HandlerCall(
   }
 
   /**
-   * Returns whether this call causes an error response to a query, provided that no other handler responds.
+   * Returns whether this call causes an error response to a query, provided that no other handler
+   * responds.
    */
   public boolean answersFailure(Handler by) {
     return failed() && by.tellsAskers();

@@ -14,22 +14,24 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The local node as handlers see it. Thread-safe. The {@code agent} command, the {@code event} command and tests each have their own implementation.
+ * The local node as handlers see it. Thread-safe. The {@code agent} command, the {@code event}
+ * command and tests each have their own implementation.
  */
 public interface LocalNode {
-  /**
-   * Returns the node's current name, roles and tags.
-   */
+  /** Returns the node's current name, roles and tags. */
   Self self();
 
   /**
    * Returns all members of the cluster, in no particular order.
+   *
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   List<Member> members();
 
   /**
-   * Updates the discovery files. Under {@code agent} they are written before a member event is delivered, so this method only returns the result of the last pass.
+   * Updates the discovery files. Under {@code agent} they are written before a member event is
+   * delivered, so this method only returns the result of the last pass.
+   *
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   PassResult refreshFiles();
@@ -37,13 +39,12 @@ public interface LocalNode {
   /** Returns the configuration directory. */
   Path confDir();
 
-  /**
-   * Returns the products whose services and configuration this node receives.
-   */
+  /** Returns the products whose services and configuration this node receives. */
   ProductSubscription subscription();
 
   /**
-   * Returns this node's replica of the configuration. The default replica uses the files in {@link #confDir} and accepts every update.
+   * Returns this node's replica of the configuration. The default replica uses the files in {@link
+   * #confDir} and accepts every update.
    */
   default Replica replica() {
     Consumer<String> warnings = text -> log(System.Logger.Level.WARNING, text);

@@ -16,12 +16,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes and classifies events and handler results for logs and status output. The descriptions contain names from the network without escaping; the logger makes them printable.
+ * Describes and classifies events and handler results for logs and status output. The descriptions
+ * contain names from the network without escaping; the logger makes them printable.
  */
 public final class Messages {
-  /**
-   * The message for an event that no handler handles.
-   */
+  /** The message for an event that no handler handles. */
   public static final String NOT_HANDLED = "event not handled";
 
   private static final int MAX_MEMBERS = 5;
@@ -81,7 +80,8 @@ public final class Messages {
   }
 
   /**
-   * Returns whether the event publishes a new version of a key or deletes a key. Scripts may react to such events.
+   * Returns whether the event publishes a new version of a key or deletes a key. Scripts may react
+   * to such events.
    */
   public static boolean isPublication(SerfEvent event) {
     String name = name(event);
@@ -89,9 +89,7 @@ public final class Messages {
         || name.equals(ConfigEvent.DELETED.wireName());
   }
 
-  /**
-   * Returns whether the event publishes or deletes per-instance metadata.
-   */
+  /** Returns whether the event publishes or deletes per-instance metadata. */
   static boolean isInstanceMetadata(SerfEvent event) {
     Payload payload =
         event instanceof UserEvent user
@@ -131,7 +129,8 @@ public final class Messages {
   }
 
   /**
-   * Describes a failure by its class name and message, or by its message alone if it is a {@link HandlerException}.
+   * Describes a failure by its class name and message, or by its message alone if it is a {@link
+   * HandlerException}.
    */
   public static String of(Throwable failure) {
     String message = message(failure);
@@ -153,14 +152,16 @@ public final class Messages {
   }
 
   /**
-   * Returns the error response to a query for which a handler failed and no other handler responded.
+   * Returns the error response to a query for which a handler failed and no other handler
+   * responded.
    */
   public static Payload failedAnswer(QueryEvent query, String node) {
     return Payload.ofText("error: " + query.name() + " failed on " + node + "; its log says why");
   }
 
   /**
-   * Returns the message, for the query's sender and the log, that a response exceeds Serf's size limit.
+   * Returns the message, for the query's sender and the log, that a response exceeds Serf's size
+   * limit.
    */
   public static String tooLong(Payload answer) {
     return "the answer of " + answer.size() + " bytes is longer than Serf's limit";

@@ -14,9 +14,7 @@ public enum Outcome {
   FAILED,
   TIMED_OUT;
 
-  /**
-   * Returns the name in lower case, with spaces instead of underscores.
-   */
+  /** Returns the name in lower case, with spaces instead of underscores. */
   public String words() {
     return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

@@ -6,13 +6,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Responds to a query.
+ *
  * @deprecated Use {@link SerfHandler.QueryMethod}.
  */
 @Deprecated(since = "0.1", forRemoval = false)
 @FunctionalInterface
 public interface QueryMethod {
-  /**
-   * Returns the response; null to send none.
-   */
+  /** Returns the response; null to send none. */
   @Nullable Payload answer(QueryEvent query) throws Exception;
 }

@@ -15,23 +15,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a script for the events that match its filter. Called by one thread at a time.
- * <p>The script receives the same arguments, environment and standard input as under Serf ({@code invoke.go}, 0.9.4); {@code docs/reference/handlers.md} lists them. If it exits with status 0, its output is the response to a query. Any other status causes a {@link HandlerException}.
+ *
+ * <p>The script receives the same arguments, environment and standard input as under Serf ({@code
+ * invoke.go}, 0.9.4); {@code docs/reference/handlers.md} lists them. If it exits with status 0, its
+ * output is the response to a query. Any other status causes a {@link HandlerException}.
+ *
  * <p>An interrupt terminates the script within {@link ProgramRunner#MAX_TERMINATION_TIME}.
  */
 public final class ScriptHandler implements Handler {
-  /**
-   * The caller enforces the real timeout by interrupting the thread.
-   */
+  /** The caller enforces the real timeout by interrupting the thread. */
   private static final Duration UNLIMITED = Duration.ofDays(365);
 
-  /**
-   * Equal to {@code maxBufSize} in Serf's {@code invoke.go}.
-   */
+  /** Equal to {@code maxBufSize} in Serf's {@code invoke.go}. */
   private static final int OUTPUT_BYTES = 8 * 1024;
 
-  /**
-   * Larger than any permitted response, so that a truncated response exceeds every limit.
-   */
+  /** Larger than any permitted response, so that a truncated response exceeds every limit. */
   private static final int ANSWER_BYTES = 64 * 1024 + 1;
 
   private static final int DEBUG_LINES = 100;
@@ -54,16 +52,16 @@ public final class ScriptHandler implements Handler {
     return spec.timeout();
   }
 
-  /**
-   * Returns false, because Serf also sends no response when a script fails.
-   */
+  /** Returns false, because Serf also sends no response when a script fails. */
   @Override
   public boolean tellsAskers() {
     return false;
   }
 
   /**
-   * Returns whether the event matches the script's filter. Internal configuration messages match only a filter that names them, except for updates and deletions of keys other than per-instance metadata.
+   * Returns whether the event matches the script's filter. Internal configuration messages match
+   * only a filter that names them, except for updates and deletions of keys other than per-instance
+   * metadata.
    */
   @Override
   public boolean wants(SerfEvent event) {
@@ -75,7 +73,8 @@ public final class ScriptHandler implements Handler {
   }
 
   /**
-   * Runs the script. If the members of an event do not fit into one environment variable, they are split over several runs.
+   * Runs the script. If the members of an event do not fit into one environment variable, they are
+   * split over several runs.
    */
   @Override
   public @Nullable Payload handle(SerfEvent event, LocalNode node) throws InterruptedException {
@@ -96,7 +95,8 @@ public final class ScriptHandler implements Handler {
 
   private @Nullable Payload run(SerfEvent event, ScriptInput input, LocalNode node)
       throws InterruptedException {
-    // Do not log the output of a query, which is meant only for its sender, or of a configuration event, which may contain passwords.
+    // Do not log the output of a query, which is meant only for its sender, or of a configuration
+    // event, which may contain passwords.
     boolean secret = event instanceof QueryEvent || Messages.isInternal(event);
     OutputTail output = new OutputTail(secret ? ANSWER_BYTES : OUTPUT_BYTES);
     Program program = new Program(spec.argv(), UNLIMITED, input.environment(), spec.dir());
@@ -108,13 +108,14 @@ public final class ScriptHandler implements Handler {
       String end = "";
       if (!secret && result.output().isEmpty()) {
         end = " and printed nothing";
-      // The output goes only to the log, because the exception message has a wider audience.
+        // The output goes only to the log, because the exception message has a wider audience.
       } else if (!secret) {
         node.log(Level.WARNING, name() + " printed: " + String.join(" | ", result.output()));
         end = "; the log of serf-handler has the end of its output";
       }
       // These exit statuses have a fixed meaning in shells.
-      String meaning = switch (result.status()) {
+      String meaning =
+          switch (result.status()) {
             case 126 -> " (permission denied, or no program)";
             case 127 -> " (a program was not found)";
             default -> "";

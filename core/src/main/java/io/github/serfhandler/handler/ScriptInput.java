@@ -23,14 +23,20 @@ import java.util.TreeMap;
 
 /**
  * The environment and standard input that a script receives for an event. Immutable.
- * <p>The environment is that of {@code invokeEventScript} in Serf's {@code invoke.go} (0.9.4), plus the configuration directory and an unambiguous encoding of the payload or the members. If two tags map to the same variable, the one whose name sorts last takes precedence. NUL characters, which an environment cannot hold, are replaced with U+FFFD.
+ *
+ * <p>The environment is that of {@code invokeEventScript} in Serf's {@code invoke.go} (0.9.4), plus
+ * the configuration directory and an unambiguous encoding of the payload or the members. If two
+ * tags map to the same variable, the one whose name sorts last takes precedence. NUL characters,
+ * which an environment cannot hold, are replaced with U+FFFD.
+ *
  * @param environment the variables that describe the event
  * @param stdin the standard input; the array is not copied
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record ScriptInput(Map<String, String> environment, byte[] stdin) {
   /**
-   * The maximum size of a value. Linux allows 128 KiB per variable ({@code MAX_ARG_STRLEN}), and base64 adds a third.
+   * The maximum size of a value. Linux allows 128 KiB per variable ({@code MAX_ARG_STRLEN}), and
+   * base64 adds a third.
    */
   private static final int MAX_VARIABLE = 64 * 1024;
 
@@ -41,7 +47,8 @@ record ScriptInput(Map<String, String> environment, byte[] stdin) {
   }
 
   /**
-   * Returns the input for an event, split over several runs if the event's members do not fit into one variable.
+   * Returns the input for an event, split over several runs if the event's members do not fit into
+   * one variable.
    */
   static List<ScriptInput> of(SerfEvent event, Self self, Path confDir) {
     Map<String, String> variables = new TreeMap<>();
@@ -120,7 +127,8 @@ record ScriptInput(Map<String, String> environment, byte[] stdin) {
   }
 
   /**
-   * Formats a member like {@code memberEventStdin} in Serf's {@code invoke.go}, but with the tags sorted by name.
+   * Formats a member like {@code memberEventStdin} in Serf's {@code invoke.go}, but with the tags
+   * sorted by name.
    */
   private static void appendLine(StringBuilder out, Member member) {
     InetAddress address = member.addr();
@@ -136,9 +144,7 @@ record ScriptInput(Map<String, String> environment, byte[] stdin) {
     out.append(member.tags().isEmpty() ? "\t\n" : "\n");
   }
 
-  /**
-   * Escapes tabs and newlines like {@code eventClean} in Serf's {@code invoke.go}.
-   */
+  /** Escapes tabs and newlines like {@code eventClean} in Serf's {@code invoke.go}. */
   private static void appendField(StringBuilder out, String text) {
     out.append(text.replace("\t", "\\t").replace("\n", "\\n"));
   }

@@ -15,12 +15,15 @@ import java.util.regex.Pattern;
 
 /**
  * A script to run for events. Immutable.
- * @param role the role, or comma-separated roles, of the nodes that run the script; {@code default} means every node
+ *
+ * @param role the role, or comma-separated roles, of the nodes that run the script; {@code default}
+ *     means every node
  * @param on the events that trigger the script
  * @param argv the program and its arguments; {@code /bin/sh -c TEXT} for a shell command
  * @param timeout the maximum duration of one call; empty to use {@code handlers.timeout}
  * @param dir the working directory; empty for that of serf-handler
- * @param name the name in logs and status output, which need not be unique; if blank, it is derived from the events and the program, omitting the arguments because they may be secret
+ * @param name the name in logs and status output, which need not be unique; if blank, it is derived
+ *     from the events and the program, omitting the arguments because they may be secret
  */
 public record ScriptSpec(
     String role,
@@ -33,7 +36,8 @@ public record ScriptSpec(
   private static final String SHELL = "/bin/sh";
 
   /**
-   * Matches the first program of a shell command, skipping variable assignments, which may be secret.
+   * Matches the first program of a shell command, skipping variable assignments, which may be
+   * secret.
    */
   private static final Pattern FIRST_PROGRAM =
       Pattern.compile("^\\s*(?:(?:exec|env|\\w+=(?:'[^']*'|\"[^\"]*\"|[^\\s'\"])*)\\s+)*(\\S*)");
@@ -60,17 +64,13 @@ public record ScriptSpec(
     }
   }
 
-  /**
-   * Creates a script that runs on every node, with default settings.
-   */
+  /** Creates a script that runs on every node, with default settings. */
   public static ScriptSpec of(EventFilter on, List<String> argv) {
     return new ScriptSpec(
         SerfHandlerProxy.DEFAULT, on, argv, Optional.empty(), Optional.empty(), "");
   }
 
-  /**
-   * Returns the arguments that run a shell command as Serf does: {@code /bin/sh -c TEXT}.
-   */
+  /** Returns the arguments that run a shell command as Serf does: {@code /bin/sh -c TEXT}. */
   public static List<String> shell(String text) {
     return List.of(SHELL, "-c", text);
   }
@@ -99,6 +99,7 @@ public record ScriptSpec(
 
   /**
    * Parses a Serf event filter. Unlike Serf, this ignores whitespace around the event names.
+   *
    * @throws IllegalArgumentException if the filter is invalid
    */
   public static EventFilter filter(String text) {
@@ -110,7 +111,8 @@ public record ScriptSpec(
   }
 
   /**
-   * Returns the script in the syntax of Serf's {@code event_handlers}, followed by its other settings in parentheses.
+   * Returns the script in the syntax of Serf's {@code event_handlers}, followed by its other
+   * settings in parentheses.
    */
   @Override
   public String toString() {

@@ -6,9 +6,11 @@ import java.util.Map;
 
 /**
  * The name, roles and tags of the local node. Immutable.
+ *
  * @param name the node name
  * @param roles the roles in the tag {@code role}, in order and without duplicates
- * @param tags the node's tags. In a process that Serf started, tag names are in upper case, with {@code _} for every character other than a letter or digit; see {@link #tag}
+ * @param tags the node's tags. In a process that Serf started, tag names are in upper case, with
+ *     {@code _} for every character other than a letter or digit; see {@link #tag}
  */
 public record Self(String name, List<String> roles, Map<String, String> tags) {
   public Self {
@@ -23,22 +25,23 @@ public record Self(String name, List<String> roles, Map<String, String> tags) {
   }
 
   /**
-   * Returns the value of a tag, even if Serf has converted its name for the environment; {@code ""} if the tag is missing.
+   * Returns the value of a tag, even if Serf has converted its name for the environment; {@code ""}
+   * if the tag is missing.
    */
   public String tag(String key) {
     String value = tags.get(key);
     return value == null ? tags.getOrDefault(environmentName(key), "") : value;
   }
 
-  /**
-   * Returns the names in the tag {@code products}, without validating them.
-   */
+  /** Returns the names in the tag {@code products}, without validating them. */
   public List<String> products() {
     return NameRules.names(tag("products"));
   }
 
   /**
-   * Converts a tag name to the suffix of its {@code SERF_TAG_...} variable, as Serf does ({@code sanitizeTagRegexp} in {@code invoke.go}). Each character maps to exactly one character, as with Go's {@code strings.ToUpper}.
+   * Converts a tag name to the suffix of its {@code SERF_TAG_...} variable, as Serf does ({@code
+   * sanitizeTagRegexp} in {@code invoke.go}). Each character maps to exactly one character, as with
+   * Go's {@code strings.ToUpper}.
    */
   public static String environmentName(String key) {
     StringBuilder name = new StringBuilder(key.length());

@@ -12,7 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The base class of handlers. Override methods for member events, and register methods for user events and queries in the constructor:
+ * The base class of handlers. Override methods for member events, and register methods for user
+ * events and queries in the constructor:
+ *
  * <pre>{@code
  * final class WebHandler extends SerfHandler {
  *   WebHandler() {
@@ -26,13 +28,26 @@ import org.jspecify.annotations.Nullable;
  *   public void memberJoin(MemberEvent event) { ... }
  * }
  * }</pre>
+ *
  * <p>An event name from the network can invoke only a registered method.
- * <p>Each instance receives one call at a time, not always on the same thread, while other handlers run in parallel. The writes of earlier calls are visible to later calls. An exception is logged and counted, and the call is not retried. A call that takes longer than {@code handlers.timeout} is interrupted.
- * <p>Under {@code event}, Serf starts a new process, and thus a new instance, for each event. Under {@code agent}, the instance lives as long as the process, and these guarantees apply:
+ *
+ * <p>Each instance receives one call at a time, not always on the same thread, while other handlers
+ * run in parallel. The writes of earlier calls are visible to later calls. An exception is logged
+ * and counted, and the call is not retried. A call that takes longer than {@code handlers.timeout}
+ * is interrupted.
+ *
+ * <p>Under {@code event}, Serf starts a new process, and thus a new instance, for each event. Under
+ * {@code agent}, the instance lives as long as the process, and these guarantees apply:
+ *
  * <ul>
- * <li>User events and queries are delivered at most once, in the order in which the Serf agent sent them. They can be lost while serf-handler or its connection to the Serf agent is down, and when the handler's queue is full, in which case the oldest are dropped. Each loss is counted and logged.
- * <li>Member events describe the difference between the members at the last call and the current members. Changes that cancel each other out are not delivered. After a start, all live members are delivered as joined.
- * <li>Member events are not ordered relative to user events and queries.
+ *   <li>User events and queries are delivered at most once, in the order in which the Serf agent
+ *       sent them. They can be lost while serf-handler or its connection to the Serf agent is down,
+ *       and when the handler's queue is full, in which case the oldest are dropped. Each loss is
+ *       counted and logged.
+ *   <li>Member events describe the difference between the members at the last call and the current
+ *       members. Changes that cancel each other out are not delivered. After a start, all live
+ *       members are delivered as joined.
+ *   <li>Member events are not ordered relative to user events and queries.
  * </ul>
  */
 public class SerfHandler implements Handler {
@@ -47,38 +62,35 @@ public class SerfHandler implements Handler {
   public interface EventMethod extends io.github.serfhandler.handler.EventMethod {
     /**
      * Handles the event.
+     *
      * @throws Exception on failure; the exception is logged and counted, and the next handler runs
      */
     @Override
     void handle(UserEvent event) throws Exception;
   }
 
-  /**
-   * Responds to a query.
-   */
+  /** Responds to a query. */
   @FunctionalInterface
   @SuppressWarnings("deprecation")
   public interface QueryMethod extends io.github.serfhandler.handler.QueryMethod {
     /**
      * Responds to the query.
+     *
      * @return the response; null or empty to send none
-     * @throws Exception on failure; the exception is logged and counted, and the sender receives an error
+     * @throws Exception on failure; the exception is logged and counted, and the sender receives an
+     *     error
      */
     @Override
     @Nullable Payload answer(QueryEvent query) throws Exception;
   }
 
-  /**
-   * Creates a handler with no registered methods.
-   */
+  /** Creates a handler with no registered methods. */
   protected SerfHandler() {}
 
   /** Handles members that joined. */
   public void memberJoin(MemberEvent event) throws Exception {}
 
-  /**
-   * Handles members that left gracefully.
-   */
+  /** Handles members that left gracefully. */
   public void memberLeave(MemberEvent event) throws Exception {}
 
   /** Handles members that stopped responding. */
@@ -87,13 +99,12 @@ public class SerfHandler implements Handler {
   /** Handles members with new tags or addresses. */
   public void memberUpdate(MemberEvent event) throws Exception {}
 
-  /**
-   * Handles members that the Serf agent has reaped, usually a day after they failed or left.
-   */
+  /** Handles members that the Serf agent has reaped, usually a day after they failed or left. */
   public void memberReap(MemberEvent event) throws Exception {}
 
   /**
    * Registers a method for the user events with the given name. Call this in the constructor.
+   *
    * @throws IllegalArgumentException if a method is already registered for this name
    */
   protected final void onEvent(String name, EventMethod method) {
@@ -104,6 +115,7 @@ public class SerfHandler implements Handler {
 
   /**
    * Registers a method for the queries with the given name. Call this in the constructor.
+   *
    * @throws IllegalArgumentException if a method is already registered for this name
    */
   protected final void onQuery(String name, QueryMethod method) {
@@ -176,9 +188,7 @@ public class SerfHandler implements Handler {
     return name.isEmpty() ? getClass().getName() : name;
   }
 
-  /**
-   * Returns whether this handler has registered or overridden a method for the event.
-   */
+  /** Returns whether this handler has registered or overridden a method for the event. */
   @Override
   public boolean wants(SerfEvent event) {
     if (event instanceof MemberEvent members) {

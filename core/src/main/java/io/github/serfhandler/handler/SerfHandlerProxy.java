@@ -9,7 +9,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A registry of handlers by role. A node runs the handlers for the roles in its tag {@code role}, in the order of the tag, and then those for {@link #DEFAULT}. Not thread-safe while handlers are being registered; thread-safe afterwards.
+ * A registry of handlers by role. A node runs the handlers for the roles in its tag {@code role},
+ * in the order of the tag, and then those for {@link #DEFAULT}. Not thread-safe while handlers are
+ * being registered; thread-safe afterwards.
  */
 public final class SerfHandlerProxy {
   /** The role whose handlers run on every node, after all others. */
@@ -19,7 +21,9 @@ public final class SerfHandlerProxy {
   private final Set<Handler> all = new LinkedHashSet<>();
 
   /**
-   * Adds a handler for a role or for a comma-separated list of roles. The handlers of a role run in the order of their registration.
+   * Adds a handler for a role or for a comma-separated list of roles. The handlers of a role run in
+   * the order of their registration.
+   *
    * @throws IllegalArgumentException if the role is empty or contains {@code :}
    */
   public SerfHandlerProxy register(String role, Handler handler) {

@@ -3,8 +3,8 @@ package io.github.serfhandler.haproxy;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.render.RetainedSections;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.render.WrittenServices;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Sha256;
 import java.net.InetSocketAddress;
@@ -23,49 +23,47 @@ import java.util.function.Consumer;
 
 /**
  * The desired state of the HAProxy backend for one service. Immutable.
- * @param path the path for HTTP health checks; empty for TCP connection checks. A path is used only if more than half of the checked servers request it, so that a single node cannot take the others out of rotation
+ *
+ * @param path the path for HTTP health checks; empty for TCP connection checks. A path is used only
+ *     if more than half of the checked servers request it, so that a single node cannot take the
+ *     others out of rotation
  * @param checked whether spare servers have a health check
  * @param servers the servers, one per address and port
  */
 record Backend(ServiceName service, Optional<String> path, boolean checked, List<Server> servers) {
   /**
-   * The HAProxy environment variable whose {@code setenv} line precedes the backends in a generated file.
+   * The HAProxy environment variable whose {@code setenv} line precedes the backends in a generated
+   * file.
    */
   static final String VARIABLE = "SERF_HANDLER_SHAPE";
 
   private static final int MAX_NODE = 100;
 
-  /**
-   * Returns the backend's name in HAProxy's configuration.
-   */
+  /** Returns the backend's name in HAProxy's configuration. */
   String name() {
     return service.joined();
   }
 
   /**
    * A service instance and the name of its server in the configuration file. Immutable.
+   *
    * @param weight the server's weight; 0 if the instance is down
-   * @param down whether the instance is out of rotation; it keeps its server, which receives no connections
+   * @param down whether the instance is out of rotation; it keeps its server, which receives no
+   *     connections
    */
   record Server(Instance instance, String name, int weight, boolean checked, boolean down) {
-    /**
-     * Returns the address and port in the format of {@link RunningServer#endpoint}.
-     */
+    /** Returns the address and port in the format of {@link RunningServer#endpoint}. */
     String endpoint() {
       return Addresses.text(instance.addr()) + ' ' + instance.port();
     }
   }
 
-  /**
-   * Returns a reader for the service sections of a generated file.
-   */
-  static WrittenServices written(Path file) {
-    return new WrittenServices(file, "\n    setenv " + VARIABLE, List.of("backend", "listen"));
+  /** Returns a reader for the service sections of a generated file. */
+  static RetainedSections written(Path file) {
+    return new RetainedSections(file, "\n    setenv " + VARIABLE, List.of("backend", "listen"));
   }
 
-  /**
-   * Returns the backends in the current file plus those of new services, sorted by name.
-   */
+  /** Returns the backends in the current file plus those of new services, sorted by name. */
   static List<Backend> all(HaproxySettings settings, Snapshot snapshot) {
     return all(
         settings,
@@ -82,6 +80,7 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
 
   /**
    * Returns the backends for the next version of the file, sorted by name.
+   *
    * @param kept adds the services that keep their backends although they have no instances
    */
   static List<Backend> all(
@@ -134,7 +133,9 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
   }
 
   /**
-   * Returns the server name {@code NODE:PORT}. HAProxy allows only {@code A-Z a-z 0-9 . : _ -} ({@code invalid_char()} in its tools.c). If the node name has other characters or is too long, it is sanitized and truncated, and a hash is appended.
+   * Returns the server name {@code NODE:PORT}. HAProxy allows only {@code A-Z a-z 0-9 . : _ -}
+   * ({@code invalid_char()} in its tools.c). If the node name has other characters or is too long,
+   * it is sanitized and truncated, and a hash is appended.
    */
   static String serverName(Instance instance) {
     String node = instance.node();
@@ -150,9 +151,7 @@ record Backend(ServiceName service, Optional<String> path, boolean checked, List
     return node + ":" + instance.port();
   }
 
-  /**
-   * Returns a hash of the text as 32 hexadecimal digits.
-   */
+  /** Returns a hash of the text as 32 hexadecimal digits. */
   static String hash(String text) {
     return HexFormat.of().formatHex(Sha256.of(text.getBytes(StandardCharsets.UTF_8)), 0, 16);
   }

@@ -7,30 +7,18 @@ import java.util.Locale;
  * (configuration manual, 4.2, {@code balance}).
  */
 public enum Balance {
-  /**
-   * Weighted round robin; at most 4095 servers per backend.
-   */
+  /** Weighted round robin; at most 4095 servers per backend. */
   ROUNDROBIN,
-  /**
-   * Picks the server with the fewest connections relative to its weight.
-   */
+  /** Picks the server with the fewest connections relative to its weight. */
   LEASTCONN,
-  /**
-   * Picks the first server that is not full; weights are ignored.
-   */
+  /** Picks the first server that is not full; weights are ignored. */
   FIRST,
-  /**
-   * Picks one of two randomly chosen servers.
-   */
+  /** Picks one of two randomly chosen servers. */
   RANDOM,
-  /**
-   * Hashes the client's address, with {@code hash-type consistent}.
-   */
+  /** Hashes the client's address, with {@code hash-type consistent}. */
   SOURCE;
 
-  /**
-   * Returns the keyword in HAProxy's configuration.
-   */
+  /** Returns the keyword in HAProxy's configuration. */
   public String word() {
     return name().toLowerCase(Locale.ROOT);
   }

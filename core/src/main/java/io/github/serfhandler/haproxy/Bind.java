@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An address on which HAProxy listens for a service. Immutable.
+ *
  * @param addr {@code *}, an IPv4 address, or an IPv6 address in brackets
  * @param port 1 to 65535
  */
@@ -18,7 +19,9 @@ public record Bind(ServiceName service, String addr, int port) {
       Pattern.compile("(?:([^/=]+)/)?([^/=]+)=(.+):([1-9][0-9]{0,4})");
 
   /**
-   * Parses {@code PRODUCT/SERVICE=ADDR:PORT}. The product may be omitted if the file covers only one.
+   * Parses {@code PRODUCT/SERVICE=ADDR:PORT}. The product may be omitted if the file covers only
+   * one.
+   *
    * @param product the only product in the file; empty if the file covers all products
    * @throws IllegalArgumentException if the text is invalid; the message explains how to fix it
    */
@@ -40,9 +43,7 @@ public record Bind(ServiceName service, String addr, int port) {
     return new Bind(new ServiceName(owner, parts.group(2)), addr, port);
   }
 
-  /**
-   * Returns an address in canonical form for HAProxy; null if it is invalid.
-   */
+  /** Returns an address in canonical form for HAProxy; null if it is invalid. */
   private static @Nullable String canonical(String addr) {
     if (addr.equals("*")) {
       return addr;

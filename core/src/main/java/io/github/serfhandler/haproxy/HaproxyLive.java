@@ -14,9 +14,7 @@ import java.nio.file.Path;
 public final class HaproxyLive implements Live {
   private final LiveUpdate updater;
 
-  /**
-   * Creates an updater for the runtime socket in the given settings.
-   */
+  /** Creates an updater for the runtime socket in the given settings. */
   public HaproxyLive(HaproxySettings settings) {
     updater = new HaproxyUpdater(settings);
   }

@@ -8,11 +8,11 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
+import io.github.serfhandler.render.RetainedSections;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.render.WrittenServices;
 import io.github.serfhandler.util.FileFingerprint;
+import io.github.serfhandler.util.TextDecoder;
 import io.github.serfhandler.util.Utf8Buffer;
-import io.github.serfhandler.util.WrittenText;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -25,18 +25,25 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Renders {@code haproxy.cfg}, a complete configuration for HAProxy 2.4 and newer with a backend for each service, or {@code haproxy_PRODUCT.cfg} with the backends of one product.
- * <p>A service keeps its section when its last instance leaves, so HAProxy responds with 503 or closes the connection. Deleting the file removes the backends that have no instances.
- * <p>The file sets an HAProxy environment variable to a hash of everything except the servers. {@link HaproxyUpdater} reads that variable to decide whether the running HAProxy needs a reload.
+ * Renders {@code haproxy.cfg}, a complete configuration for HAProxy 2.4 and newer with a backend
+ * for each service, or {@code haproxy_PRODUCT.cfg} with the backends of one product.
+ *
+ * <p>A service keeps its section when its last instance leaves, so HAProxy responds with 503 or
+ * closes the connection. Deleting the file removes the backends that have no instances.
+ *
+ * <p>The file sets an HAProxy environment variable to a hash of everything except the servers.
+ * {@link HaproxyUpdater} reads that variable to decide whether the running HAProxy needs a reload.
  */
 public final class HaproxyRenderer implements Renderer {
   /**
-   * The placeholder address of spare servers, on which nothing listens. It is not {@code 0.0.0.0}, because HAProxy would then use the address that the client connected to.
+   * The placeholder address of spare servers, on which nothing listens. It is not {@code 0.0.0.0},
+   * because HAProxy would then use the address that the client connected to.
    */
   private static final String PLACEHOLDER_ADDRESS = "127.0.0.1:1";
 
   /**
-   * The {@code head} value that means that HAProxy loads {@code global} and {@code defaults} from another file.
+   * The {@code head} value that means that HAProxy loads {@code global} and {@code defaults} from
+   * another file.
    */
   private static final Path NO_HEAD = Path.of("/dev/null");
 
@@ -47,7 +54,7 @@ public final class HaproxyRenderer implements Renderer {
 
   private final HaproxySettings settings;
   private final Set<ServiceName> declared;
-  private final Optional<WrittenServices> written;
+  private final Optional<RetainedSections> written;
   private volatile FileFingerprint headRead = FileFingerprint.MISSING;
 
   /** Creates a renderer. */
@@ -68,7 +75,8 @@ public final class HaproxyRenderer implements Renderer {
   }
 
   /**
-   * Returns whether the settings name the service. If they name no services, every service that the file may contain counts as used.
+   * Returns whether the settings name the service. If they name no services, every service that the
+   * file may contain counts as used.
    */
   @Override
   public boolean uses(ServiceName service) {
@@ -99,7 +107,8 @@ public final class HaproxyRenderer implements Renderer {
   }
 
   /**
-   * Returns whether the user's {@code head} file is not world-readable, in which case it may contain passwords.
+   * Returns whether the user's {@code head} file is not world-readable, in which case it may
+   * contain passwords.
    */
   @Override
   public boolean isSecret() {
@@ -113,12 +122,12 @@ public final class HaproxyRenderer implements Renderer {
 
   @Override
   public String memory() {
-    return written.map(WrittenServices::memory).orElse("");
+    return written.map(RetainedSections::memory).orElse("");
   }
 
   @Override
   public List<String> warnings(Snapshot snapshot) {
-    return written.map(WrittenServices::warnings).orElse(List.of());
+    return written.map(RetainedSections::warnings).orElse(List.of());
   }
 
   @Override
@@ -176,7 +185,8 @@ public final class HaproxyRenderer implements Renderer {
   }
 
   /**
-   * Returns the name of the environment variable that holds the hash. The name depends on the file's path, because one HAProxy may load several files.
+   * Returns the name of the environment variable that holds the hash. The name depends on the
+   * file's path, because one HAProxy may load several files.
    */
   static String variable(HaproxySettings settings) {
     return settings
@@ -210,9 +220,7 @@ public final class HaproxyRenderer implements Renderer {
             settings.mode() == HaproxySettings.Mode.HTTP ? "    timeout http-request 10s\n" : "");
   }
 
-  /**
-   * Reads the user's {@code head} file as ISO 8859-1, so that each byte becomes one character.
-   */
+  /** Reads the user's {@code head} file as ISO 8859-1, so that each byte becomes one character. */
   private static String read(Path head) {
     if (head.equals(NO_HEAD)) {
       return "";
@@ -229,7 +237,7 @@ public final class HaproxyRenderer implements Renderer {
                               + " for the head of HAProxy's file; write one with global and"
                               + " defaults"));
       String text =
-          WrittenText.withUnixLines(new String(WrittenText.withoutUtf16(bytes), ISO_8859_1));
+          TextDecoder.withUnixLines(new String(TextDecoder.withoutUtf16(bytes), ISO_8859_1));
       return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
     } catch (StoreException e) {
       throw new RenderException(String.valueOf(e.getMessage()), e);
@@ -244,7 +252,9 @@ public final class HaproxyRenderer implements Renderer {
   }
 
   /**
-   * Returns the lines of a section that precede its servers. A service with a bind gets a single {@code listen} section, because HAProxy 3.3 and newer reject a frontend and a backend with the same name.
+   * Returns the lines of a section that precede its servers. A service with a bind gets a single
+   * {@code listen} section, because HAProxy 3.3 and newer reject a frontend and a backend with the
+   * same name.
    */
   private String head(Backend backend) {
     StringBuilder out = new StringBuilder(160);
@@ -261,10 +271,12 @@ public final class HaproxyRenderer implements Renderer {
       out.append("    hash-type consistent\n");
     }
     if (backend.path().isPresent()) {
-      // By default, the option sends an HTTP/1.0 request without a Host header, which some servers reject.
+      // By default, the option sends an HTTP/1.0 request without a Host header, which some servers
+      // reject.
       out.append("    option httpchk\n    http-check send meth GET uri ");
       out.append(backend.path().get()).append(" ver HTTP/1.1 hdr Host ");
-      // Accept 400 and 421: a server that rejects the Host header is running, and reveals nothing more.
+      // Accept 400 and 421: a server that rejects the Host header is running, and reveals nothing
+      // more.
       out.append(settings.host(backend.service())).append("\n    http-check expect status ");
       out.append("200-400,421\n");
     }

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 
 /**
  * The settings of a generated HAProxy configuration file. Immutable.
+ *
  * @param product the only product in the file; empty for all products
  * @param mode the default protocol of services
  * @param balance the default load-balancing algorithm of services
@@ -21,7 +22,8 @@ import java.util.function.Predicate;
  * @param services the services that always have a backend, with their own settings
  * @param slots the number of spare servers per backend, which are filled at run time
  * @param socket the absolute path of the runtime socket
- * @param head the user's file with the {@code global} and {@code defaults} sections, which replace the generated ones; {@code /dev/null} if HAProxy loads them from another file
+ * @param head the user's file with the {@code global} and {@code defaults} sections, which replace
+ *     the generated ones; {@code /dev/null} if HAProxy loads them from another file
  * @param drain how long the connections of a drained server may last before its slot is reused
  * @param file the path of the generated file; empty if unknown
  * @param elsewhere selects the services whose backends are in another file
@@ -50,13 +52,9 @@ public record HaproxySettings(
 
   /** The protocol between HAProxy and the servers. */
   public enum Mode {
-    /**
-     * All traffic of a connection goes to one server.
-     */
+    /** All traffic of a connection goes to one server. */
     TCP,
-    /**
-     * Each request may go to a different server.
-     */
+    /** Each request may go to a different server. */
     HTTP;
 
     String word() {
@@ -64,9 +62,7 @@ public record HaproxySettings(
     }
   }
 
-  /**
-   * The settings of one service. Empty values fall back to the file's defaults. Immutable.
-   */
+  /** The settings of one service. Empty values fall back to the file's defaults. Immutable. */
   public record ServiceSettings(
       Optional<Mode> mode, Optional<Balance> balance, Optional<String> host) {}
 
@@ -78,6 +74,7 @@ public record HaproxySettings(
 
   /**
    * Validates and returns a host name, which may include a port.
+   *
    * @throws IllegalArgumentException if it is invalid
    */
   public static String requireHost(String host) {
@@ -87,22 +84,19 @@ public record HaproxySettings(
     return host;
   }
 
-  /**
-   * Returns a builder with the default settings.
-   */
+  /** Returns a builder with the default settings. */
   public static Builder builder() {
     return new Builder();
   }
 
-  /**
-   * Returns a copy for the file at the given path, whose existing backends are then kept.
-   */
+  /** Returns a copy for the file at the given path, whose existing backends are then kept. */
   HaproxySettings at(Path path) {
     return with(Optional.of(path), elsewhere);
   }
 
   /**
-   * Returns a copy that omits the services whose backends are in other files. {@link #declared Declared} services are kept.
+   * Returns a copy that omits the services whose backends are in other files. {@link #declared
+   * Declared} services are kept.
    */
   public HaproxySettings without(Predicate<ServiceName> others) {
     return with(file, others);
@@ -141,7 +135,8 @@ public record HaproxySettings(
   }
 
   /**
-   * Returns the server state file, which HAProxy reads when it reloads. Empty if there is no socket, or if the path would need quoting in HAProxy's configuration.
+   * Returns the server state file, which HAProxy reads when it reloads. Empty if there is no
+   * socket, or if the path would need quoting in HAProxy's configuration.
    */
   Optional<Path> stateFile() {
     return file.filter(path -> socket.isPresent())
@@ -150,7 +145,9 @@ public record HaproxySettings(
   }
 
   /**
-   * Builds {@link HaproxySettings}. The defaults are all products, {@link Mode#TCP}, {@link Balance#ROUNDROBIN}, a {@code drain} of one minute, and 8 slots if there is a socket. Not thread-safe.
+   * Builds {@link HaproxySettings}. The defaults are all products, {@link Mode#TCP}, {@link
+   * Balance#ROUNDROBIN}, a {@code drain} of one minute, and 8 slots if there is a socket. Not
+   * thread-safe.
    */
   public static final class Builder {
     private Optional<String> product = Optional.empty();

@@ -18,7 +18,7 @@ import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -46,37 +46,37 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates the servers of a running HAProxy through its runtime socket: fills spare servers, drains and removes unwanted servers, and sets weights. Confined to one thread.
- * <p>Each update reads HAProxy's server state and applies an {@link UpdatePlan}. A reload is needed if HAProxy is running with an older file that differs in more than its servers, or if it has too few slots.
+ * Updates the servers of a running HAProxy through its runtime socket: fills spare servers, drains
+ * and removes unwanted servers, and sets weights. Confined to one thread.
+ *
+ * <p>Each update reads HAProxy's server state and applies an {@link UpdatePlan}. A reload is needed
+ * if HAProxy is running with an older file that differs in more than its servers, or if it has too
+ * few slots.
  */
 public final class HaproxyUpdater implements LiveUpdate {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final long ADDRESS_POLL_MILLIS = 10;
   private static final int MAX_LOGGED = 500;
 
-  /**
-   * The update interval while a server is draining or failing its check.
-   */
+  /** The update interval while a server is draining or failing its check. */
   private static final Duration SHORT_DELAY = Duration.ofSeconds(1);
 
   /**
-   * The update interval otherwise. Polling detects that HAProxy has exited or was restarted with an older file.
+   * The update interval otherwise. Polling detects that HAProxy has exited or was restarted with an
+   * older file.
    */
   private static final Duration DELAY = Duration.ofSeconds(3);
 
   /**
-   * How long a server must fail HAProxy's check before it is reported as unreachable. By then, its own node would have detected a failure of the service itself.
+   * How long a server must fail HAProxy's check before it is reported as unreachable. By then, its
+   * own node would have detected a failure of the service itself.
    */
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
-  /**
-   * Matches a check that received 400 Bad Request or 421 Misdirected Request.
-   */
+  /** Matches a check that received 400 Bad Request or 421 Misdirected Request. */
   private static final Pattern REJECTED = Pattern.compile("^(?:\\* )?L7[A-Z]+/4(?:00|21)\\b");
 
-  /**
-   * Matches a check result: HAProxy's code, the response status, and a description.
-   */
+  /** Matches a check result: HAProxy's code, the response status, and a description. */
   private static final Pattern RESULT = Pattern.compile("(?:\\* )?(\\w+)/?(\\d*)(?:, )?(.*)");
 
   private static final Set<MemberStatus> GRACEFUL =
@@ -92,7 +92,8 @@ public final class HaproxyUpdater implements LiveUpdate {
   private String saveProblem = "";
 
   /**
-   * The time since which each server has been failing HAProxy's check, keyed by {@link RunningServer#path}.
+   * The time since which each server has been failing HAProxy's check, keyed by {@link
+   * RunningServer#path}.
    */
   private final Map<String, Long> failingSince = new HashMap<>();
 
@@ -166,7 +167,9 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /**
-   * Returns the instances that HAProxy cannot reach although their own nodes consider them healthy. A failure is reported only after a grace period, in which the instance's node would detect a failure of the service itself.
+   * Returns the instances that HAProxy cannot reach although their own nodes consider them healthy.
+   * A failure is reported only after a grace period, in which the instance's node would detect a
+   * failure of the service itself.
    */
   private List<Unreached> unreached(List<Backend> desired, List<RunningServer> actual)
       throws LiveUpdateException, InterruptedException {
@@ -214,9 +217,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     return unreached;
   }
 
-  /**
-   * Translates HAProxy's check status codes into plain text (management guide, 9.1).
-   */
+  /** Translates HAProxy's check status codes into plain text (management guide, 9.1). */
   static Reason cause(String check) {
     Matcher result = RESULT.matcher(check);
     if (!result.matches()) {
@@ -225,7 +226,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     String detail = result.group(3).toLowerCase(Locale.ROOT);
     return switch (result.group(1)) {
       case "L4OK", "L6OK", "L7OK", "L7OKC" -> badResponse("again");
-      case "L4TOUT" -> Reason.other(detail.isEmpty() ? Connections.NO_ANSWER : detail);
+      case "L4TOUT" -> Reason.other(detail.isEmpty() ? ConnectProbe.NO_ANSWER : detail);
       case "L4CON", "SOCKERR" -> Reason.other(detail.isEmpty() ? "no connection" : detail);
       case "L6TOUT", "L7TOUT" -> badResponse("too late");
       case "L6RSP" -> badResponse("without valid TLS");
@@ -240,7 +241,8 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /**
-   * Returns the instances that receive no requests from HAProxy: no server has their address, the server is out of rotation, or its check fails.
+   * Returns the instances that receive no requests from HAProxy: no server has their address, the
+   * server is out of rotation, or its check fails.
    */
   @Override
   public Map<Instance, Problem> unused(
@@ -250,7 +252,8 @@ public final class HaproxyUpdater implements LiveUpdate {
     Map<String, RunningServer> servers = new HashMap<>();
     for (RunningServer server : RuntimeResponses.servers(socket.send("show servers state"))) {
       if (server.backend().equals(backend)) {
-        servers.merge(server.endpoint(), server, (one, other) -> one.isOutOfRotation() ? other : one);
+        servers.merge(
+            server.endpoint(), server, (one, other) -> one.isOutOfRotation() ? other : one);
       }
     }
     Map<String, String> checks = RuntimeResponses.checks(socket.send("show stat -1 4 -1"));
@@ -300,9 +303,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     return Problem.critical(ProblemCode.HAPROXY_SERVER_UNUSED, text);
   }
 
-  /**
-   * Returns whether the hash that HAProxy was started with matches the one in the current file.
-   */
+  /** Returns whether the hash that HAProxy was started with matches the one in the current file. */
   private boolean isCurrent(String variable) {
     String line = "    setenv " + variable.strip().replaceFirst("=", " ");
     if (settings.file().isEmpty()) {
@@ -316,7 +317,8 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /**
-   * Writes the server state file for the next reload. Returns an error message, or an empty string on success.
+   * Writes the server state file for the next reload. Returns an error message, or an empty string
+   * on success.
    */
   private String save(String state) {
     if (settings.stateFile().isEmpty() || state.equals(savedState)) {
@@ -337,7 +339,9 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /**
-   * Returns a predicate for the unwanted servers that may finish their connections. A server qualifies if its node left gracefully, or is alive and no longer announces the instance. It stops qualifying when it has no connections or the drain timeout has expired.
+   * Returns a predicate for the unwanted servers that may finish their connections. A server
+   * qualifies if its node left gracefully, or is alive and no longer announces the instance. It
+   * stops qualifying when it has no connections or the drain timeout has expired.
    */
   private Predicate<RunningServer> mayDrain(Snapshot snapshot, List<RunningServer> actual)
       throws LiveUpdateException, InterruptedException {
@@ -361,7 +365,8 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   /**
-   * Records when each server began to drain. After serf-handler restarts, the drain timeout starts again.
+   * Records when each server began to drain. After serf-handler restarts, the drain timeout starts
+   * again.
    */
   private void rememberDraining(UpdatePlan plan) {
     Set<String> keys = new HashSet<>();

@@ -2,6 +2,7 @@ package io.github.serfhandler.haproxy;
 
 /**
  * A server of the running HAProxy (management guide, 9.3, {@code show servers state}). Immutable.
+ *
  * @param addr the address, without brackets
  * @param port the port; 0 if the server has none
  * @param admin the administrative state flags, {@code SRV_ADMF_*} in HAProxy's {@code server-t.h}
@@ -24,57 +25,50 @@ record RunningServer(
   private static final int CHECK_ENABLED = 0x04;
 
   /**
-   * Returns whether the server was forced into maintenance and receives no connections. Ignores the flag 0x04, which the configuration file sets permanently.
+   * Returns whether the server was forced into maintenance and receives no connections. Ignores the
+   * flag 0x04, which the configuration file sets permanently.
    */
   boolean isMaint() {
     return (admin & FORCED_MAINT) != 0;
   }
 
-  /**
-   * Returns whether the server is draining and receives no new connections.
-   */
+  /** Returns whether the server is draining and receives no new connections. */
   boolean isDrain() {
     return (admin & FORCED_DRAIN) != 0 && !isMaint();
   }
 
-  /**
-   * Returns whether the server was forced into maintenance or drain.
-   */
+  /** Returns whether the server was forced into maintenance or drain. */
   boolean isOutOfRotation() {
     return forced() != 0;
   }
 
   /**
-   * Returns the forced maintenance and drain flags, without the flags that come from the configuration file.
+   * Returns the forced maintenance and drain flags, without the flags that come from the
+   * configuration file.
    */
   int forced() {
     return admin & (FORCED_MAINT | FORCED_DRAIN);
   }
 
   /**
-   * Returns whether the server is configured with a check. Without one, checks cannot be enabled at run time.
+   * Returns whether the server is configured with a check. Without one, checks cannot be enabled at
+   * run time.
    */
   boolean hasCheck() {
     return (check & CHECK_CONFIGURED) != 0;
   }
 
-  /**
-   * Returns whether the server's check is enabled. The check does not run during maintenance.
-   */
+  /** Returns whether the server's check is enabled. The check does not run during maintenance. */
   boolean isChecked() {
     return hasCheck() && (check & CHECK_ENABLED) != 0;
   }
 
-  /**
-   * Returns {@code BACKEND/SERVER}, the server's name in runtime commands.
-   */
+  /** Returns {@code BACKEND/SERVER}, the server's name in runtime commands. */
   String path() {
     return backend + "/" + name;
   }
 
-  /**
-   * Returns the address and port, separated by a space.
-   */
+  /** Returns the address and port, separated by a space. */
   String endpoint() {
     return addr + ' ' + port;
   }

@@ -8,17 +8,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Parses the responses of HAProxy's runtime API (management guide, 9.1 and 9.3).
- */
+/** Parses the responses of HAProxy's runtime API (management guide, 9.1 and 9.3). */
 final class RuntimeResponses {
   private static final int MAX_SHOWN = 120;
 
   private RuntimeResponses() {}
 
-  /**
-   * A line of {@code show servers state}, with the index of each column by name.
-   */
+  /** A line of {@code show servers state}, with the index of each column by name. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   private record Row(String[] fields, Map<String, Integer> columns) {
     String field(String name) throws LiveUpdateException {
@@ -66,7 +62,8 @@ final class RuntimeResponses {
   }
 
   /**
-   * Parses a server state dump: a version line, a header with the column names, and one line per server.
+   * Parses a server state dump: a version line, a header with the column names, and one line per
+   * server.
    */
   private static List<Row> rows(String answer) throws LiveUpdateException {
     String[] lines = answer.split("\n", -1);
@@ -86,9 +83,7 @@ final class RuntimeResponses {
     return rows;
   }
 
-  /**
-   * Parses the response to {@code show servers state}.
-   */
+  /** Parses the response to {@code show servers state}. */
   static List<RunningServer> servers(String answer) throws LiveUpdateException {
     List<RunningServer> servers = new ArrayList<>();
     for (Row row : rows(answer)) {
@@ -98,7 +93,10 @@ final class RuntimeResponses {
   }
 
   /**
-   * Returns the part of {@code show servers state} that HAProxy must restore after a reload: servers whose check has failed, and servers that an operator took out of rotation. A slot that was filled at run time has a different name and weight in the file, so servers are matched by address.
+   * Returns the part of {@code show servers state} that HAProxy must restore after a reload:
+   * servers whose check has failed, and servers that an operator took out of rotation. A slot that
+   * was filled at run time has a different name and weight in the file, so servers are matched by
+   * address.
    */
   static String stateToKeep(String answer, List<Backend> desired) throws LiveUpdateException {
     Map<String, Backend.Server> wanted = new HashMap<>();
@@ -115,7 +113,8 @@ final class RuntimeResponses {
       if (inFile == null) {
         continue;
       }
-      // Skip servers that are out of rotation with weight 0, which serf-handler controls. Also skip stopped servers without a check, which nothing would bring back up.
+      // Skip servers that are out of rotation with weight 0, which serf-handler controls. Also skip
+      // stopped servers without a check, which nothing would bring back up.
       if (server.isOutOfRotation() ? server.weight() != 0 : server.stopped() && inFile.checked()) {
         row.set("srv_name", inFile.name());
         row.set("srv_admin_state", String.valueOf(server.forced()));
@@ -129,7 +128,8 @@ final class RuntimeResponses {
   }
 
   /**
-   * Parses the response to {@code show stat} into the number of current and queued connections per {@link RunningServer#path}. Only the first five columns are used, which are never quoted.
+   * Parses the response to {@code show stat} into the number of current and queued connections per
+   * {@link RunningServer#path}. Only the first five columns are used, which are never quoted.
    */
   static Map<String, Integer> connections(String answer) throws LiveUpdateException {
     if (!answer.startsWith("# pxname,svname,qcur,qmax,scur,")) {
@@ -146,7 +146,9 @@ final class RuntimeResponses {
   }
 
   /**
-   * Parses the response to {@code show stat} into the last check result per {@link RunningServer#path}, for example {@code L4CON, Connection refused}. Empty for HAProxy versions that do not report it.
+   * Parses the response to {@code show stat} into the last check result per {@link
+   * RunningServer#path}, for example {@code L4CON, Connection refused}. Empty for HAProxy versions
+   * that do not report it.
    */
   static Map<String, String> checks(String answer) {
     String[] lines = answer.split("\n", -1);
@@ -167,9 +169,7 @@ final class RuntimeResponses {
     return checks;
   }
 
-  /**
-   * Splits a line of CSV whose fields may be quoted.
-   */
+  /** Splits a line of CSV whose fields may be quoted. */
   private static List<String> fields(String line) {
     List<String> fields = new ArrayList<>();
     StringBuilder field = new StringBuilder();
@@ -202,9 +202,7 @@ final class RuntimeResponses {
     return text.matches("0|[1-9][0-9]{0,8}") ? Integer.parseInt(text) : -1;
   }
 
-  /**
-   * Returns the beginning of a response on one line, for messages.
-   */
+  /** Returns the beginning of a response on one line, for messages. */
   static String excerpt(String text) {
     String start = text.substring(0, Math.min(text.length(), MAX_SHOWN));
     return start.replaceAll("[^ -~]", " ").strip() + (text.length() > MAX_SHOWN ? "..." : "");

@@ -15,7 +15,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Sends commands to HAProxy's runtime socket. Each command uses its own connection, which HAProxy closes after the response (management guide, 9.3, non-interactive mode). Confined to one thread.
+ * Sends commands to HAProxy's runtime socket. Each command uses its own connection, which HAProxy
+ * closes after the response (management guide, 9.3, non-interactive mode). Confined to one thread.
  */
 final class RuntimeSocket {
   private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
@@ -25,6 +26,7 @@ final class RuntimeSocket {
 
   /**
    * Creates a client for a socket.
+   *
    * @param timeout the timeout of each command
    */
   RuntimeSocket(Path socket, Duration timeout) {
@@ -34,12 +36,14 @@ final class RuntimeSocket {
 
   /**
    * Runs commands in order.
+   *
    * @throws LiveUpdateException if HAProxy rejects a command; the later commands do not run
    */
   void run(List<String> commands) throws LiveUpdateException, InterruptedException {
     for (String command : commands) {
       String reply = send(command);
-      // The response to an address change differs between versions, so the address is read back instead.
+      // The response to an address change differs between versions, so the address is read back
+      // instead.
       if (!command.contains(" addr ") && !reply.isBlank()) {
         throw new LiveUpdateException(
             ("HAProxy rejects \"%s\": %s; check that its configuration is the one written by"
@@ -49,14 +53,13 @@ final class RuntimeSocket {
     }
   }
 
-  /**
-   * Sends a command and returns the response.
-   */
+  /** Sends a command and returns the response. */
   String send(String command) throws LiveUpdateException, InterruptedException {
     try {
       byte[] request = (command + "\n").getBytes(StandardCharsets.US_ASCII);
       byte[] answer =
-          TimedExchange.run(UnixDomainSocketAddress.of(socket), request, MAX_RESPONSE_BYTES + 1, timeout);
+          TimedExchange.run(
+              UnixDomainSocketAddress.of(socket), request, MAX_RESPONSE_BYTES + 1, timeout);
       if (answer.length > MAX_RESPONSE_BYTES) {
         throw new LiveUpdateException(
             "HAProxy answers more than 16 MiB at " + socket + "; check that the socket is its own");

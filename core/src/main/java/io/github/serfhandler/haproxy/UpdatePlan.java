@@ -11,22 +11,31 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The commands that move a running HAProxy towards the desired servers. A plan is computed only from the desired and the actual state, so earlier updates and restarts do not matter. Confined to one thread.
- * <p>A free slot first receives the address of a new server. The next plan, which is computed from what HAProxy then reports, puts the slot in rotation. A slot is therefore never used with a wrong address, and servers are drained only when their replacements are ready.
- * <p>Servers that serf-handler takes out of rotation are marked in HAProxy itself: their weight is set to 0 before they are drained or put into maintenance, and spare servers have weight 0 in the file. A server in maintenance or drain with any other weight is controlled by an operator and is left alone. An interrupted plan never leaves a state that looks like an operator's, and never sends traffic to an unwanted address.
+ * The commands that move a running HAProxy towards the desired servers. A plan is computed only
+ * from the desired and the actual state, so earlier updates and restarts do not matter. Confined to
+ * one thread.
+ *
+ * <p>A free slot first receives the address of a new server. The next plan, which is computed from
+ * what HAProxy then reports, puts the slot in rotation. A slot is therefore never used with a wrong
+ * address, and servers are drained only when their replacements are ready.
+ *
+ * <p>Servers that serf-handler takes out of rotation are marked in HAProxy itself: their weight is
+ * set to 0 before they are drained or put into maintenance, and spare servers have weight 0 in the
+ * file. A server in maintenance or drain with any other weight is controlled by an operator and is
+ * left alone. An interrupted plan never leaves a state that looks like an operator's, and never
+ * sends traffic to an unwanted address.
  */
 final class UpdatePlan {
   /** The commands to run now, in order (management guide, 9.3). */
   final List<String> commands = new ArrayList<>();
 
   /**
-   * The commands that assign a new address to a slot. If there are any, another plan is needed afterwards.
+   * The commands that assign a new address to a slot. If there are any, another plan is needed
+   * afterwards.
    */
   final List<String> addresses = new ArrayList<>();
 
-  /**
-   * The servers that are waiting for their connections to finish.
-   */
+  /** The servers that are waiting for their connections to finish. */
   final Set<RunningServer> draining = new HashSet<>();
 
   private final Predicate<RunningServer> mayFinish;
@@ -34,6 +43,7 @@ final class UpdatePlan {
 
   /**
    * Computes the plan. Servers in other backends are left alone.
+   *
    * @param mayFinish tests whether an unwanted server is drained and not disabled immediately
    */
   UpdatePlan(
@@ -46,9 +56,7 @@ final class UpdatePlan {
     }
   }
 
-  /**
-   * Returns whether a desired server has no suitable slot.
-   */
+  /** Returns whether a desired server has no suitable slot. */
   boolean needsReload() {
     return missing > 0;
   }
@@ -91,7 +99,8 @@ final class UpdatePlan {
   }
 
   /**
-   * Ranks servers with the same endpoint: in rotation, then taken out by serf-handler, then taken out by an operator.
+   * Ranks servers with the same endpoint: in rotation, then taken out by serf-handler, then taken
+   * out by an operator.
    */
   private static int rank(RunningServer server) {
     return !server.isOutOfRotation() ? 0 : server.weight() == 0 ? 1 : 2;
@@ -126,9 +135,7 @@ final class UpdatePlan {
     setWeight(server, wanted.weight());
   }
 
-  /**
-   * Assigns a server's address to a free slot. Returns false if no slot is suitable.
-   */
+  /** Assigns a server's address to a free slot. Returns false if no slot is suitable. */
   private boolean fill(List<RunningServer> free, Backend.Server wanted) {
     for (RunningServer slot : free) {
       if (!wanted.checked() || slot.hasCheck()) {

@@ -7,9 +7,7 @@ import java.util.List;
 
 /** A JSON array. Immutable. */
 public final class JsonArray implements JsonValue, Iterable<JsonValue> {
-  /**
-   * The empty array, {@code []}.
-   */
+  /** The empty array, {@code []}. */
   public static final JsonArray EMPTY = new JsonArray(List.of());
 
   private final List<JsonValue> elements;
@@ -34,9 +32,7 @@ public final class JsonArray implements JsonValue, Iterable<JsonValue> {
     return of(List.of(elements));
   }
 
-  /**
-   * Returns an array of strings.
-   */
+  /** Returns an array of strings. */
   public static JsonArray ofTexts(List<String> texts) {
     List<JsonValue> elements = new ArrayList<>(texts.size());
     for (String text : texts) {
@@ -59,7 +55,8 @@ public final class JsonArray implements JsonValue, Iterable<JsonValue> {
   }
 
   /**
-   * Returns the nesting depth of an array or object that contains the given values; 1 if they are all scalars.
+   * Returns the nesting depth of an array or object that contains the given values; 1 if they are
+   * all scalars.
    */
   static int depthAround(Collection<JsonValue> values) {
     int deepest = 0;

@@ -1,6 +1,6 @@
 package io.github.serfhandler.json;
 
-import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.TextDecoder;
 import io.github.serfhandler.util.advice.JsonMistakes;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +22,8 @@ public final class JsonArrayReader {
   private static final int BUFFER_SIZE = 8192;
 
   /**
-   * Strings and whitespace need far less memory than values, so with them an object may exceed its length limit by this factor.
+   * Strings and whitespace need far less memory than values, so with them an object may exceed its
+   * length limit by this factor.
    */
   private static final int TEXT_FACTOR = 8;
 
@@ -48,7 +49,7 @@ public final class JsonArrayReader {
     this.in = in;
     this.maxLength = maxLength;
     byte[] start = in.readNBytes(4);
-    this.decoder = WrittenText.encoding(start).newDecoder();
+    this.decoder = TextDecoder.encoding(start).newDecoder();
     bytes.put(start).flip();
     if (peek() == '\uFEFF') {
       chars.get();
@@ -93,9 +94,7 @@ public final class JsonArrayReader {
     return Optional.of(new JsonReader(text).startingAt(objectLine, objectColumn).read().asObject());
   }
 
-  /**
-   * Returns the number of the line on which the last object began.
-   */
+  /** Returns the number of the line on which the last object began. */
   public int line() {
     return objectLine;
   }

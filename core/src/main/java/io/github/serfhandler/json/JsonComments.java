@@ -1,14 +1,14 @@
 package io.github.serfhandler.json;
 
 /**
- * Converts JSON with comments and trailing commas, as editors and .NET write it, to strict JSON. The comments and trailing commas are replaced with spaces, so every other character keeps its line and column. Stateless.
+ * Converts JSON with comments and trailing commas, as editors and .NET write it, to strict JSON.
+ * The comments and trailing commas are replaced with spaces, so every other character keeps its
+ * line and column. Stateless.
  */
 final class JsonComments {
   private JsonComments() {}
 
-  /**
-   * Replaces comments and trailing commas with spaces. Other syntax errors are left unchanged.
-   */
+  /** Replaces comments and trailing commas with spaces. Other syntax errors are left unchanged. */
   static String blank(String text) {
     char[] out = text.toCharArray();
     // The index of a possible trailing comma, which follows a value and has nothing after it yet.
@@ -39,7 +39,8 @@ final class JsonComments {
   }
 
   /**
-   * Returns the index after the comment that starts at {@code start}; -1 if no comment starts there or it is unterminated.
+   * Returns the index after the comment that starts at {@code start}; -1 if no comment starts there
+   * or it is unterminated.
    */
   private static int commentEnd(String text, int start) {
     if (text.startsWith("//", start)) {
@@ -50,9 +51,7 @@ final class JsonComments {
     return end < 0 ? -1 : end + 2;
   }
 
-  /**
-   * Returns the index of the closing quote of a string.
-   */
+  /** Returns the index of the closing quote of a string. */
   private static int stringEnd(String text, int start) {
     int i = start + 1;
     while (i < text.length() && text.charAt(i) != '"') {

@@ -3,7 +3,9 @@ package io.github.serfhandler.json;
 import java.math.BigDecimal;
 
 /**
- * A JSON number that keeps its original text, so that no digits are lost. Two numbers are equal only if their texts are equal, so {@code 1} and {@code 1.0} differ. Immutable.
+ * A JSON number that keeps its original text, so that no digits are lost. Two numbers are equal
+ * only if their texts are equal, so {@code 1} and {@code 1.0} differ. Immutable.
+ *
  * @param text the number as it was written
  */
 public record JsonNumber(String text) implements JsonValue {
@@ -21,30 +23,22 @@ public record JsonNumber(String text) implements JsonValue {
     }
   }
 
-  /**
-   * Returns the JSON number for an integer.
-   */
+  /** Returns the JSON number for an integer. */
   public static JsonNumber of(long number) {
     return new JsonNumber(Long.toString(number));
   }
 
-  /**
-   * Returns the JSON number with the given text.
-   */
+  /** Returns the JSON number with the given text. */
   public static JsonNumber of(String text) {
     return new JsonNumber(text);
   }
 
-  /**
-   * Returns whether the text is a valid JSON number of at most {@link #MAX_LENGTH} characters.
-   */
+  /** Returns whether the text is a valid JSON number of at most {@link #MAX_LENGTH} characters. */
   public static boolean isNumber(String text) {
     return text.length() <= MAX_LENGTH && !text.isEmpty() && end(text, 0) == text.length();
   }
 
-  /**
-   * Returns whether the number is written without a fraction or an exponent.
-   */
+  /** Returns whether the number is written without a fraction or an exponent. */
   public boolean isInteger() {
     return text.indexOf('.') < 0 && text.indexOf('e') < 0 && text.indexOf('E') < 0;
   }
@@ -86,7 +80,8 @@ public record JsonNumber(String text) implements JsonValue {
   }
 
   /**
-   * Returns the index after the number that starts at {@code from}; {@code ~i} if a digit is missing at index {@code i}.
+   * Returns the index after the number that starts at {@code from}; {@code ~i} if a digit is
+   * missing at index {@code i}.
    */
   static int end(String text, int from) {
     int start = isAt(text, from, "-") ? from + 1 : from;

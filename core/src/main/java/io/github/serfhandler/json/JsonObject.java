@@ -15,21 +15,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON object. Immutable.
- * <p>A parsed object keeps the order in which its fields were written. An object built by this program has its fields sorted by name. The order does not affect {@link #equals}, {@link #canonical} or {@link #sha256}.
+ *
+ * <p>A parsed object keeps the order in which its fields were written. An object built by this
+ * program has its fields sorted by name. The order does not affect {@link #equals}, {@link
+ * #canonical} or {@link #sha256}.
  */
 public final class JsonObject implements JsonValue {
-  /**
-   * The empty object.
-   */
+  /** The empty object. */
   public static final JsonObject EMPTY = new JsonObject(new TreeMap<>(), null);
 
   private static final int ORDER_DIGITS = 16;
 
   private final SortedMap<String, JsonValue> members;
 
-  /**
-   * The field names in their written order; null if that order is sorted.
-   */
+  /** The field names in their written order; null if that order is sorted. */
   private final @Nullable List<String> names;
 
   private final int depth;
@@ -42,6 +41,7 @@ public final class JsonObject implements JsonValue {
 
   /**
    * Wraps a map whose field names the caller has already validated.
+   *
    * @param names the field names in their written order; null if that order is sorted
    */
   static JsonObject checked(SortedMap<String, JsonValue> members, @Nullable List<String> names) {
@@ -63,16 +63,16 @@ public final class JsonObject implements JsonValue {
   }
 
   /**
-   * Returns an object that preserves the field order of the map. Throws the same exceptions as {@link #of}.
+   * Returns an object that preserves the field order of the map. Throws the same exceptions as
+   * {@link #of}.
+   *
    * @param members the fields, in the order to preserve
    */
   public static JsonObject ofWritten(Map<String, ? extends JsonValue> members) {
     return checked(of(members).members, unlessSorted(List.copyOf(members.keySet())));
   }
 
-  /**
-   * Returns the names, or null if they are already sorted.
-   */
+  /** Returns the names, or null if they are already sorted. */
   private static @Nullable List<String> unlessSorted(List<String> names) {
     for (int i = 1; i < names.size(); i++) {
       if (names.get(i - 1).compareTo(names.get(i)) > 0) {
@@ -88,7 +88,8 @@ public final class JsonObject implements JsonValue {
   }
 
   /**
-   * Builds an object. If a field name is repeated, the last value takes precedence. Not thread-safe.
+   * Builds an object. If a field name is repeated, the last value takes precedence. Not
+   * thread-safe.
    */
   public static final class Builder {
     private final Map<String, JsonValue> members = new TreeMap<>();
@@ -112,24 +113,18 @@ public final class JsonObject implements JsonValue {
       return put(name, JsonValue.of(value));
     }
 
-    /**
-     * Returns the object. Throws the same exceptions as {@link JsonObject#of}.
-     */
+    /** Returns the object. Throws the same exceptions as {@link JsonObject#of}. */
     public JsonObject build() {
       return of(members);
     }
   }
 
-  /**
-   * Returns the fields sorted by name, as an unmodifiable map.
-   */
+  /** Returns the fields sorted by name, as an unmodifiable map. */
   public SortedMap<String, JsonValue> members() {
     return members;
   }
 
-  /**
-   * Returns the fields in their written order, as an unmodifiable map.
-   */
+  /** Returns the fields in their written order, as an unmodifiable map. */
   public Map<String, JsonValue> written() {
     if (names == null) {
       return members;
@@ -142,7 +137,8 @@ public final class JsonObject implements JsonValue {
   }
 
   /**
-   * Returns a hash of 16 hexadecimal digits that distinguishes different field orders of equal objects; empty if the fields are sorted by name at every level.
+   * Returns a hash of 16 hexadecimal digits that distinguishes different field orders of equal
+   * objects; empty if the fields are sorted by name at every level.
    */
   public String order() {
     return isSorted(this)
@@ -170,16 +166,12 @@ public final class JsonObject implements JsonValue {
     return true;
   }
 
-  /**
-   * Returns an equal object whose fields are sorted by name at every level.
-   */
+  /** Returns an equal object whose fields are sorted by name at every level. */
   public JsonObject sorted() {
     return isSorted(this) ? this : JsonValue.parse(canonical()).asObject();
   }
 
-  /**
-   * Serializes the object like {@link #canonical}, but keeps all fields in their written order.
-   */
+  /** Serializes the object like {@link #canonical}, but keeps all fields in their written order. */
   public byte[] line() {
     Utf8Buffer out = new Utf8Buffer();
     JsonWriter.line(out).write(this);
@@ -191,7 +183,8 @@ public final class JsonObject implements JsonValue {
   }
 
   /**
-   * Returns a copy with one field added or replaced. A new field is appended, unless the fields are sorted by name, in which case they stay sorted.
+   * Returns a copy with one field added or replaced. A new field is appended, unless the fields are
+   * sorted by name, in which case they stay sorted.
    */
   public JsonObject with(String name, JsonValue value) {
     TreeMap<String, JsonValue> copy = new TreeMap<>(members);
@@ -204,9 +197,7 @@ public final class JsonObject implements JsonValue {
     return checked(copy, order);
   }
 
-  /**
-   * Returns a copy without the given field.
-   */
+  /** Returns a copy without the given field. */
   public JsonObject without(String name) {
     if (!members.containsKey(name)) {
       return this;
@@ -222,9 +213,7 @@ public final class JsonObject implements JsonValue {
     return checked(copy, order);
   }
 
-  /**
-   * Returns the nesting depth of arrays and objects; 1 if this object contains none.
-   */
+  /** Returns the nesting depth of arrays and objects; 1 if this object contains none. */
   public int depth() {
     return depth;
   }

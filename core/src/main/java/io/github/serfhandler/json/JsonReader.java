@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Parses one JSON value according to RFC 8259. Duplicate field names, a byte order mark and unpaired surrogates are errors, because parsers disagree about them. An instance is used once, by one thread.
+ * Parses one JSON value according to RFC 8259. Duplicate field names, a byte order mark and
+ * unpaired surrogates are errors, because parsers disagree about them. An instance is used once, by
+ * one thread.
  */
 final class JsonReader {
-  /**
-   * Shared instances for 0 to 9, so that a long array of single digits needs little memory.
-   */
+  /** Shared instances for 0 to 9, so that a long array of single digits needs little memory. */
   private static final JsonNumber[] DIGITS = new JsonNumber[10];
 
   static {
@@ -177,7 +177,8 @@ final class JsonReader {
   }
 
   /**
-   * Describes, for an error message, a token that starts like a number but continues at {@code end}.
+   * Describes, for an error message, a token that starts like a number but continues at {@code
+   * end}.
    */
   private String describeBadNumber(int end) {
     char next = text.charAt(end);
@@ -208,9 +209,7 @@ final class JsonReader {
     }
   }
 
-  /**
-   * Reads the rest of a string that contains escapes.
-   */
+  /** Reads the rest of a string that contains escapes. */
   private String escaped(StringBuilder out) {
     while (true) {
       char c = character();
@@ -276,7 +275,8 @@ final class JsonReader {
   }
 
   /**
-   * Returns the current character inside a string, and fails on a control character or the end of the input.
+   * Returns the current character inside a string, and fails on a control character or the end of
+   * the input.
    */
   private char character() {
     if (at >= text.length()) {
@@ -315,7 +315,8 @@ final class JsonReader {
   }
 
   /**
-   * Returns the error for a position at which the quotes around a string or field name may be missing.
+   * Returns the error for a position at which the quotes around a string or field name may be
+   * missing.
    */
   private JsonException unquoted(String what) {
     int index = Math.min(at, text.length());

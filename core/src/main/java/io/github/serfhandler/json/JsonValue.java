@@ -1,15 +1,18 @@
 package io.github.serfhandler.json;
 
 import io.github.serfhandler.util.Sha256;
+import io.github.serfhandler.util.TextDecoder;
 import io.github.serfhandler.util.Utf8Buffer;
-import io.github.serfhandler.util.WrittenText;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Optional;
 
 /**
  * A JSON value. Immutable.
- * <p>Every value can be serialized and parsed back to an equal value. {@code toString()} returns the type and size but never the content, which may be secret; use {@link #compact()} or {@link #indented()} for the content.
+ *
+ * <p>Every value can be serialized and parsed back to an equal value. {@code toString()} returns
+ * the type and size but never the content, which may be secret; use {@link #compact()} or {@link
+ * #indented()} for the content.
  */
 public sealed interface JsonValue
     permits JsonArray, JsonBool, JsonNull, JsonNumber, JsonObject, JsonText {
@@ -21,7 +24,9 @@ public sealed interface JsonValue
   int MAX_MESSAGE_BYTES = 64 * 1024;
 
   /**
-   * Parses UTF-8 bytes. Parsing needs up to 50 bytes of memory per input byte, so limit the input size first.
+   * Parses UTF-8 bytes. Parsing needs up to 50 bytes of memory per input byte, so limit the input
+   * size first.
+   *
    * @throws JsonException if the input is not exactly one JSON value
    */
   static JsonValue parse(byte[] utf8) {
@@ -30,6 +35,7 @@ public sealed interface JsonValue
 
   /**
    * Parses UTF-8 bytes with a limit on their length.
+   *
    * @deprecated Use {@link #parse(byte[])}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -43,7 +49,9 @@ public sealed interface JsonValue
 
   /**
    * Parses a message from another member of the cluster.
-   * @throws JsonException if the message is longer than {@link #MAX_MESSAGE_BYTES} or is not exactly one JSON value
+   *
+   * @throws JsonException if the message is longer than {@link #MAX_MESSAGE_BYTES} or is not
+   *     exactly one JSON value
    */
   static JsonValue parseMessage(byte[] utf8) {
     if (utf8.length > MAX_MESSAGE_BYTES) {
@@ -55,6 +63,7 @@ public sealed interface JsonValue
 
   /**
    * Parses a string, like {@link #parse(byte[])}.
+   *
    * @throws JsonException if the input is not exactly one JSON value
    */
   static JsonValue parse(String text) {
@@ -62,7 +71,9 @@ public sealed interface JsonValue
   }
 
   /**
-   * Parses the text of a hand-written file. It may have a byte order mark, line and block comments as in Java, and a trailing comma after the last field or element.
+   * Parses the text of a hand-written file. It may have a byte order mark, line and block comments
+   * as in Java, and a trailing comma after the last field or element.
+   *
    * @throws JsonException if the input is not exactly one JSON value
    */
   static JsonValue parseWritten(String text) {
@@ -74,16 +85,14 @@ public sealed interface JsonValue
     }
   }
 
-  /**
-   * Parses the bytes of a hand-written file, like {@link #parseWritten(String)}.
-   */
+  /** Parses the bytes of a hand-written file, like {@link #parseWritten(String)}. */
   static JsonValue parseWritten(byte[] bytes) {
     try {
       return parse(bytes);
     } catch (JsonException e) {
       try {
-        return parse(JsonComments.blank(WrittenText.decode(bytes)));
-      } catch (WrittenText.EncodingException encoding) {
+        return parse(JsonComments.blank(TextDecoder.decode(bytes)));
+      } catch (TextDecoder.EncodingException encoding) {
         throw new JsonException("line " + encoding.line() + ": " + encoding.reason());
       }
     }
@@ -91,29 +100,24 @@ public sealed interface JsonValue
 
   /**
    * Returns a JSON string.
+   *
    * @throws IllegalArgumentException if the text contains half of a surrogate pair
    */
   static JsonText of(String text) {
     return new JsonText(text);
   }
 
-  /**
-   * Returns a JSON number for an integer.
-   */
+  /** Returns a JSON number for an integer. */
   static JsonNumber of(long number) {
     return JsonNumber.of(number);
   }
 
-  /**
-   * Returns a JSON boolean.
-   */
+  /** Returns a JSON boolean. */
   static JsonBool of(boolean value) {
     return value ? JsonBool.TRUE : JsonBool.FALSE;
   }
 
-  /**
-   * Describes the type for use in messages, for example {@code an object}.
-   */
+  /** Describes the type for use in messages, for example {@code an object}. */
   String kind();
 
   /** Returns whether this is {@code null}. */
@@ -123,7 +127,9 @@ public sealed interface JsonValue
 
   /**
    * Returns this value as an object.
-   * @throws JsonException if it has another type; the other {@code as...} methods fail in the same way
+   *
+   * @throws JsonException if it has another type; the other {@code as...} methods fail in the same
+   *     way
    */
   default JsonObject asObject() {
     throw JsonException.typeMismatch("an object", this);
@@ -134,9 +140,7 @@ public sealed interface JsonValue
     throw JsonException.typeMismatch("an array", this);
   }
 
-  /**
-   * Returns the content of a JSON string.
-   */
+  /** Returns the content of a JSON string. */
   default String asText() {
     throw JsonException.typeMismatch("a text", this);
   }
@@ -153,23 +157,17 @@ public sealed interface JsonValue
     throw JsonException.typeMismatch("a number", this);
   }
 
-  /**
-   * Returns this value as a boolean.
-   */
+  /** Returns this value as a boolean. */
   default boolean asBoolean() {
     throw JsonException.typeMismatch("true or false", this);
   }
 
-  /**
-   * Returns a field of an object; empty if it is missing.
-   */
+  /** Returns a field of an object; empty if it is missing. */
   default Optional<JsonValue> member(String name) {
     return asObject().member(name);
   }
 
-  /**
-   * Returns a field of an object, and throws {@link JsonException} if it is missing.
-   */
+  /** Returns a field of an object, and throws {@link JsonException} if it is missing. */
   default JsonValue required(String name) {
     Optional<JsonValue> member = member(name);
     if (member.isEmpty()) {
@@ -191,7 +189,8 @@ public sealed interface JsonValue
   }
 
   /**
-   * Returns the value on multiple lines, indented by 4 spaces per level, without a trailing newline.
+   * Returns the value on multiple lines, indented by 4 spaces per level, without a trailing
+   * newline.
    */
   default String indented() {
     Utf8Buffer out = new Utf8Buffer();
@@ -200,7 +199,9 @@ public sealed interface JsonValue
   }
 
   /**
-   * Returns the {@link #indented()} form, or the {@link #compact} form if the indented one would exceed {@code maxBytes}. With deep nesting, indentation can make the output a hundred times longer.
+   * Returns the {@link #indented()} form, or the {@link #compact} form if the indented one would
+   * exceed {@code maxBytes}. With deep nesting, indentation can make the output a hundred times
+   * longer.
    */
   default Utf8Buffer indented(int maxBytes) {
     Utf8Buffer out = new Utf8Buffer();
@@ -215,7 +216,9 @@ public sealed interface JsonValue
 
   /**
    * Appends the {@link #indented()} form.
-   * @param maxBytes the maximum length of {@code out}, since indentation can make the output a hundred times longer
+   *
+   * @param maxBytes the maximum length of {@code out}, since indentation can make the output a
+   *     hundred times longer
    * @throws JsonException if the limit is exceeded; {@code out} then contains partial output
    */
   default void writeIndented(Utf8Buffer out, int maxBytes) {
@@ -233,7 +236,8 @@ public sealed interface JsonValue
   }
 
   /**
-   * Returns the canonical form, which is identical for equal values, for use in signatures and comparisons. It follows RFC 8785 (JCS), except that numbers keep their original text.
+   * Returns the canonical form, which is identical for equal values, for use in signatures and
+   * comparisons. It follows RFC 8785 (JCS), except that numbers keep their original text.
    */
   default byte[] canonical() {
     Utf8Buffer out = new Utf8Buffer();

@@ -1,5 +1,6 @@
 /**
- * The network interfaces through which other programs query the cluster: the Consul-compatible HTTP API, DNS, metrics and the dashboard.
+ * The network interfaces through which other programs query the cluster: the Consul-compatible HTTP
+ * API, DNS, metrics and the dashboard.
  */
 @NullMarked
 package io.github.serfhandler.network;

@@ -6,14 +6,13 @@ import java.nio.file.Path;
 
 /**
  * A file that a handler keeps up to date.
+ *
  * @param file the equivalent object of the current API
  * @deprecated Use {@link io.github.serfhandler.files.FileSpec}.
  */
 @Deprecated(since = "0.1", forRemoval = false)
 public record FileSpec(io.github.serfhandler.files.FileSpec file) {
-  /**
-   * Returns a builder for a file.
-   */
+  /** Returns a builder for a file. */
   public static Builder of(Path path, Renderer renderer) {
     return new Builder(io.github.serfhandler.files.FileSpec.of(path, renderer));
   }
@@ -26,9 +25,7 @@ public record FileSpec(io.github.serfhandler.files.FileSpec file) {
       this.file = file;
     }
 
-    /**
-     * Manages only one block of the file.
-     */
+    /** Manages only one block of the file. */
     public Builder block() {
       file = file.block();
       return this;
@@ -40,17 +37,13 @@ public record FileSpec(io.github.serfhandler.files.FileSpec file) {
       return this;
     }
 
-    /**
-     * Sets the command that runs after the file has changed.
-     */
+    /** Sets the command that runs after the file has changed. */
     public Builder reload(Program program) {
       file = file.reload(convert(program));
       return this;
     }
 
-    /**
-     * Updates the running program directly when that avoids a reload.
-     */
+    /** Updates the running program directly when that avoids a reload. */
     public Builder live(Live live) {
       file = file.live(live);
       return this;

@@ -44,67 +44,45 @@ public record Problem(
     long since,
     ProblemCode code) {
 
-  /**
-   * The severity of a problem, from worst to least.
-   */
+  /** The severity of a problem, from worst to least. */
   public enum Severity {
-    /**
-     * Something has failed.
-     */
+    /** Something has failed. */
     CRITICAL,
-    /**
-     * Something is degraded or will fail soon.
-     */
+    /** Something is degraded or will fail soon. */
     WARNING,
-    /**
-     * Informational, with no effect on users. A node that has only notes is healthy.
-     */
+    /** Informational, with no effect on users. A node that has only notes is healthy. */
     NOTE;
 
-    /**
-     * Returns the lower-case name that users see.
-     */
+    /** Returns the lower-case name that users see. */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /**
-   * The area that a problem affects. Problems of equal severity are listed in this order.
-   */
+  /** The area that a problem affects. Problems of equal severity are listed in this order. */
   public enum Kind {
     /** The local Serf agent. */
     AGENT,
     /** This machine, and serf-handler's settings and ports on it. */
     MACHINE,
-    /**
-     * Members of the cluster and the network path to them.
-     */
+    /** Members of the cluster and the network path to them. */
     NODE,
     /** Services and their checks. */
     SERVICE,
-    /**
-     * The reachability of a service's instances from its consumers.
-     */
+    /** The reachability of a service's instances from its consumers. */
     REACH,
     /** Files, and the programs that read them. */
     FILE,
-    /**
-     * The configuration and its sources.
-     */
+    /** The configuration and its sources. */
     CONFIG,
-    /**
-     * Scripts, handlers, and commands that run after a change.
-     */
+    /** Scripts, handlers, and commands that run after a change. */
     HANDLER,
     /** Tags of nodes. */
     TAGS,
     /** Instances that the mass-loss guard keeps. */
     GUARD;
 
-    /**
-     * Returns the lower-case name that users see.
-     */
+    /** Returns the lower-case name that users see. */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
@@ -137,9 +115,7 @@ public record Problem(
     return new Problem(severity, kind, text, "", "", "", List.of(), 0);
   }
 
-  /**
-   * Creates a problem with the severity {@link Severity#CRITICAL}.
-   */
+  /** Creates a problem with the severity {@link Severity#CRITICAL}. */
   public static Problem critical(ProblemCode code, String text) {
     return of(Severity.CRITICAL, code, text);
   }
@@ -149,9 +125,7 @@ public record Problem(
     return of(Severity.CRITICAL, kind, text);
   }
 
-  /**
-   * Creates a problem with the severity {@link Severity#WARNING}.
-   */
+  /** Creates a problem with the severity {@link Severity#WARNING}. */
   public static Problem warning(ProblemCode code, String text) {
     return of(Severity.WARNING, code, text);
   }
@@ -161,45 +135,33 @@ public record Problem(
     return of(Severity.WARNING, kind, text);
   }
 
-  /**
-   * Returns whether this problem is only informational.
-   */
+  /** Returns whether this problem is only informational. */
   public boolean isNote() {
     return severity == Severity.NOTE;
   }
 
-  /**
-   * Returns a copy with the given reason.
-   */
+  /** Returns a copy with the given reason. */
   public Problem because(String why) {
     return new Problem(severity, kind, text, why, remedy, about, nodes, since, code);
   }
 
-  /**
-   * Returns a copy with the given remedy.
-   */
+  /** Returns a copy with the given remedy. */
   public Problem fix(String what) {
     return new Problem(severity, kind, text, reason, what, about, nodes, since, code);
   }
 
-  /**
-   * Returns a copy that concerns the named service, node, key or file.
-   */
+  /** Returns a copy that concerns the named service, node, key or file. */
   public Problem naming(String name) {
     return new Problem(severity, kind, text, reason, remedy, name, nodes, since, code);
   }
 
-  /**
-   * Returns a copy that affects the given nodes.
-   */
+  /** Returns a copy that affects the given nodes. */
   public Problem on(Collection<String> names) {
     return new Problem(
         severity, kind, text, reason, remedy, about, List.copyOf(names), since, code);
   }
 
-  /**
-   * Returns a copy with the given detection time, in milliseconds since the epoch.
-   */
+  /** Returns a copy with the given detection time, in milliseconds since the epoch. */
   public Problem found(long time) {
     return new Problem(severity, kind, text, reason, remedy, about, nodes, time, code);
   }
@@ -227,7 +189,8 @@ public record Problem(
   }
 
   /**
-   * Merges this problem with one that has the same {@link #statement}, combining the nodes and keeping the earlier detection time.
+   * Merges this problem with one that has the same {@link #statement}, combining the nodes and
+   * keeping the earlier detection time.
    */
   Problem with(Problem other) {
     TreeSet<String> all = new TreeSet<>(nodes);
@@ -236,9 +199,7 @@ public record Problem(
     return (code == ProblemCode.OTHER ? other : this).on(all).found(isOther ? other.since : since);
   }
 
-  /**
-   * Serializes this problem for {@link #parse}.
-   */
+  /** Serializes this problem for {@link #parse}. */
   public JsonObject json() {
     return JsonObject.builder()
         .put("severity", severity.word())
@@ -255,6 +216,7 @@ public record Problem(
 
   /**
    * Parses a problem from JSON.
+   *
    * @throws JsonException if a field is missing or has the wrong type
    * @throws IllegalArgumentException if the severity or kind is unknown
    * @throws DateTimeException if the time is invalid
@@ -275,9 +237,7 @@ public record Problem(
         json.member("code").map(word -> ProblemCode.of(word.asText())).orElse(ProblemCode.OTHER));
   }
 
-  /**
-   * Returns one line with the nodes, the text, the reason and the remedy.
-   */
+  /** Returns one line with the nodes, the text, the reason and the remedy. */
   @Override
   public String toString() {
     return (nodes.isEmpty() ? "" : String.join(", ", nodes) + ": ")

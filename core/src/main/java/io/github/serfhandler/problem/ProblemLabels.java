@@ -11,7 +11,11 @@ import java.util.regex.Pattern;
 
 /**
  * Converts the cause and remedy of problems to metric labels with bounded cardinality. Thread-safe.
- * <p>Each new label value creates a new Prometheus series, and a reason can contain arbitrary program output. Times and measurements are therefore masked. Each problem may have five different causes per day, and all problems together a thousand. Beyond that, the labels refer the reader to {@code status}.
+ *
+ * <p>Each new label value creates a new Prometheus series, and a reason can contain arbitrary
+ * program output. Times and measurements are therefore masked. Each problem may have five different
+ * causes per day, and all problems together a thousand. Beyond that, the labels refer the reader to
+ * {@code status}.
  */
 final class ProblemLabels {
   private static final int MAX_CAUSES = 5;
@@ -38,6 +42,7 @@ final class ProblemLabels {
 
   /**
    * Returns the labels for a problem as alternating names and values.
+   *
    * @param now the current time in milliseconds since the epoch
    */
   synchronized List<String> of(Problem problem, long now) {

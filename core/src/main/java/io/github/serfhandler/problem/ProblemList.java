@@ -19,20 +19,23 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
 /**
- * Collects all current problems, worst first. Each call of {@link #evaluate} polls every registered component. Thread-safe.
- * <p>Identical problems on several nodes are merged. A problem keeps its detection time for as long as it persists, even across a restart. If several nodes detect the same problem, all of them show the earliest time.
+ * Collects all current problems, worst first. Each call of {@link #evaluate} polls every registered
+ * component. Thread-safe.
+ *
+ * <p>Identical problems on several nodes are merged. A problem keeps its detection time for as long
+ * as it persists, even across a restart. If several nodes detect the same problem, all of them show
+ * the earliest time.
  */
 public final class ProblemList {
-  /**
-   * The name of the daemon's status file, which has the JSON field {@code problems}.
-   */
+  /** The name of the daemon's status file, which has the JSON field {@code problems}. */
   public static final String STATUS_FILE = "problems.json";
 
   private static final int MAX_PROBLEMS = 200;
   private static final int MAX_METRICS = 50;
 
   /**
-   * A problem detected within this time after the start probably existed before, so its start time is unknown.
+   * A problem detected within this time after the start probably existed before, so its start time
+   * is unknown.
    */
   private static final long START_MILLIS = 10_000;
 
@@ -47,9 +50,7 @@ public final class ProblemList {
   private final Map<String, Supplier<List<Problem>>> own = new ConcurrentSkipListMap<>();
   private final Map<String, Supplier<List<Problem>>> others = new ConcurrentSkipListMap<>();
 
-  /**
-   * The detection time of each problem, keyed by its identity.
-   */
+  /** The detection time of each problem, keyed by its identity. */
   @GuardedBy("this")
   private Map<String, Long> times = new HashMap<>();
 
@@ -60,16 +61,16 @@ public final class ProblemList {
   private final ProblemLabels labels = new ProblemLabels();
   private volatile Runnable onEvaluated = () -> {};
 
-  /**
-   * Creates a list with no registered components.
-   */
+  /** Creates a list with no registered components. */
   public ProblemList(Clock clock) {
     this.clock = clock;
     this.started = clock.millis();
   }
 
   /**
-   * Registers a source of this node's own problems, replacing any earlier source with the same name.
+   * Registers a source of this node's own problems, replacing any earlier source with the same
+   * name.
+   *
    * @param source may be called by any thread; must not block
    */
   public void own(String part, Supplier<List<Problem>> source) {
@@ -77,28 +78,32 @@ public final class ProblemList {
   }
 
   /**
-   * Registers a source of problems of the cluster or of other nodes, replacing any earlier source with the same name. These problems must name their own nodes.
+   * Registers a source of problems of the cluster or of other nodes, replacing any earlier source
+   * with the same name. These problems must name their own nodes.
    */
   public void others(String part, Supplier<List<Problem>> source) {
     others.put(part, source);
   }
 
   /**
-   * Sets the supplier of the earliest detection times that other nodes report through {@link #found}.
+   * Sets the supplier of the earliest detection times that other nodes report through {@link
+   * #found}.
    */
   public void foundElsewhere(Supplier<Map<String, Long>> source) {
     elsewhere = source;
   }
 
   /**
-   * Returns the times at which this node detected the cluster's problems, in milliseconds since the epoch, keyed by a short hash and ordered worst first.
+   * Returns the times at which this node detected the cluster's problems, in milliseconds since the
+   * epoch, keyed by a short hash and ordered worst first.
    */
   public Map<String, Long> found() {
     return lastFound;
   }
 
   /**
-   * Loads detection times from a list that {@link #json} wrote. They apply to the problems that still exist.
+   * Loads detection times from a list that {@link #json} wrote. They apply to the problems that
+   * still exist.
    */
   public synchronized void restore(JsonValue saved) {
     for (Problem problem : parse(saved)) {
@@ -108,6 +113,7 @@ public final class ProblemList {
 
   /**
    * Polls all components and returns the current problems.
+   *
    * @param self the name of this node; empty if it is not known yet
    */
   public synchronized List<Problem> evaluate(String self) {
@@ -151,29 +157,27 @@ public final class ProblemList {
   }
 
   /**
-   * Sets a listener that runs after each {@link #evaluate}, on the calling thread. It must not block.
+   * Sets a listener that runs after each {@link #evaluate}, on the calling thread. It must not
+   * block.
    */
   public void onEvaluated(Runnable listener) {
     onEvaluated = listener;
   }
 
-  /**
-   * Returns the result of the last {@link #evaluate}.
-   */
+  /** Returns the result of the last {@link #evaluate}. */
   public List<Problem> last() {
     return last;
   }
 
   /**
-   * Returns this node's own problems from the last {@link #evaluate}. Other nodes can learn of these only from this node.
+   * Returns this node's own problems from the last {@link #evaluate}. Other nodes can learn of
+   * these only from this node.
    */
   public List<Problem> lastOwn() {
     return lastOwn;
   }
 
-  /**
-   * Serializes problems in the format of the status file.
-   */
+  /** Serializes problems in the format of the status file. */
   public static JsonObject.Builder json(List<Problem> problems) {
     return JsonObject.builder()
         .put("problems", JsonArray.of(problems.stream().map(Problem::json).toList()));
@@ -187,7 +191,8 @@ public final class ProblemList {
   }
 
   /**
-   * Adds metrics for the last {@link #evaluate}: the number of problems, and labelled series for each problem.
+   * Adds metrics for the last {@link #evaluate}: the number of problems, and labelled series for
+   * each problem.
    */
   public void collect(MetricSink sink) {
     List<Problem> problems = last;
@@ -207,7 +212,8 @@ public final class ProblemList {
               problem.text(),
               "nodes",
               String.join(", ", problem.nodes()));
-      // Prometheus rejects the whole scrape if a label set is repeated, which happens for problems that differ only in their reason.
+      // Prometheus rejects the whole scrape if a label set is repeated, which happens for problems
+      // that differ only in their reason.
       if (seen.size() < MAX_METRICS && seen.add(names)) {
         sink.gauge(
             "serf_handler_problem",

@@ -15,9 +15,7 @@ import java.util.function.LongSupplier;
 public final class RecentIncidents {
   private static final Duration SHOWN_FOR = Duration.ofMinutes(10);
 
-  /**
-   * The maximum number of distinct summaries. Further incidents are shown as one problem.
-   */
+  /** The maximum number of distinct summaries. Further incidents are shown as one problem. */
   static final int MAX_SUMMARIES = 10;
 
   private static final String MORE = "further faults have occurred";

@@ -1,6 +1,4 @@
-/**
- * Deprecated types under their former names, for programs written against earlier builds.
- */
+/** Deprecated types under their former names, for programs written against earlier builds. */
 @NullMarked
 package io.github.serfhandler.process;
 

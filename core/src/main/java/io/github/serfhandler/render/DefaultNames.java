@@ -3,7 +3,8 @@ package io.github.serfhandler.render;
 import java.util.regex.Pattern;
 
 /**
- * The default names of rendered files. These files share the configuration directory with the directories of the products. Stateless.
+ * The default names of rendered files. These files share the configuration directory with the
+ * directories of the products. Stateless.
  */
 public final class DefaultNames {
   private static final Pattern NAMES =

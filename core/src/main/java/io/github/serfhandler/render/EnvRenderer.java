@@ -12,8 +12,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders {@code services.env}, which has variables for a shell, systemd's {@code EnvironmentFile=} and Docker's {@code --env-file}. Each service has {@code SVC_PRODUCT__SERVICE} with all instances, {@code …__ADDR} and {@code …__PORT} for the first instance, and {@code …__COUNT}. The prefix prevents a service from setting variables such as {@code LD_PRELOAD}. Immutable.
- * <p>Two services can map to the same variables, for example {@code shop/WEB} and {@code shop/web}. A service whose names consist only of lower-case letters and digits, separated by single hyphens, always keeps its variables. Other colliding services are omitted, with a comment in the file.
+ * Renders {@code services.env}, which has variables for a shell, systemd's {@code EnvironmentFile=}
+ * and Docker's {@code --env-file}. Each service has {@code SVC_PRODUCT__SERVICE} with all
+ * instances, {@code …__ADDR} and {@code …__PORT} for the first instance, and {@code …__COUNT}. The
+ * prefix prevents a service from setting variables such as {@code LD_PRELOAD}. Immutable.
+ *
+ * <p>Two services can map to the same variables, for example {@code shop/WEB} and {@code shop/web}.
+ * A service whose names consist only of lower-case letters and digits, separated by single hyphens,
+ * always keeps its variables. Other colliding services are omitted, with a comment in the file.
  */
 public final class EnvRenderer implements Renderer {
   private static final List<String> SUFFIXES = List.of("", "__ADDR", "__PORT", "__COUNT");
@@ -83,7 +89,8 @@ public final class EnvRenderer implements Renderer {
   }
 
   /**
-   * Returns the service whose variables collide with those of the given service; null if the given service keeps its variables.
+   * Returns the service whose variables collide with those of the given service; null if the given
+   * service keeps its variables.
    */
   private static @Nullable String conflict(String service, Map<String, List<String>> users) {
     String conflict = null;

@@ -20,8 +20,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders {@code fakedhosts.txt} or a block of a real {@code hosts} file. Each service has a fixed number of slots, to which its instances are assigned round robin. Each slot is one line, {@code ADDR<TAB>svc-PRODUCT-SERVICE-SLOT}. Immutable.
- * <p>In a block, all names are legal host names: {@code _} becomes {@code -}, and the original name from {@code fakedhosts.txt} follows as an alias. If the names of two services collide, ignoring case, the lower-case name wins, or else the first in order; a comment names the omitted service. A node never gets the name of a service.
+ * Renders {@code fakedhosts.txt} or a block of a real {@code hosts} file. Each service has a fixed
+ * number of slots, to which its instances are assigned round robin. Each slot is one line, {@code
+ * ADDR<TAB>svc-PRODUCT-SERVICE-SLOT}. Immutable.
+ *
+ * <p>In a block, all names are legal host names: {@code _} becomes {@code -}, and the original name
+ * from {@code fakedhosts.txt} follows as an alias. If the names of two services collide, ignoring
+ * case, the lower-case name wins, or else the first in order; a comment names the omitted service.
+ * A node never gets the name of a service.
  */
 public final class HostsRenderer implements Renderer {
   /** Default number of slots. */
@@ -95,7 +101,8 @@ public final class HostsRenderer implements Renderer {
     }
 
     /**
-     * Returns the winner of a name collision between this service, which comes first in order, and another.
+     * Returns the winner of a name collision between this service, which comes first in order, and
+     * another.
      */
     Host or(Host other) {
       return other.name.equals(key) && !name.equals(key) ? other : this;
@@ -114,7 +121,8 @@ public final class HostsRenderer implements Renderer {
     String lastSlot = "-" + (slots - 1);
     for (Host host : hosts) {
       String name = host.name;
-      // Product and service names cannot contain any other character that is illegal in a host name.
+      // Product and service names cannot contain any other character that is illegal in a host
+      // name.
       boolean simple = name.indexOf('.') < 0 && name.length() + lastSlot.length() <= MAX_LABEL;
       boolean legal = !block || simple || HostName.isLegal(name + lastSlot);
       Host owner = owners.getOrDefault(host.key, host);
@@ -167,6 +175,7 @@ public final class HostsRenderer implements Renderer {
 
   /**
    * Writes a comment and a warning for an omitted name.
+   *
    * @param owner the service or node that already has the name; null if the name would be illegal
    */
   private static void omit(
@@ -178,13 +187,15 @@ public final class HostsRenderer implements Renderer {
   }
 
   /**
-   * Validates host names. This is a separate class so that the pattern is compiled lazily, because {@code event} starts faster without regular expressions.
+   * Validates host names. This is a separate class so that the pattern is compiled lazily, because
+   * {@code event} starts faster without regular expressions.
    */
   private static final class HostName {
     private static final String LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
 
     /**
-     * Matches host names according to RFC 1123, except those whose last label is numeric or {@code localhost}.
+     * Matches host names according to RFC 1123, except those whose last label is numeric or {@code
+     * localhost}.
      */
     private static final Pattern PATTERN =
         Pattern.compile(

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Renders {@code services.json} in the format of Python's {@code json.dumps(indent=4, sort_keys=True)}, but in unescaped UTF-8 and with a trailing newline. An instance has {@code labels} and {@code meta} only if its application has registered tags and metadata. Immutable.
+ * Renders {@code services.json} in the format of Python's {@code json.dumps(indent=4,
+ * sort_keys=True)}, but in unescaped UTF-8 and with a trailing newline. An instance has {@code
+ * labels} and {@code meta} only if its application has registered tags and metadata. Immutable.
  */
 public final class JsonRenderer implements Renderer {
   private static final String NEXT_FIELD = ",\n                ";

@@ -9,7 +9,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Maintains a block of rendered lines in a file that serf-handler does not own, such as {@code /etc/hosts}. The block lies between the marker lines {@code # BEGIN serf-handler} and {@code # END serf-handler}, each followed by the block's name if it has one. All bytes outside the block are preserved, whatever their encoding. Stateless.
+ * Maintains a block of rendered lines in a file that serf-handler does not own, such as {@code
+ * /etc/hosts}. The block lies between the marker lines {@code # BEGIN serf-handler} and {@code #
+ * END serf-handler}, each followed by the block's name if it has one. All bytes outside the block
+ * are preserved, whatever their encoding. Stateless.
  */
 public final class ManagedBlock {
   private static final String NOTE =
@@ -18,11 +21,14 @@ public final class ManagedBlock {
   private ManagedBlock() {}
 
   /**
-   * Returns the file's content with the block between its markers, or appended if the file has no markers.
+   * Returns the file's content with the block between its markers, or appended if the file has no
+   * markers.
+   *
    * @param existing the file's current content; empty for a missing file
    * @param block the lines of the block, none of which may be a marker
    * @param name the name of the block; may be empty
-   * @throws RenderException if the markers in the file are malformed; the message is one line and does not name the file
+   * @throws RenderException if the markers in the file are malformed; the message is one line and
+   *     does not name the file
    */
   public static byte[] merge(byte[] existing, ByteBuffer block, String name) {
     // Latin-1 has a character for each byte.
@@ -53,7 +59,8 @@ public final class ManagedBlock {
   }
 
   /**
-   * Returns whether the unnamed block appears to belong to another process: it is not empty and shares no line with {@code lines}, which rules out a simple edit.
+   * Returns whether the unnamed block appears to belong to another process: it is not empty and
+   * shares no line with {@code lines}, which rules out a simple edit.
    */
   public static boolean belongsToAnotherProcess(byte[] existing, ByteBuffer lines) {
     String text = new String(existing, ISO_8859_1);
@@ -72,7 +79,8 @@ public final class ManagedBlock {
   }
 
   /**
-   * Returns, for each occurrence of a line, its start offset and that of the following line. A trailing CR, which an editor may have added, is allowed.
+   * Returns, for each occurrence of a line, its start offset and that of the following line. A
+   * trailing CR, which an editor may have added, is allowed.
    */
   private static int[] findLine(String text, String line) {
     IntStream.Builder found = IntStream.builder();

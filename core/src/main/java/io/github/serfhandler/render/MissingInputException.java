@@ -1,7 +1,8 @@
 package io.github.serfhandler.render;
 
 /**
- * Thrown when a file cannot be rendered yet because a configuration key that it depends on has not arrived on this node. The key's name may also be wrong.
+ * Thrown when a file cannot be rendered yet because a configuration key that it depends on has not
+ * arrived on this node. The key's name may also be wrong.
  */
 public final class MissingInputException extends RenderException {
   private static final long serialVersionUID = 1L;

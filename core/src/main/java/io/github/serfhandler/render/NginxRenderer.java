@@ -13,42 +13,46 @@ import java.util.SortedMap;
 import java.util.regex.Pattern;
 
 /**
- * Renders {@code nginx_upstreams.conf}, which has an {@code upstream} for each service and is meant for nginx's {@code http} block. Upstreams are named by {@link ServiceName#caseless}, because nginx ignores case. An instance is marked {@code down} if it is out of rotation or has weight 0, which nginx rejects. Confined to one thread.
- * <p>An upstream is kept after its last instance has left, with a placeholder server that is down, because nginx rejects a {@code proxy_pass} to a missing upstream. Deleting the file removes such upstreams.
+ * Renders {@code nginx_upstreams.conf}, which has an {@code upstream} for each service and is meant
+ * for nginx's {@code http} block. Upstreams are named by {@link ServiceName#caseless}, because
+ * nginx ignores case. An instance is marked {@code down} if it is out of rotation or has weight 0,
+ * which nginx rejects. Confined to one thread.
+ *
+ * <p>An upstream is kept after its last instance has left, with a placeholder server that is down,
+ * because nginx rejects a {@code proxy_pass} to a missing upstream. Deleting the file removes such
+ * upstreams.
  */
 public final class NginxRenderer implements Renderer {
-  /**
-   * Characters that {@code include} treats as a glob pattern or that end its argument.
-   */
+  /** Characters that {@code include} treats as a glob pattern or that end its argument. */
   private static final Pattern ILLEGAL = Pattern.compile("[\\p{Cntrl}\"\\\\*?\\[]");
 
   /**
-   * The size of an upstream's shared memory zone without servers, in KiB; nginx 1.31 needs less than 33.
+   * The size of an upstream's shared memory zone without servers, in KiB; nginx 1.31 needs less
+   * than 33.
    */
   private static final int ZONE_KIB = 64;
 
-  /**
-   * The additional zone size per server, in KiB; nginx 1.31 needs less than one.
-   */
+  /** The additional zone size per server, in KiB; nginx 1.31 needs less than one. */
   private static final int SERVER_KIB = 2;
 
   /**
    * The load-balancing options of each upstream. Immutable.
-   * @param method the load-balancing directive, for example {@code least_conn}; empty for round robin
-   * @param keepalive how many idle connections each worker process keeps open; 0 for nginx's default
+   *
+   * @param method the load-balancing directive, for example {@code least_conn}; empty for round
+   *     robin
+   * @param keepalive how many idle connections each worker process keeps open; 0 for nginx's
+   *     default
    * @param zone whether the worker processes share the servers' state in a memory zone
    */
   public record Options(String method, int keepalive, boolean zone) {
-    /**
-     * The defaults of nginx.
-     */
+    /** The defaults of nginx. */
     public static final Options DEFAULT = new Options("", 0, false);
   }
 
   private final Scope scope;
   private final Options options;
   private final Set<ServiceName> declared;
-  private final Optional<WrittenServices> written;
+  private final Optional<RetainedSections> written;
 
   /** Renders all products that the node sees. */
   public NginxRenderer() {
@@ -61,7 +65,7 @@ public final class NginxRenderer implements Renderer {
   }
 
   private NginxRenderer(
-      Scope scope, Options options, Set<ServiceName> declared, Optional<WrittenServices> written) {
+      Scope scope, Options options, Set<ServiceName> declared, Optional<RetainedSections> written) {
     this.scope = scope;
     this.options = options;
     this.declared = declared;
@@ -69,22 +73,21 @@ public final class NginxRenderer implements Renderer {
   }
 
   /**
-   * Returns a copy in which the given services have an upstream even before their first instance exists.
+   * Returns a copy in which the given services have an upstream even before their first instance
+   * exists.
    */
   public NginxRenderer with(Set<ServiceName> services) {
     return new NginxRenderer(scope, options, Set.copyOf(services), written);
   }
 
-  /**
-   * Returns a copy with different load-balancing options.
-   */
+  /** Returns a copy with different load-balancing options. */
   public NginxRenderer with(Options other) {
     return new NginxRenderer(scope, other, declared, written);
   }
 
   @Override
   public Renderer at(Path path) {
-    WrittenServices before = new WrittenServices(path, HEADER, List.of("upstream"));
+    RetainedSections before = new RetainedSections(path, HEADER, List.of("upstream"));
     return new NginxRenderer(scope, options, declared, Optional.of(before));
   }
 
@@ -110,7 +113,8 @@ public final class NginxRenderer implements Renderer {
   }
 
   /**
-   * Returns whether the settings name the service. If they name no services, every service that the file may contain counts as used.
+   * Returns whether the settings name the service. If they name no services, every service that the
+   * file may contain counts as used.
    */
   @Override
   public boolean uses(ServiceName service) {
@@ -134,12 +138,12 @@ public final class NginxRenderer implements Renderer {
 
   @Override
   public String memory() {
-    return written.map(WrittenServices::memory).orElse("");
+    return written.map(RetainedSections::memory).orElse("");
   }
 
   @Override
   public List<String> warnings(Snapshot snapshot) {
-    return written.map(WrittenServices::warnings).orElse(List.of());
+    return written.map(RetainedSections::warnings).orElse(List.of());
   }
 
   @Override

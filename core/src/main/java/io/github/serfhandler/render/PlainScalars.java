@@ -4,16 +4,12 @@ import java.util.List;
 
 /** Finds strings that need no quotes in YAML. Stateless. */
 public final class PlainScalars {
-  /**
-   * Words that YAML 1.1, YAML 1.2 or some parsers interpret as a type other than string.
-   */
+  /** Words that YAML 1.1, YAML 1.2 or some parsers interpret as a type other than string. */
   private static final List<String> RESERVED =
       List.of(
           "y", "n", "yes", "no", "on", "off", "true", "false", "null", "nan", "inf", "infinity");
 
-  /**
-   * Some parsers reject longer unquoted keys.
-   */
+  /** Some parsers reject longer unquoted keys. */
   private static final int MAX_LENGTH = 128;
 
   private PlainScalars() {}

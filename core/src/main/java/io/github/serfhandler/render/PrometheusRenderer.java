@@ -19,9 +19,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Renders {@code prometheus.json}, which has a target group for each instance, for Prometheus' {@code file_sd_configs}. Immutable.
- * <p>The labels are {@code product}, {@code service}, {@code node}, {@code __meta_serf_status} ({@code alive}, {@code down} or {@code failed}), and {@code __meta_serf_tag_NAME} for each node tag that does not describe services. Data that the application has registered follows the format of {@code consul_sd_configs}: {@code __meta_serf_service_tags} ({@code ,a,b,}) and {@code __meta_serf_service_metadata_NAME}.
- * <p>Instances on failed nodes are kept, so that an alert on {@code up == 0} can fire. They are removed when Serf reaps the node, or when a live instance has the same address and port.
+ * Renders {@code prometheus.json}, which has a target group for each instance, for Prometheus'
+ * {@code file_sd_configs}. Immutable.
+ *
+ * <p>The labels are {@code product}, {@code service}, {@code node}, {@code __meta_serf_status}
+ * ({@code alive}, {@code down} or {@code failed}), and {@code __meta_serf_tag_NAME} for each node
+ * tag that does not describe services. Data that the application has registered follows the format
+ * of {@code consul_sd_configs}: {@code __meta_serf_service_tags} ({@code ,a,b,}) and {@code
+ * __meta_serf_service_metadata_NAME}.
+ *
+ * <p>Instances on failed nodes are kept, so that an alert on {@code up == 0} can fire. They are
+ * removed when Serf reaps the node, or when a live instance has the same address and port.
  */
 public final class PrometheusRenderer implements Renderer {
   private static final String NEXT_LABEL = ",\n            ";
@@ -131,7 +139,8 @@ public final class PrometheusRenderer implements Renderer {
   }
 
   /**
-   * A label derived from a tag. If several tags map to the same label, the tag that is spelt like the label sorts first, and the others sort by name.
+   * A label derived from a tag. If several tags map to the same label, the tag that is spelt like
+   * the label sorts first, and the others sort by name.
    */
   private record Label(String name, String tag, String value) implements Comparable<Label> {
     @Override
@@ -145,7 +154,8 @@ public final class PrometheusRenderer implements Renderer {
   }
 
   /**
-   * Returns the JSON text of a node tag's label up to the end of its name; empty if the tag describes a service.
+   * Returns the JSON text of a node tag's label up to the end of its name; empty if the tag
+   * describes a service.
    */
   private static String label(String tag) {
     return SERVICE_TAG.matcher(tag).matches() ? "" : label(NODE_TAG, tag);

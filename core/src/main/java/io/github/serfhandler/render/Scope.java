@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The products that a file covers: all that the node sees, or a single one. Immutable.
+ *
  * @param product the single product; null for all
  */
 record Scope(@Nullable String product) {
@@ -24,7 +25,8 @@ record Scope(@Nullable String product) {
   }
 
   /**
-   * Returns the default name of the file, which includes the product's name if there is a single product.
+   * Returns the default name of the file, which includes the product's name if there is a single
+   * product.
    */
   String fileName(String stem, String extension) {
     return product == null ? stem + extension : stem + "_" + product + extension;

@@ -11,7 +11,10 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * A service of a product, with its combined name for formats that allow only one name, such as {@code shop_web}. An underscore in the product or the service is doubled, so that two services never share a name. Immutable.
+ * A service of a product, with its combined name for formats that allow only one name, such as
+ * {@code shop_web}. An underscore in the product or the service is doubled, so that two services
+ * never share a name. Immutable.
+ *
  * @param product the product, a legal name
  * @param service the service, a legal name
  */
@@ -25,9 +28,7 @@ public record ServiceName(String product, String service) implements Comparable<
     NameRules.requireLegal("service", service);
   }
 
-  /**
-   * Returns the instances that have a port, grouped by service, as load balancers need them.
-   */
+  /** Returns the instances that have a port, grouped by service, as load balancers need them. */
   public static SortedMap<ServiceName, List<Instance>> instances(View view) {
     SortedMap<ServiceName, List<Instance>> all = new TreeMap<>();
     for (Scope.Service service : Scope.ALL.services(view)) {
@@ -41,14 +42,16 @@ public record ServiceName(String product, String service) implements Comparable<
   }
 
   /**
-   * Returns the combined name, which consists of letters, digits, {@code .}, {@code _} and {@code -}.
+   * Returns the combined name, which consists of letters, digits, {@code .}, {@code _} and {@code
+   * -}.
    */
   public String joined() {
     return product.replace("_", "__") + "_" + service.replace("_", "__");
   }
 
   /**
-   * Returns the combined name for a case-insensitive format: {@code shop/Web} becomes {@code shop_~web}.
+   * Returns the combined name for a case-insensitive format: {@code shop/Web} becomes {@code
+   * shop_~web}.
    */
   String caseless() {
     return UPPER

@@ -9,11 +9,14 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Renders {@code services.yml}, which has the data of {@code services.json} as YAML in PyYAML's layout. Every string that some YAML version could parse as another type is quoted, even IPv4 addresses. Immutable.
+ * Renders {@code services.yml}, which has the data of {@code services.json} as YAML in PyYAML's
+ * layout. Every string that some YAML version could parse as another type is quoted, even IPv4
+ * addresses. Immutable.
  */
 public final class YamlRenderer implements Renderer {
   /**
-   * Longer keys are written in the explicit {@code ?} form, because parsers limit implicit keys to 1024 characters, including escapes.
+   * Longer keys are written in the explicit {@code ?} form, because parsers limit implicit keys to
+   * 1024 characters, including escapes.
    */
   private static final int MAX_PLAIN_KEY = 100;
 

@@ -1,5 +1,6 @@
 /**
- * Renders a snapshot of the catalog in the built-in formats. Renderers write no files; only {@link io.github.serfhandler.render.WrittenServices} reads the existing one.
+ * Renders a snapshot of the catalog in the built-in formats. Renderers write no files; only {@link
+ * io.github.serfhandler.render.RetainedSections} reads the existing one.
  */
 @NullMarked
 package io.github.serfhandler.render;

@@ -18,16 +18,16 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * The reasons why services on other nodes are out of service, collected from the responses to the Serf query {@link #QUERY}. Immutable.
+ * The reasons why services on other nodes are out of service, collected from the responses to the
+ * Serf query {@link #QUERY}. Immutable.
+ *
  * @param byNode the reasons by node name, and then by {@code PRODUCT/SERVICE:PORT}
  */
 public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   /** The name of the query, which has no payload. */
   public static final String QUERY = "services_down";
 
-  /**
-   * The result when no node has responded.
-   */
+  /** The result when no node has responded. */
   public static final DownReasons NONE = new DownReasons(Map.of());
 
   private static final int MAX_REASON = 200;
@@ -39,7 +39,9 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   }
 
   /**
-   * Returns why an instance is out of service, or empty if its node gave no reason. The node's response, which covers only the services in its Serf tags, takes precedence over its service record.
+   * Returns why an instance is out of service, or empty if its node gave no reason. The node's
+   * response, which covers only the services in its Serf tags, takes precedence over its service
+   * record.
    */
   public Optional<Reason> of(String product, String service, Instance instance) {
     Map<String, Reason> reasons = byNode.getOrDefault(instance.node(), Map.of());
@@ -73,7 +75,9 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   }
 
   /**
-   * Encodes this node's response. Long reasons are truncated so that the response fits its size limit.
+   * Encodes this node's response. Long reasons are truncated so that the response fits its size
+   * limit.
+   *
    * @param reasons the reasons by {@link #key}
    */
   public static byte[] answer(Map<String, Reason> reasons) {
@@ -91,9 +95,7 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
     return answer;
   }
 
-  /**
-   * Parses the responses to the query, which are keyed by node name.
-   */
+  /** Parses the responses to the query, which are keyed by node name. */
   public static DownReasons parse(Map<String, Payload> answers) {
     Map<String, Map<String, Reason>> reasons = new HashMap<>();
     answers.forEach((node, answer) -> reasons.put(node, parse(answer)));

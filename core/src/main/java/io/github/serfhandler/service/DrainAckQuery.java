@@ -17,9 +17,12 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A Serf query that asks all nodes whether their generated files and load balancers have taken a node's services out of rotation, or have put them back. Immutable.
+ * A Serf query that asks all nodes whether their generated files and load balancers have taken a
+ * node's services out of rotation, or have put them back. Immutable.
+ *
  * @param node the name of the node that runs the services
- * @param services the services in the format of the tag {@code svc}; empty for all services of the node
+ * @param services the services in the format of the tag {@code svc}; empty for all services of the
+ *     node
  * @param inUse the state that the sender waits for: true for in rotation, false for out of rotation
  */
 public record DrainAckQuery(String node, List<String> services, boolean inUse) {
@@ -31,16 +34,15 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
    */
   public static final String FAIL_OPEN_SUFFIX = "because all its instances are out of service";
 
-  /**
-   * The response of a node that has nothing left to apply.
-   */
+  /** The response of a node that has nothing left to apply. */
   public static final String DONE = "ok";
 
   /** The maximum length of a response from the daemon, in characters. */
   public static final int MAX_RESPONSE = 300;
 
   /**
-   * Prefix of every response other than {@link #DONE}. It distinguishes them from the responses of other programs.
+   * Prefix of every response other than {@link #DONE}. It distinguishes them from the responses of
+   * other programs.
    */
   private static final String NOT_YET = "not yet: ";
 
@@ -73,9 +75,12 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   }
 
   /**
-   * Returns this node's response: {@link #DONE}, or the reason why the requested state has not been reached.
+   * Returns this node's response: {@link #DONE}, or the reason why the requested state has not been
+   * reached.
+   *
    * @param snapshot this node's view of the cluster
-   * @param pending supplies the reason why a local file or program may lag behind the snapshot; an empty string if all are up to date
+   * @param pending supplies the reason why a local file or program may lag behind the snapshot; an
+   *     empty string if all are up to date
    */
   public String answer(Snapshot snapshot, Supplier<String> pending) {
     List<String> wanted = new ArrayList<>(services);
@@ -109,9 +114,7 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     return reason.isEmpty() ? DONE : NOT_YET + reason;
   }
 
-  /**
-   * Returns whether this query covers a service, which is given in the form {@code shop/web}.
-   */
+  /** Returns whether this query covers a service, which is given in the form {@code shop/web}. */
   public boolean isAbout(String service) {
     return services.isEmpty()
         || services.stream().anyMatch(one -> service.equals(product(one) + "/" + name(one)));
@@ -146,7 +149,8 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   }
 
   /**
-   * Extracts from a response what the responding node is still waiting for. Returns empty for {@link #DONE} and for responses of other programs.
+   * Extracts from a response what the responding node is still waiting for. Returns empty for
+   * {@link #DONE} and for responses of other programs.
    */
   public static Optional<String> reason(String answer) {
     return answer.startsWith(NOT_YET)

@@ -3,14 +3,14 @@ package io.github.serfhandler.source;
 import java.util.List;
 
 /**
- * The interface that {@link SourceListing} was in the first version of the source API. Sources compiled against that version call its methods through this type; see {@code LegacyStores}.
+ * The interface that {@link SourceListing} was in the first version of the source API. Sources
+ * compiled against that version call its methods through this type; see {@code LegacySourceLoader}.
+ *
  * @deprecated Override {@link ConfigSource#list}.
  */
 @Deprecated(since = "0.1", forRemoval = false)
 public interface EarlierListing {
-  /**
-   * The part of the feed that begins a listing in the first version of the source API.
-   */
+  /** The part of the feed that begins a listing in the first version of the source API. */
   interface Feed {
     EarlierListing list(String store) throws InterruptedException;
   }

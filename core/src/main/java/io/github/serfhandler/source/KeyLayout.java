@@ -5,16 +5,16 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 
 /**
- * The pattern of a source's key names, with the placeholders {@code PRODUCT} and {@code KEY}, such as {@code /PRODUCT/KEY} or {@code /config/PRODUCT/KEY.json}. Immutable.
+ * The pattern of a source's key names, with the placeholders {@code PRODUCT} and {@code KEY}, such
+ * as {@code /PRODUCT/KEY} or {@code /config/PRODUCT/KEY.json}. Immutable.
+ *
  * @param productFirst whether the product comes before the key
  * @param head the text before the first placeholder
  * @param between the text between the placeholders
  * @param tail the text after the second placeholder
  */
 public record KeyLayout(boolean productFirst, String head, String between, String tail) {
-  /**
-   * The default pattern, {@code /PRODUCT/KEY}.
-   */
+  /** The default pattern, {@code /PRODUCT/KEY}. */
   public static final KeyLayout DEFAULT = new KeyLayout(true, "/", "/", "");
 
   private static final String PRODUCT = "PRODUCT";
@@ -60,6 +60,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
 
   /**
    * The product and name of a key.
+   *
    * @deprecated Use {@link Key}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -67,6 +68,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
 
   /**
    * Parses the source's name for a key into product and key name.
+   *
    * @deprecated Use {@link #key}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -77,6 +79,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
 
   /**
    * Returns the name that a key has in the source.
+   *
    * @deprecated Use {@link #storeKey(Key)}.
    */
   @Deprecated(since = "0.1", forRemoval = false)
@@ -84,9 +87,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
     return storeKey(new Key(product, key));
   }
 
-  /**
-   * Returns the name that a key has in the source.
-   */
+  /** Returns the name that a key has in the source. */
   public String storeKey(Key key) {
     String first = productFirst ? key.product() : key.name();
     String second = productFirst ? key.name() : key.product();
@@ -95,7 +96,9 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
 
   /**
    * Parses the source's name for a key.
-   * @throws RejectedException if the name does not match this pattern; the reason is one line and does not include the key
+   *
+   * @throws RejectedException if the name does not match this pattern; the reason is one line and
+   *     does not include the key
    */
   public Key key(String storeKey) {
     int at = storeKey.indexOf(between, Math.min(head.length(), storeKey.length()));

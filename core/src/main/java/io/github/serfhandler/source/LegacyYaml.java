@@ -18,7 +18,14 @@ import org.snakeyaml.engine.v2.schema.JsonSchema;
 import org.snakeyaml.engine.v2.schema.Schema;
 
 /**
- * Parses YAML as older releases did, in order to recognize the values that they published. <ul> <li>The first release, commit 67d2ff01, knew only JSON's literals: {@code True}, {@code ~} and {@code 0755} were strings. <li>The second, commit 5235e92d, converted everything that is a number in the YAML 1.2 core schema: {@code 0755} became 755, and {@code 0x10} became 16. </ul>
+ * Parses YAML as older releases did, in order to recognize the values that they published.
+ *
+ * <ul>
+ *   <li>The first release, commit 67d2ff01, knew only JSON's literals: {@code True}, {@code ~} and
+ *       {@code 0755} were strings.
+ *   <li>The second, commit 5235e92d, converted everything that is a number in the YAML 1.2 core
+ *       schema: {@code 0755} became 755, and {@code 0x10} became 16.
+ * </ul>
  */
 public final class LegacyYaml extends YamlReader {
   private LegacyYaml(String text, Schema schema) {
@@ -26,7 +33,8 @@ public final class LegacyYaml extends YamlReader {
   }
 
   /**
-   * Returns the value that each older release would have parsed, omitting releases that rejected the text.
+   * Returns the value that each older release would have parsed, omitting releases that rejected
+   * the text.
    */
   public static List<JsonObject> readings(String text) {
     List<JsonObject> readings = new ArrayList<>();

@@ -5,16 +5,17 @@ import io.github.serfhandler.config.Key;
 import java.util.Optional;
 
 /**
- * A key of a source with its value, or the deletion of a key. Immutable. {@link #toString()} omits the value, which may be secret.
+ * A key of a source with its value, or the deletion of a key. Immutable. {@link #toString()} omits
+ * the value, which may be secret.
+ *
  * @param key the key
- * @param revision a number that increases with each change in the source and becomes the version; 0 if the source has no revisions
+ * @param revision a number that increases with each change in the source and becomes the version; 0
+ *     if the source has no revisions
  * @param value the stored bytes; empty if the key was deleted
  * @param format how to parse the value
  */
 public record SourceEntry(Key key, long revision, Optional<Payload> value, ValueFormat format) {
-  /**
-   * Rejects a negative revision.
-   */
+  /** Rejects a negative revision. */
   public SourceEntry {
     if (revision < 0) {
       throw new IllegalArgumentException("negative revision " + revision);
@@ -57,7 +58,8 @@ public record SourceEntry(Key key, long revision, Optional<Payload> value, Value
   }
 
   /**
-   * Returns whether the value has zero length and therefore contains no configuration, valid or not. Always false for deletions and text values.
+   * Returns whether the value has zero length and therefore contains no configuration, valid or
+   * not. Always false for deletions and text values.
    */
   public boolean isEmpty() {
     return format != ValueFormat.TEXT && value.map(Payload::isEmpty).orElse(false);

@@ -4,19 +4,16 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The result of a listing: the identity and revision of the source, and whether all keys were listed. Immutable.
+ * The result of a listing: the identity and revision of the source, and whether all keys were
+ * listed. Immutable.
  */
 // The interface exists for sources written against the first API version.
 @SuppressWarnings("deprecation")
 public class SourceListing implements EarlierListing {
-  /**
-   * A complete listing of a source that has no identity and no revisions.
-   */
+  /** A complete listing of a source that has no identity and no revisions. */
   public static final SourceListing COMPLETE = new SourceListing("", 0, true);
 
-  /**
-   * An incomplete listing of a source that has no identity and no revisions.
-   */
+  /** An incomplete listing of a source that has no identity and no revisions. */
   public static final SourceListing INCOMPLETE = new SourceListing("", 0, false);
 
   private final String store;
@@ -25,7 +22,9 @@ public class SourceListing implements EarlierListing {
 
   /**
    * Creates the result of a listing.
-   * @param store identifies the source's data store, or is {@code ""} if it has no identity. A change means that the store was rebuilt, so missing keys are not treated as deleted
+   *
+   * @param store identifies the source's data store, or is {@code ""} if it has no identity. A
+   *     change means that the store was rebuilt, so missing keys are not treated as deleted
    * @param revision the revision of the source at the time of the listing; 0 if it has none
    * @param complete whether all keys were listed; if not, missing keys are not treated as deleted
    */
@@ -35,16 +34,12 @@ public class SourceListing implements EarlierListing {
     this.complete = complete;
   }
 
-  /**
-   * Returns the identity of the source's data store.
-   */
+  /** Returns the identity of the source's data store. */
   public final String store() {
     return store;
   }
 
-  /**
-   * Returns the revision of the source at the time of the listing.
-   */
+  /** Returns the revision of the source at the time of the listing. */
   public final long revision() {
     return revision;
   }

@@ -9,7 +9,7 @@ import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.TextDecoder;
 import io.github.serfhandler.util.advice.YamlMistakes;
 import io.github.serfhandler.util.advice.YamlNotes;
 import java.util.ArrayList;
@@ -34,9 +34,16 @@ import org.snakeyaml.engine.v2.schema.CoreSchema;
 import org.snakeyaml.engine.v2.schema.Schema;
 
 /**
- * Converts one YAML document to a JSON object, as {@link ValueFormat#YAML} describes. Each instance is used once.
- * <p>The conversion is lossless: a scalar becomes a number only if it is written in JSON syntax. The zip code {@code 01067}, the mode {@code 0755}, the commit {@code 6e12345} and the phone number {@code +4930} remain strings. Where other programs would interpret a value differently, {@link #notes} names the line.
- * <p>Aliases count with their expanded size, which stops "billion laughs" documents. Unlike the library's messages, the messages of this class never quote the input.
+ * Converts one YAML document to a JSON object, as {@link ValueFormat#YAML} describes. Each instance
+ * is used once.
+ *
+ * <p>The conversion is lossless: a scalar becomes a number only if it is written in JSON syntax.
+ * The zip code {@code 01067}, the mode {@code 0755}, the commit {@code 6e12345} and the phone
+ * number {@code +4930} remain strings. Where other programs would interpret a value differently,
+ * {@link #notes} names the line.
+ *
+ * <p>Aliases count with their expanded size, which stops "billion laughs" documents. Unlike the
+ * library's messages, the messages of this class never quote the input.
  */
 class YamlReader {
   private static final String TOO_DEEP =
@@ -63,9 +70,7 @@ class YamlReader {
     this.schema = schema;
   }
 
-  /**
-   * Parses the document.
-   */
+  /** Parses the document. */
   JsonObject read() {
     if (text.stripLeading().startsWith("{")) {
       try { // A file that is valid JSON is parsed by JSON's rules, so 1e6 is a number.
@@ -145,9 +150,7 @@ class YamlReader {
     throw unknownTag(node);
   }
 
-  /**
-   * Returns whether a key that is a mapping begins at the second brace of {@code {{ name }}}.
-   */
+  /** Returns whether a key that is a mapping begins at the second brace of {@code {{ name }}}. */
   private static boolean isTemplate(Node key) {
     Mark start = key.getStartMark().orElseThrow();
     int[] text = start.getBuffer();
@@ -155,9 +158,7 @@ class YamlReader {
     return at > 0 && text[at] == '{' && text[at - 1] == '{';
   }
 
-  /**
-   * Returns a mapping key exactly as it is written, because JSON keys are always strings.
-   */
+  /** Returns a mapping key exactly as it is written, because JSON keys are always strings. */
   String key(ScalarNode key) {
     notes.key(key);
     return key.getValue();
@@ -182,7 +183,7 @@ class YamlReader {
                 + JsonNumber.MAX_LENGTH
                 + " characters; write quotes around it");
       }
-      if (JsonNumber.isNumber(value) && !WrittenText.isHash(value)) {
+      if (JsonNumber.isNumber(value) && !TextDecoder.isHash(value)) {
         notes.number(scalar);
         return JsonNumber.of(value);
       }
@@ -195,7 +196,9 @@ class YamlReader {
   }
 
   /**
-   * Returns whether the library has appended a newline to a block scalar ({@code |}) at the end of a file that has no final newline. By the rule {@code b-chomped-last} of YAML 1.2, and in Python, Go and Ruby, the value has none.
+   * Returns whether the library has appended a newline to a block scalar ({@code |}) at the end of
+   * a file that has no final newline. By the rule {@code b-chomped-last} of YAML 1.2, and in
+   * Python, Go and Ruby, the value has none.
    */
   private boolean isBlockWithoutLineEnd(ScalarNode scalar) {
     return (scalar.getScalarStyle() == ScalarStyle.LITERAL
@@ -210,7 +213,8 @@ class YamlReader {
   }
 
   /**
-   * Returns a note on values that other programs would interpret differently; see {@link YamlNotes}.
+   * Returns a note on values that other programs would interpret differently; see {@link
+   * YamlNotes}.
    */
   Optional<String> notes() {
     return notes.text();

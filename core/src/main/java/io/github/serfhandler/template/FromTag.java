@@ -11,7 +11,8 @@ import java.io.IOException;
 import java.io.Writer;
 
 /**
- * A version of the tag {@code from "file" import macro} that also works inside a loop. Pebble's own tag imports the macros again in each iteration and then fails.
+ * A version of the tag {@code from "file" import macro} that also works inside a loop. Pebble's own
+ * tag imports the macros again in each iteration and then fails.
  */
 final class FromTag extends FromTokenParser {
   @Override

@@ -57,18 +57,14 @@ final class Functions extends AbstractExtension {
   private final Utf8Buffer out = new Utf8Buffer();
   private final RenderTime time;
 
-  /**
-   * Creates the functions for one rendering. Each function checks the rendering's time limit.
-   */
+  /** Creates the functions for one rendering. Each function checks the rendering's time limit. */
   Functions(PublishedConfig config, Model model, RenderTime time) {
     this.config = config;
     this.model = model;
     this.time = time;
   }
 
-  /**
-   * Inserts a time limit check into each loop iteration, even if the loop body is empty.
-   */
+  /** Inserts a time limit check into each loop iteration, even if the loop body is empty. */
   @Override
   public List<NodeVisitorFactory> getNodeVisitors() {
     return List.of(
@@ -137,7 +133,8 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * The function {@code range} with a size limit. Pebble's version builds a list of all numbers, which could exhaust the heap.
+   * The function {@code range} with a size limit. Pebble's version builds a list of all numbers,
+   * which could exhaust the heap.
    */
   private static final class LimitedRange extends RangeFunction {
     private static final int MAX = 1_000_000;
@@ -158,7 +155,8 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * Returns a string argument. If the argument is a node or an instance, the name of the node is returned.
+   * Returns a string argument. If the argument is a node or an instance, the name of the node is
+   * returned.
    */
   private String text(Map<String, Object> given, String name) {
     Object value = given.get(name);
@@ -172,7 +170,8 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * Returns the product and a second name, given either as two arguments or as one like {@code "shop/web"}.
+   * Returns the product and a second name, given either as two arguments or as one like {@code
+   * "shop/web"}.
    */
   private List<String> names(Map<String, Object> given, String second) {
     String product = text(given, "product");
@@ -226,7 +225,9 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * Masks the words of an error message that come from published configuration rather than from the template. Configuration may be secret, and Pebble and Java quote the values that they cannot process.
+   * Masks the words of an error message that come from published configuration rather than from the
+   * template. Configuration may be secret, and Pebble and Java quote the values that they cannot
+   * process.
    */
   String withoutValues(String error, CharSequence template) {
     String values = configRead.toString().toLowerCase(Locale.ROOT);
@@ -241,7 +242,8 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * Thrown for a missing configuration key. Its superclass lets Pebble's {@code default} and {@code is defined} handle it.
+   * Thrown for a missing configuration key. Its superclass lets Pebble's {@code default} and {@code
+   * is defined} handle it.
    */
   static final class MissingConfigException extends AttributeNotFoundException {
     private static final long serialVersionUID = 1L;
@@ -281,7 +283,8 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * Splits at a literal delimiter. Pebble's own filter uses a regular expression, which hostile input could make very slow.
+   * Splits at a literal delimiter. Pebble's own filter uses a regular expression, which hostile
+   * input could make very slow.
    */
   private Object split(Map<String, Object> given) {
     String input = (String) Objects.requireNonNull(given.get(INPUT));
@@ -289,7 +292,8 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * Quotes a value as one shell word. NUL characters are replaced, because a shell word cannot contain them.
+   * Quotes a value as one shell word. NUL characters are replaced, because a shell word cannot
+   * contain them.
    */
   private Object shell(Map<String, Object> given) {
     Object input = given.get(INPUT);
@@ -334,7 +338,8 @@ final class Functions extends AbstractExtension {
   }
 
   /**
-   * Adapts a lambda as a Pebble function or filter. A filter receives its input as one of the arguments.
+   * Adapts a lambda as a Pebble function or filter. A filter receives its input as one of the
+   * arguments.
    */
   private final class LambdaFunction implements Function, Filter {
     private final java.util.function.Function<Map<String, Object>, @Nullable Object> body;

@@ -11,7 +11,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pebble's filter {@code merge}, extended with the argument {@code deep}. With it, nested maps are merged recursively, so that an override needs only the fields that differ. Fields keep their order. Stateless.
+ * Pebble's filter {@code merge}, extended with the argument {@code deep}. With it, nested maps are
+ * merged recursively, so that an override needs only the fields that differ. Fields keep their
+ * order. Stateless.
  */
 final class Merge implements Filter {
   private static final String ITEMS = "items";

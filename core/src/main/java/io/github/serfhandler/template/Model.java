@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The data model that a template sees for a cluster snapshot. Confined to one thread.
- * <p>Node names and tags come from the network. {@link #safe} replaces characters that could inject a line into a file, and {@link #original} recovers the unmodified text for filters that quote it.
+ *
+ * <p>Node names and tags come from the network. {@link #safe} replaces characters that could inject
+ * a line into a file, and {@link #original} recovers the unmodified text for filters that quote it.
  */
 final class Model {
   private static final List<String> SERVICE_FIELDS = List.of("product", "name", "instances");
@@ -59,7 +61,8 @@ final class Model {
   }
 
   /**
-   * Sanitizes text from a cluster member by replacing each control character, line break and invisible character with {@code _}.
+   * Sanitizes text from a cluster member by replacing each control character, line break and
+   * invisible character with {@code _}.
    */
   String safe(String text) {
     String safe = SafeText.replace(text, '_');
@@ -71,7 +74,8 @@ final class Model {
   }
 
   /**
-   * Returns the unsanitized form of a result of {@link #safe}. Other strings are returned unchanged.
+   * Returns the unsanitized form of a result of {@link #safe}. Other strings are returned
+   * unchanged.
    */
   String original(String text) {
     return originals.getOrDefault(text, text);
@@ -108,6 +112,7 @@ final class Model {
 
   /**
    * Returns the instances of a service.
+   *
    * @param withDown whether to include instances that are out of rotation
    */
   List<ModelFields> instances(String product, String service, boolean withDown) {
@@ -199,7 +204,8 @@ final class Model {
   }
 
   /**
-   * A node, service or instance as a map of fields, with the text that a template prints for it. Fields are computed lazily, because there may be ten thousand instances.
+   * A node, service or instance as a map of fields, with the text that a template prints for it.
+   * Fields are computed lazily, because there may be ten thousand instances.
    */
   static final class ModelFields extends AbstractMap<String, @Nullable Object> {
     private final String node;
@@ -227,9 +233,7 @@ final class Model {
       return all.entrySet();
     }
 
-    /**
-     * Returns the unsanitized name of the node; empty for a service.
-     */
+    /** Returns the unsanitized name of the node; empty for a service. */
     String node() {
       return node;
     }

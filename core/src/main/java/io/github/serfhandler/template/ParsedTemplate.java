@@ -7,8 +7,8 @@ import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.util.TextDecoder;
 import io.github.serfhandler.util.Utf8Buffer;
-import io.github.serfhandler.util.WrittenText;
 import io.github.serfhandler.util.advice.ForeignFile;
 import io.pebbletemplates.pebble.PebbleEngine;
 import io.pebbletemplates.pebble.cache.tag.NoOpTagCache;
@@ -64,14 +64,10 @@ final class ParsedTemplate {
 
   private final TemplateFiles files;
 
-  /**
-   * The concatenated text of all files that were read.
-   */
+  /** The concatenated text of all files that were read. */
   private final StringBuilder source = new StringBuilder();
 
-  /**
-   * The text of each file, used to recognize the syntax of other template engines.
-   */
+  /** The text of each file, used to recognize the syntax of other template engines. */
   private final Map<Path, String> texts = new HashMap<>();
 
   private boolean secret;
@@ -100,7 +96,8 @@ final class ParsedTemplate {
   }
 
   /**
-   * Loads the template and its included files, which must all be in or below the template's directory.
+   * Loads the template and its included files, which must all be in or below the template's
+   * directory.
    */
   private final class Loader extends FileLoader {
     private final Path folder;
@@ -121,7 +118,7 @@ final class ParsedTemplate {
         if (!Files.isRegularFile(file) || Files.size(file) > MAX_FILE_BYTES) {
           throw new LoaderException(null, file + " is not a regular file of at most 1 MiB");
         }
-        String text = WrittenText.withUnixLines(WrittenText.decode(Files.readAllBytes(file)));
+        String text = TextDecoder.withUnixLines(TextDecoder.decode(Files.readAllBytes(file)));
         Optional<String> placeholder = ForeignFile.unreadable(text);
         if (placeholder.isPresent()) {
           throw new LoaderException(null, file + " " + placeholder.get());
@@ -131,7 +128,7 @@ final class ParsedTemplate {
         files.read(file, text);
         secret |= text.contains("config(") || text.contains("keys(") || FileAccess.isPrivate(file);
         return new StringReader(text);
-      } catch (WrittenText.EncodingException e) {
+      } catch (TextDecoder.EncodingException e) {
         throw new LoaderException(null, file + ":" + e.line() + ": is " + e.reason());
       } catch (IOException e) {
         throw new LoaderException(null, "cannot read " + file + ": " + e.getMessage());
@@ -148,9 +145,7 @@ final class ParsedTemplate {
     }
   }
 
-  /**
-   * Renders the template, and returns the products and services that it asked for.
-   */
+  /** Renders the template, and returns the products and services that it asked for. */
   Set<String> render(Utf8Buffer out) {
     try {
       engine.getTemplate(name).evaluate(writer(out), new HashMap<>());
@@ -177,7 +172,8 @@ final class ParsedTemplate {
   }
 
   /**
-   * Converts an error to a one-line message with the file, the line number if Pebble reports one, and the cause.
+   * Converts an error to a one-line message with the file, the line number if Pebble reports one,
+   * and the cause.
    */
   private RenderException failure(Throwable problem) {
     Throwable root = problem;
@@ -225,7 +221,10 @@ final class ParsedTemplate {
       text += "; correct the template";
     }
     String message =
-        "cannot render " + location + ": " + SafeText.replace(SafeText.shorten(text, MAX_ERROR), '_');
+        "cannot render "
+            + location
+            + ": "
+            + SafeText.replace(SafeText.shorten(text, MAX_ERROR), '_');
     return root instanceof Functions.MissingConfigException
         ? new MissingInputException(message)
         : new RenderException(message, problem);
@@ -250,7 +249,8 @@ final class ParsedTemplate {
   }
 
   /**
-   * Returns whether any file that was read has private permissions or may output published configuration.
+   * Returns whether any file that was read has private permissions or may output published
+   * configuration.
    */
   boolean isSecret() {
     return secret;

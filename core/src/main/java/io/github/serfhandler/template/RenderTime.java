@@ -7,15 +7,21 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the time of one rendering. Confined to the rendering thread, which calls {@link #check} frequently.
- * <p>Fast templates run without waiting. A template that needs more than {@link #QUICK} is time-sliced with all other slow templates, so that together they use at most one CPU and do not delay the fast ones. Time spent waiting for a slice or for the CPU does not count, because a busy machine is not the template's fault.
+ * Limits the time of one rendering. Confined to the rendering thread, which calls {@link #check}
+ * frequently.
+ *
+ * <p>Fast templates run without waiting. A template that needs more than {@link #QUICK} is
+ * time-sliced with all other slow templates, so that together they use at most one CPU and do not
+ * delay the fast ones. Time spent waiting for a slice or for the CPU does not count, because a busy
+ * machine is not the template's fault.
  */
 final class RenderTime implements AutoCloseable {
   private static final long QUICK = CpuTimeLimit.QUICK_NANOS;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
-   * Maximum wait for a time slice, so that a rendering that blocks on disk I/O during its slice does not hold up the others.
+   * Maximum wait for a time slice, so that a rendering that blocks on disk I/O during its slice
+   * does not hold up the others.
    */
   private static final long MAX_WAIT = TimeUnit.SECONDS.toNanos(1);
 
@@ -29,16 +35,15 @@ final class RenderTime implements AutoCloseable {
   private boolean hasSlice;
   private int calls;
 
-  /**
-   * Starts measuring a rendering.
-   */
+  /** Starts measuring a rendering. */
   RenderTime(Duration limit) {
     this.limit = limit;
     this.cpuLimit = new CpuTimeLimit(limit);
   }
 
   /**
-   * Calls {@link #check} on every 64th call, for operations that are cheaper than reading the clock.
+   * Calls {@link #check} on every 64th call, for operations that are cheaper than reading the
+   * clock.
    */
   void checkPeriodically() {
     if (++calls % 64 == 0) {
@@ -48,6 +53,7 @@ final class RenderTime implements AutoCloseable {
 
   /**
    * Enforces the time limit, and waits for a time slice if the rendering is slow.
+   *
    * @throws RenderException if the limit is exceeded or the thread is interrupted
    */
   void check() {
@@ -76,9 +82,7 @@ final class RenderTime implements AutoCloseable {
     }
   }
 
-  /**
-   * Releases the time slice.
-   */
+  /** Releases the time slice. */
   @Override
   public void close() {
     if (hasSlice) {

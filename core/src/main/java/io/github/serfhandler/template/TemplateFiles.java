@@ -8,23 +8,20 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The files that a rendering has read. Nothing else is kept of a rendering, because Pebble's engine uses much memory and references the snapshot. One thread adds files; any thread may query them.
+ * The files that a rendering has read. Nothing else is kept of a rendering, because Pebble's engine
+ * uses much memory and references the snapshot. One thread adds files; any thread may query them.
  */
 final class TemplateFiles {
   private final Map<Path, FileFingerprint> files = new ConcurrentHashMap<>();
   private final Map<Path, String> warnings = new ConcurrentHashMap<>();
   private volatile boolean readsDistances;
 
-  /**
-   * Records the fingerprint of a file before it is read, even if the file is missing.
-   */
+  /** Records the fingerprint of a file before it is read, even if the file is missing. */
   void add(Path file) {
     files.put(file, FileFingerprint.of(file));
   }
 
-  /**
-   * Inspects the text of a file for foreign syntax and for the use of distances.
-   */
+  /** Inspects the text of a file for foreign syntax and for the use of distances. */
   void read(Path file, String text) {
     ForeignFile.acceptedTemplate(text).ifPresent(advice -> warnings.put(file, file + " " + advice));
     if (text.contains("nearest") || text.contains("distance")) {
@@ -32,9 +29,7 @@ final class TemplateFiles {
     }
   }
 
-  /**
-   * Returns whether all files are unchanged since they were read.
-   */
+  /** Returns whether all files are unchanged since they were read. */
   boolean areCurrent() {
     return files.entrySet().stream()
         .allMatch(file -> file.getValue().equals(FileFingerprint.of(file.getKey())));

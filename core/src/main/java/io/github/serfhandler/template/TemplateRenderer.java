@@ -13,7 +13,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders an operator's template written in Pebble, a language similar to Jinja. {@code docs/reference/templates.md} lists the functions, fields and filters. Confined to one thread, except for {@link #isStale}, {@link #requested} and {@link #wantsDistances}.
+ * Renders an operator's template written in Pebble, a language similar to Jinja. {@code
+ * docs/reference/templates.md} lists the functions, fields and filters. Confined to one thread,
+ * except for {@link #isStale}, {@link #requested} and {@link #wantsDistances}.
  */
 public final class TemplateRenderer implements Renderer {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -26,16 +28,12 @@ public final class TemplateRenderer implements Renderer {
   private volatile List<String> warnings = List.of();
   private volatile boolean secret = true;
 
-  /**
-   * Creates a renderer for a template that has no access to published configuration.
-   */
+  /** Creates a renderer for a template that has no access to published configuration. */
   public TemplateRenderer(Path template) {
     this(template, PublishedConfig.none());
   }
 
-  /**
-   * Creates a renderer for a template that may read the given configuration.
-   */
+  /** Creates a renderer for a template that may read the given configuration. */
   public TemplateRenderer(Path template, PublishedConfig config) {
     this(template, config, TIMEOUT);
   }
@@ -46,9 +44,7 @@ public final class TemplateRenderer implements Renderer {
     this.timeout = timeout;
   }
 
-  /**
-   * Returns the template's file name without its last extension.
-   */
+  /** Returns the template's file name without its last extension. */
   @Override
   public String fileName() {
     return String.valueOf(template.getFileName()).replaceFirst("(?<=.)\\.[^.]*$", "");
@@ -56,6 +52,7 @@ public final class TemplateRenderer implements Renderer {
 
   /**
    * Parses the template and the files that it includes by literal names.
+   *
    * @throws RenderException if the template is missing or one of the files is invalid
    */
   @Override
@@ -68,7 +65,8 @@ public final class TemplateRenderer implements Renderer {
   }
 
   /**
-   * Publishes the warnings once a rendering has ended, so that they do not disappear while the files are being reread.
+   * Publishes the warnings once a rendering has ended, so that they do not disappear while the
+   * files are being reread.
    */
   private void keepWarnings() {
     TemplateFiles files = last;
@@ -87,7 +85,9 @@ public final class TemplateRenderer implements Renderer {
 
   /**
    * {@inheritDoc}
-   * @throws RenderException if the template is missing, invalid or too slow, or its output is too large; the message is one line with the file and line number
+   *
+   * @throws RenderException if the template is missing, invalid or too slow, or its output is too
+   *     large; the message is one line with the file and line number
    */
   @Override
   public void render(Snapshot snapshot, Utf8Buffer out) {
@@ -98,7 +98,8 @@ public final class TemplateRenderer implements Renderer {
     } finally {
       keepWarnings();
     }
-    // The output is secret even if this rendering did not reach the call that reads configuration, because an existing file keeps its mode.
+    // The output is secret even if this rendering did not reach the call that reads configuration,
+    // because an existing file keeps its mode.
     secret = parsed.isSecret() || !config.used().isEmpty();
   }
 
@@ -125,7 +126,8 @@ public final class TemplateRenderer implements Renderer {
   }
 
   /**
-   * Returns whether the template or an included file outputs published configuration or has private permissions.
+   * Returns whether the template or an included file outputs published configuration or has private
+   * permissions.
    */
   @Override
   public boolean isSecret() {
@@ -133,7 +135,8 @@ public final class TemplateRenderer implements Renderer {
   }
 
   /**
-   * Returns whether the template or an included file uses distances; false before the template has been read.
+   * Returns whether the template or an included file uses distances; false before the template has
+   * been read.
    */
   @Override
   public boolean wantsDistances() {

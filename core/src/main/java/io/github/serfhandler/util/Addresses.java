@@ -6,16 +6,12 @@ import java.net.UnknownHostException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses and formats IP addresses and ports.
- */
+/** Parses and formats IP addresses and ports. */
 public final class Addresses {
   /** The largest port. */
   public static final int MAX_PORT = 65_535;
 
-  /**
-   * The error text for a value that {@link #port} rejects.
-   */
+  /** The error text for a value that {@link #port} rejects. */
   public static final String PORT_RULE = "not a port: a decimal number from 1 to 65535";
 
   private Addresses() {}
@@ -59,14 +55,16 @@ public final class Addresses {
   }
 
   /**
-   * Returns whether a client could connect to an address, meaning that it is not null, a wildcard or multicast.
+   * Returns whether a client could connect to an address, meaning that it is not null, a wildcard
+   * or multicast.
    */
   public static boolean isUsable(@Nullable InetAddress address) {
     return address != null && !address.isAnyLocalAddress() && !address.isMulticastAddress();
   }
 
   /**
-   * Parses an IP address literal, or returns null if the text is not one. Never performs a DNS lookup.
+   * Parses an IP address literal, or returns null if the text is not one. Never performs a DNS
+   * lookup.
    */
   public static @Nullable InetAddress parse(String text) {
     try {
@@ -92,7 +90,8 @@ public final class Addresses {
   }
 
   /**
-   * Parses a port from 1 to 65535, ignoring surrounding whitespace. Returns 0 if the text is not a valid port.
+   * Parses a port from 1 to 65535, ignoring surrounding whitespace. Returns 0 if the text is not a
+   * valid port.
    */
   public static int port(String text) {
     int port = number(text.strip());
@@ -110,7 +109,8 @@ public final class Addresses {
   }
 
   /**
-   * Holder that compiles the pattern lazily, because the command {@code event} starts faster without regular expressions.
+   * Holder that compiles the pattern lazily, because the command {@code event} starts faster
+   * without regular expressions.
    */
   private static final class Ipv6 {
     static final Pattern PATTERN = Pattern.compile("[0-9a-fA-F:][0-9a-fA-F:.]{1,63}");

@@ -3,9 +3,7 @@ package io.github.serfhandler.util;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
-/**
- * Exponential backoff: the delay doubles after each failure, up to a maximum. Not thread-safe.
- */
+/** Exponential backoff: the delay doubles after each failure, up to a maximum. Not thread-safe. */
 public final class Backoff {
   private final Duration first;
   private final Duration max;
@@ -34,7 +32,8 @@ public final class Backoff {
   }
 
   /**
-   * Returns a random delay between half and all of {@link #next()}, so that many nodes do not retry at the same moment.
+   * Returns a random delay between half and all of {@link #next()}, so that many nodes do not retry
+   * at the same moment.
    */
   public Duration nextWithJitter() {
     long nanos = next().toNanos();
@@ -46,9 +45,7 @@ public final class Backoff {
     return next.equals(first);
   }
 
-  /**
-   * Resets to the first delay after a success.
-   */
+  /** Resets to the first delay after a success. */
   public void reset() {
     next = first;
   }

@@ -12,18 +12,18 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The attributes of a file or directory that change when it is modified or replaced. Immutable.
+ *
  * @param inode identifies the file in its file system
  * @param size in bytes; -1 for a missing file
  * @param timeNanos the modification or status change time, in nanoseconds since 1970
  */
 public record FileFingerprint(long inode, long size, long timeNanos) {
-  /**
-   * The fingerprint of a file that does not exist or cannot be accessed.
-   */
+  /** The fingerprint of a file that does not exist or cannot be accessed. */
   public static final FileFingerprint MISSING = new FileFingerprint(0, -1, Long.MIN_VALUE);
 
   /**
-   * Upper bound for the granularity of file timestamps, which advance in steps of several milliseconds.
+   * Upper bound for the granularity of file timestamps, which advance in steps of several
+   * milliseconds.
    */
   private static final long TIME_STEP_MILLIS = 100;
 
@@ -41,7 +41,9 @@ public record FileFingerprint(long inode, long size, long timeNanos) {
   }
 
   /**
-   * Reads the fingerprint of a file, with its status change time (ctime). That time also reveals writes that restore the old modification time, as archivers do. However, it changes with the name, mode or owner as well.
+   * Reads the fingerprint of a file, with its status change time (ctime). That time also reveals
+   * writes that restore the old modification time, as archivers do. However, it changes with the
+   * name, mode or owner as well.
    */
   public static FileFingerprint withStatusTime(Path file, LinkOption... options) {
     try {
@@ -56,7 +58,8 @@ public record FileFingerprint(long inode, long size, long timeNanos) {
   }
 
   /**
-   * Implemented explicitly, because bootstrapping the first generated record method would add 40 ms to the startup of {@code members}.
+   * Implemented explicitly, because bootstrapping the first generated record method would add 40 ms
+   * to the startup of {@code members}.
    */
   @Override
   public boolean equals(Object other) {
@@ -77,7 +80,9 @@ public record FileFingerprint(long inode, long size, long timeNanos) {
   }
 
   /**
-   * Returns whether any later change is certain to give a different fingerprint. A file that has just changed can change again with the same timestamp.
+   * Returns whether any later change is certain to give a different fingerprint. A file that has
+   * just changed can change again with the same timestamp.
+   *
    * @param nowMillis the time before the fingerprint was read, in milliseconds since 1970
    */
   public boolean isSettled(long nowMillis) {

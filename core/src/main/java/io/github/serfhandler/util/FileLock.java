@@ -25,6 +25,7 @@ public final class FileLock implements AutoCloseable {
 
   /**
    * Locks a file, waiting up to the timeout. The channel is closed if the lock is not acquired.
+   *
    * @param channel open for writing; closing the lock closes it
    * @return empty after the timeout
    * @throws IOException if the file system does not support locks; the channel is then closed
@@ -73,9 +74,7 @@ public final class FileLock implements AutoCloseable {
     }
   }
 
-  /**
-   * Releases the lock and closes the file. The file is not deleted.
-   */
+  /** Releases the lock and closes the file. The file is not deleted. */
   @Override
   public void close() throws IOException {
     channel.close();

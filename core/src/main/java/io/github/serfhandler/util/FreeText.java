@@ -39,7 +39,8 @@ public final class FreeText {
   }
 
   /**
-   * Truncates a text to at most {@code maxChars} characters, including the three dots that mark the truncation.
+   * Truncates a text to at most {@code maxChars} characters, including the three dots that mark the
+   * truncation.
    */
   public static String truncate(String text, int maxChars) {
     return text.length() <= maxChars ? text : SafeText.shorten(text, maxChars - ELLIPSIS.length());

@@ -4,7 +4,11 @@ import java.util.function.LongSupplier;
 
 /**
  * Triggers a full garbage collection when the heap has grown by an eighth. Not thread-safe.
- * <p>The serial collector of Java 25 does not collect the old generation until the heap reaches its maximum size. Work that keeps replacing many small objects, such as rendering, therefore uses all the memory it is allowed. Each collection stops all threads, so collections are limited to 1 % of the time.
+ *
+ * <p>The serial collector of Java 25 does not collect the old generation until the heap reaches its
+ * maximum size. Work that keeps replacing many small objects, such as rendering, therefore uses all
+ * the memory it is allowed. Each collection stops all threads, so collections are limited to 1 % of
+ * the time.
  */
 public final class HeapTrimmer {
   private static final int PAUSE_FACTOR = 100;
@@ -18,9 +22,7 @@ public final class HeapTrimmer {
 
   private long earliest;
 
-  /**
-   * Creates a trimmer for the heap of this process.
-   */
+  /** Creates a trimmer for the heap of this process. */
   public HeapTrimmer() {
     this(Runtime.getRuntime()::totalMemory, System::gc, System::nanoTime);
   }
@@ -33,9 +35,7 @@ public final class HeapTrimmer {
     this.earliest = nanos.getAsLong();
   }
 
-  /**
-   * Runs a collection if one is due. The call is very cheap otherwise.
-   */
+  /** Runs a collection if one is due. The call is very cheap otherwise. */
   public void trim() {
     long size = heapBytes.getAsLong();
     smallest = Math.min(smallest, size);

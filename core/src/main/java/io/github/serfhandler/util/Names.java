@@ -4,9 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/**
- * Abbreviates long lists for messages. Stateless.
- */
+/** Abbreviates long lists for messages. Stateless. */
 public final class Names {
   private static final int MAX_SHOWN = 3;
 

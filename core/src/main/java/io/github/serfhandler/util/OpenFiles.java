@@ -7,20 +7,21 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Derives connection limits from the file descriptor limit of this process ({@code ulimit -n}). Stateless.
+ * Derives connection limits from the file descriptor limit of this process ({@code ulimit -n}).
+ * Stateless.
  */
 public final class OpenFiles {
   private static final String NAME = "Max open files";
 
-  /**
-   * File descriptors reserved for the JVM, serf-handler's own files, checks and programs.
-   */
+  /** File descriptors reserved for the JVM, serf-handler's own files, checks and programs. */
   private static final int RESERVED = 80;
 
   private OpenFiles() {}
 
   /**
-   * Returns how many connections a server may accept, so that clients can never prevent this process from opening files and starting programs.
+   * Returns how many connections a server may accept, so that clients can never prevent this
+   * process from opening files and starting programs.
+   *
    * @param serverLimit the server's own limit
    * @param divisor the server gets at most the file descriptor limit divided by this number
    */
@@ -46,7 +47,8 @@ public final class OpenFiles {
   }
 
   /**
-   * Returns the soft limit, which is the first number in a line such as {@code Max open files 1024 524288 files}.
+   * Returns the soft limit, which is the first number in a line such as {@code Max open files 1024
+   * 524288 files}.
    */
   private static int soft(String line) {
     String soft = line.substring(NAME.length()).strip().split(" ", 2)[0];

@@ -4,7 +4,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Debounces work that is triggered by changes, and retries it with backoff until it succeeds. Not thread-safe. The caller supplies the time from {@link System#nanoTime}.
+ * Debounces work that is triggered by changes, and retries it with backoff until it succeeds. Not
+ * thread-safe. The caller supplies the time from {@link System#nanoTime}.
+ *
  * <pre>
  *   schedule.changed(now);
  *   if (schedule.poll(now)) {      // also true when a retry is due
@@ -27,17 +29,17 @@ public final class RetrySchedule {
   private long due;
 
   /**
-   * End of the quiet period after the last change or run; null before the first. A change before this time is not the first of its burst.
+   * End of the quiet period after the last change or run; null before the first. A change before
+   * this time is not the first of its burst.
    */
   private @Nullable Long busyUntil;
 
-  /**
-   * No work starts before this time; null if there is no such restriction.
-   */
+  /** No work starts before this time; null if there is no such restriction. */
   private @Nullable Long earliest;
 
   /**
    * Creates an empty schedule.
+   *
    * @param quiet how long there must be no change before the work starts
    * @param max maximum delay after the first change
    * @param maxRetry maximum delay after a failure; the first retry is after one second
@@ -48,7 +50,9 @@ public final class RetrySchedule {
 
   /**
    * Creates an empty schedule with optional leading-edge debouncing.
-   * @param isLeadingEdge whether the first change after a quiet period triggers the work immediately; subsequent changes are still debounced
+   *
+   * @param isLeadingEdge whether the first change after a quiet period triggers the work
+   *     immediately; subsequent changes are still debounced
    */
   public RetrySchedule(Duration quiet, Duration max, Duration maxRetry, boolean isLeadingEdge) {
     this.quietNanos = quiet.toNanos();
@@ -57,9 +61,7 @@ public final class RetrySchedule {
     this.backoff = new Backoff(FIRST_RETRY, maxRetry);
   }
 
-  /**
-   * Reports a change, and resets the retry backoff.
-   */
+  /** Reports a change, and resets the retry backoff. */
   public void changed(long now) {
     if (!changed) {
       changed = true;
@@ -80,9 +82,7 @@ public final class RetrySchedule {
     }
   }
 
-  /**
-   * Returns whether the work is due, and if so, clears the schedule.
-   */
+  /** Returns whether the work is due, and if so, clears the schedule. */
   public boolean poll(long now) {
     if (remaining(now) > 0) {
       return false;
@@ -98,16 +98,12 @@ public final class RetrySchedule {
     schedule(now, backoff.next());
   }
 
-  /**
-   * Resets the retry backoff.
-   */
+  /** Resets the retry backoff. */
   public void succeeded() {
     backoff.reset();
   }
 
-  /**
-   * Prevents work from starting for the given time, regardless of changes.
-   */
+  /** Prevents work from starting for the given time, regardless of changes. */
   public void pause(long now, Duration time) {
     earliest = now + time.toNanos();
   }

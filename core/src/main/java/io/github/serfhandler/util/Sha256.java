@@ -3,9 +3,7 @@ package io.github.serfhandler.util;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/**
- * SHA-256 hashing without checked exceptions. Every Java runtime provides the algorithm.
- */
+/** SHA-256 hashing without checked exceptions. Every Java runtime provides the algorithm. */
 public final class Sha256 {
   private Sha256() {}
 

@@ -9,8 +9,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small pool of daemon threads for many {@link WorkerThread workers}, in which no worker can hold up the others. Thread-safe.
- * <p>A thread costs 100 KiB, and most steps take a millisecond. Therefore {@link #QUICK_STEPS} steps run at a time, the most overdue first. A step that waits for a program, or has run for {@link #SLOW_STEP_NANOS}, stops counting towards that limit: it keeps its thread, and the pool starts another one. With 200 files of which 3 hang, there are 3 additional threads until those steps end.
+ * A small pool of daemon threads for many {@link WorkerThread workers}, in which no worker can hold
+ * up the others. Thread-safe.
+ *
+ * <p>A thread costs 100 KiB, and most steps take a millisecond. Therefore {@link #QUICK_STEPS}
+ * steps run at a time, the most overdue first. A step that waits for a program, or has run for
+ * {@link #SLOW_STEP_NANOS}, stops counting towards that limit: it keeps its thread, and the pool
+ * starts another one. With 200 files of which 3 hang, there are 3 additional threads until those
+ * steps end.
+ *
  * <p>A worker runs one step at a time, and each step sees the effects of the previous one.
  */
 public final class SharedThreads {
@@ -18,7 +25,8 @@ public final class SharedThreads {
   private static final long SLOW_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
-   * One more than the number of concurrent steps, because an idle thread must notice when all others have become slow.
+   * One more than the number of concurrent steps, because an idle thread must notice when all
+   * others have become slow.
    */
   private static final int KEPT_THREADS = QUICK_STEPS + 1;
 
@@ -40,17 +48,13 @@ public final class SharedThreads {
   @GuardedBy("this")
   private boolean closed;
 
-  /**
-   * The scheduled task of one worker. Its fields are guarded by the lock of the pool.
-   */
+  /** The scheduled task of one worker. Its fields are guarded by the lock of the pool. */
   final class Job {
     private final String title;
     private final WorkerThread worker;
     private final WorkerThread.Task task;
 
-    /**
-     * When the next step is due.
-     */
+    /** When the next step is due. */
     private long due = System.nanoTime();
 
     private boolean isRunning;
@@ -64,9 +68,7 @@ public final class SharedThreads {
       this.task = task;
     }
 
-    /**
-     * Schedules a step after the given delay, unless one is due earlier.
-     */
+    /** Schedules a step after the given delay, unless one is due earlier. */
     void schedule(long nanos) {
       synchronized (SharedThreads.this) {
         long time = System.nanoTime() + Math.min(nanos, MAX_WAIT);
@@ -76,9 +78,7 @@ public final class SharedThreads {
       }
     }
 
-    /**
-     * Marks the running step as slow, so that other steps can start immediately.
-     */
+    /** Marks the running step as slow, so that other steps can start immediately. */
     void markSlow() {
       synchronized (SharedThreads.this) {
         quickUntil = System.nanoTime();
@@ -100,18 +100,14 @@ public final class SharedThreads {
     this.onThreadLimit = onThreadLimit;
   }
 
-  /**
-   * Adds a worker that has no thread of its own. Must be called before {@link #start}.
-   */
+  /** Adds a worker that has no thread of its own. Must be called before {@link #start}. */
   public synchronized void add(String title, WorkerThread worker, WorkerThread.Task task) {
     Job job = new Job(name + "-" + title, worker, task);
     worker.share(job);
     jobs.add(job);
   }
 
-  /**
-   * Starts the threads. Each task runs immediately.
-   */
+  /** Starts the threads. Each task runs immediately. */
   public synchronized void start() {
     while (threads.size() < Math.min(jobs.size(), KEPT_THREADS)) {
       addThread();
@@ -153,9 +149,7 @@ public final class SharedThreads {
     notify();
   }
 
-  /**
-   * Waits for a step that may start. Returns null if this thread is no longer needed.
-   */
+  /** Waits for a step that may start. Returns null if this thread is no longer needed. */
   private synchronized @Nullable Job next() throws InterruptedException {
     while (!closed) {
       long now = System.nanoTime();
@@ -193,9 +187,7 @@ public final class SharedThreads {
     return null;
   }
 
-  /**
-   * Wakes or starts another thread to wait for the next step.
-   */
+  /** Wakes or starts another thread to wait for the next step. */
   @GuardedBy("this")
   private void keepOneIdle(int running) {
     notify();
@@ -205,7 +197,7 @@ public final class SharedThreads {
     try {
       addThread();
       lacksThreads = false;
-    // This is also thrown if the process has reached its thread limit.
+      // This is also thrown if the process has reached its thread limit.
     } catch (OutOfMemoryError e) {
       if (!lacksThreads) {
         onThreadLimit.accept(e);
@@ -214,9 +206,7 @@ public final class SharedThreads {
     }
   }
 
-  /**
-   * Closes the workers and waits for their running steps, for at most the timeout in total.
-   */
+  /** Closes the workers and waits for their running steps, for at most the timeout in total. */
   public void close(Duration timeout) {
     long end = System.nanoTime() + timeout.toNanos();
     List<Thread> all;

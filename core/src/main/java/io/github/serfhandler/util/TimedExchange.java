@@ -14,13 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Performs one request/response exchange with a deadline, on a dedicated connection that the server closes after the response. Stateless.
+ * Performs one request/response exchange with a deadline, on a dedicated connection that the server
+ * closes after the response. Stateless.
  */
 public final class TimedExchange {
   private TimedExchange() {}
 
   /**
    * Connects, sends a request and returns the response.
+   *
    * @param maxBytes maximum number of response bytes to read
    * @param timeout for the whole exchange; a server that keeps sending cannot extend it
    * @throws SocketTimeoutException if the timeout expires

@@ -9,7 +9,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A growable buffer of UTF-8 text. It is reusable, so that rendering large files creates no garbage. Not thread-safe.
+ * A growable buffer of UTF-8 text. It is reusable, so that rendering large files creates no
+ * garbage. Not thread-safe.
  */
 public class Utf8Buffer {
   private byte[] bytes = new byte[512];
@@ -113,15 +114,14 @@ public class Utf8Buffer {
         : ascii('[').address(address).ascii("]:").number(port);
   }
 
-  /**
-   * Appends text as a JSON string, escaping every character that {@link SafeText} rejects.
-   */
+  /** Appends text as a JSON string, escaping every character that {@link SafeText} rejects. */
   public Utf8Buffer quoted(String text) {
     return quoted(text, false);
   }
 
   /**
-   * Appends text as a double-quoted YAML string, whose escapes for characters above U+FFFF differ from those of JSON.
+   * Appends text as a double-quoted YAML string, whose escapes for characters above U+FFFF differ
+   * from those of JSON.
    */
   public Utf8Buffer quotedForYaml(String text) {
     return quoted(text, true);

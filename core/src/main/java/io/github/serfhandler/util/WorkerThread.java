@@ -11,30 +11,28 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A daemon thread that runs a task repeatedly, whenever it is due or the thread is signalled. Thread-safe.
- * <p>{@link #close} interrupts only code that runs in {@link #interruptibly}, because an interrupt during a write would leave a partial file.
+ * A daemon thread that runs a task repeatedly, whenever it is due or the thread is signalled.
+ * Thread-safe.
+ *
+ * <p>{@link #close} interrupts only code that runs in {@link #interruptibly}, because an interrupt
+ * during a write would leave a partial file.
  */
 public final class WorkerThread implements AutoCloseable {
-  /**
-   * The delay that a task returns to sleep until it is signalled.
-   */
+  /** The delay that a task returns to sleep until it is signalled. */
   public static final long NEVER = Long.MAX_VALUE;
 
-  /**
-   * Recurring work that is done in short steps.
-   */
+  /** Recurring work that is done in short steps. */
   @FunctionalInterface
   public interface Task {
     /**
      * Performs the work that is due.
+     *
      * @return nanoseconds until the next call; {@link #NEVER} to wait for a signal
      */
     long run() throws InterruptedException;
   }
 
-  /**
-   * A call that may block for a long time.
-   */
+  /** A call that may block for a long time. */
   @FunctionalInterface
   public interface Call<T, E extends Exception> {
     T run() throws E, InterruptedException;
@@ -58,13 +56,13 @@ public final class WorkerThread implements AutoCloseable {
 
   private volatile SharedThreads.@Nullable Job shared;
 
-  /**
-   * Creates a worker whose thread is not started yet.
-   */
+  /** Creates a worker whose thread is not started yet. */
   public WorkerThread() {}
 
   /**
-   * Returns an executor with one daemon thread, which exits after 30 s without a task. Tasks submitted after shutdown are discarded.
+   * Returns an executor with one daemon thread, which exits after 30 s without a task. Tasks
+   * submitted after shutdown are discarded.
+   *
    * @param maxTasks the capacity of the queue; further tasks are rejected
    */
   public static ThreadPoolExecutor executor(String name, int maxTasks) {
@@ -90,7 +88,9 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   /**
-   * Starts the thread, which runs the task immediately. Has no effect if the thread was already started.
+   * Starts the thread, which runs the task immediately. Has no effect if the thread was already
+   * started.
+   *
    * @param log receives unexpected exceptions, after which the task runs again
    */
   public synchronized void start(String name, Task task, System.Logger log) {
@@ -111,24 +111,22 @@ public final class WorkerThread implements AutoCloseable {
     return started;
   }
 
-  /**
-   * Makes this worker run on shared threads instead of its own thread.
-   */
+  /** Makes this worker run on shared threads instead of its own thread. */
   void share(SharedThreads.Job job) {
     shared = job;
   }
 
   /**
-   * Returns whether an error means that Java could not start a thread. Java reports that as an out-of-memory error, but the cause may be the process limit of the user or service, and a larger heap does not help.
+   * Returns whether an error means that Java could not start a thread. Java reports that as an
+   * out-of-memory error, but the cause may be the process limit of the user or service, and a
+   * larger heap does not help.
    */
   public static boolean isLackOfThreads(@Nullable Throwable error) {
     return error instanceof OutOfMemoryError
         && String.valueOf(error.getMessage()).contains("native thread");
   }
 
-  /**
-   * Describes an unexpected error for the log, with the remedy if the heap is exhausted.
-   */
+  /** Describes an unexpected error for the log, with the remedy if the heap is exhausted. */
   public static String describe(Throwable error) {
     return error instanceof OutOfMemoryError && !isLackOfThreads(error)
         ? "Java has too little memory; set for example SERF_HANDLER_HEAP="
@@ -137,9 +135,7 @@ public final class WorkerThread implements AutoCloseable {
         : error.toString();
   }
 
-  /**
-   * Makes the task run as soon as possible.
-   */
+  /** Makes the task run as soon as possible. */
   public void signal() {
     SharedThreads.Job job = shared;
     if (job != null) {
@@ -165,7 +161,7 @@ public final class WorkerThread implements AutoCloseable {
   static long run(Task task, System.Logger log) throws InterruptedException {
     try {
       return task.run();
-    // For example, the JVM is out of memory or cannot create a thread.
+      // For example, the JVM is out of memory or cannot create a thread.
     } catch (RuntimeException | Error e) {
       String what = "internal error in " + Thread.currentThread().getName() + "; retrying";
       log.log(Level.ERROR, e instanceof OutOfMemoryError ? what + ": " + describe(e) : what, e);
@@ -173,9 +169,7 @@ public final class WorkerThread implements AutoCloseable {
     }
   }
 
-  /**
-   * Waits for a signal or the timeout. Returns false once this worker is closed.
-   */
+  /** Waits for a signal or the timeout. Returns false once this worker is closed. */
   private synchronized boolean await(long nanos) throws InterruptedException {
     long begin = System.nanoTime();
     long max = Math.min(nanos, MAX_WAIT_NANOS);
@@ -191,6 +185,7 @@ public final class WorkerThread implements AutoCloseable {
 
   /**
    * Runs a part of the task that {@link #close} may interrupt. Calls may be nested.
+   *
    * @throws InterruptedException if the call was interrupted, or this worker was already closed
    */
   public <T, E extends Exception> T interruptibly(Call<T, E> call) throws E, InterruptedException {
@@ -216,7 +211,8 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   /**
-   * Waits {@link #interruptibly} for an external program. Other workers that {@link SharedThreads share} the thread continue immediately on another thread.
+   * Waits {@link #interruptibly} for an external program. Other workers that {@link SharedThreads
+   * share} the thread continue immediately on another thread.
    */
   public <T, E extends Exception> T awaitProgram(Call<T, E> call) throws E, InterruptedException {
     SharedThreads.Job job = shared;
@@ -227,7 +223,8 @@ public final class WorkerThread implements AutoCloseable {
   }
 
   /**
-   * Stops running the task and interrupts any interruptible call. Does not wait for the thread to exit.
+   * Stops running the task and interrupts any interruptible call. Does not wait for the thread to
+   * exit.
    */
   @Override
   public synchronized void close() {
@@ -238,9 +235,7 @@ public final class WorkerThread implements AutoCloseable {
     }
   }
 
-  /**
-   * Closes workers and waits for their threads to exit, for at most the timeout in total.
-   */
+  /** Closes workers and waits for their threads to exit, for at most the timeout in total. */
   public static void closeAll(List<WorkerThread> workers, Duration timeout) {
     long end = System.nanoTime() + timeout.toNanos();
     workers.forEach(WorkerThread::close);
@@ -258,9 +253,7 @@ public final class WorkerThread implements AutoCloseable {
     return thread != null && thread.isAlive();
   }
 
-  /**
-   * Waits up to the timeout for the thread to exit.
-   */
+  /** Waits up to the timeout for the thread to exit. */
   public void join(Duration timeout) throws InterruptedException {
     Thread started;
     synchronized (this) {

@@ -13,9 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Tests the mass-loss guard with a leader on db1 and a standby on db2.
- */
+/** Tests the mass-loss guard with a leader on db1 and a standby on db2. */
 class ActiveStandbyGuardTest {
   private static final String[] ACTIVE = {"svc=shop/db:1"};
   private static final String[] STANDBY = {"svc=shop/db:1", "down=shop/db", "starting=shop/db"};

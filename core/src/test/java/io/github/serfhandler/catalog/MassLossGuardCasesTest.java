@@ -13,8 +13,12 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests which instances of the service web a node shows in situations that occur in normal operation.
- * <p>Each line has the time in seconds, the members, and the nodes whose instance is shown. Members are written as follows:
+ * Tests which instances of the service web a node shows in situations that occur in normal
+ * operation.
+ *
+ * <p>Each line has the time in seconds, the members, and the nodes whose instance is shown. Members
+ * are written as follows:
+ *
  * <pre>
  * a    alive with web                  a!   failed
  * a~   alive, has lost its tags        a-   left gracefully
@@ -24,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * o8   eight other nodes               f2   two others that have failed
  * l3   three others that have left
  * </pre>
+ *
  * <p>The observing node is one of the others. It does not know the nodes that a line omits.
  */
 class MassLossGuardCasesTest {

@@ -103,7 +103,8 @@ class MassLossGuardPropertyTest {
   }
 
   /**
-   * A dead host, a restart or a removed tag alone must not make the guard show instances that are not alive.
+   * A dead host, a restart or a removed tag alone must not make the guard show instances that are
+   * not alive.
    */
   @Property(edgeCases = EdgeCasesMode.NONE)
   void showsWhatIsAliveWhileMostNodesAndAnInstanceOfEachServiceAre(
@@ -137,9 +138,7 @@ class MassLossGuardPropertyTest {
     }
   }
 
-  /**
-   * After any history, all other nodes fail or are forgotten, in any order.
-   */
+  /** After any history, all other nodes fail or are forgotten, in any order. */
   @Property(edgeCases = EdgeCasesMode.NONE)
   void showsAllInstancesWhileThisNodeIsCutOff(
       @ForAll("histories") List<Step> history,

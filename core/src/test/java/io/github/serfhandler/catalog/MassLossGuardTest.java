@@ -34,9 +34,7 @@ class MassLossGuardTest {
     }
   }
 
-  /**
-   * Gives each of these nodes a single service, which is marked as down.
-   */
+  /** Gives each of these nodes a single service, which is marked as down. */
   private void setDown(MemberStatus status, String... names) {
     for (String name : names) {
       members.put(name, Fixtures.member(name, addr(name), status, "svc=p/web:80", "down=p/web:80"));
@@ -569,9 +567,7 @@ class MassLossGuardTest {
     assertThat(web()).isEmpty();
   }
 
-  /**
-   * The state that an older release saved has no node count.
-   */
+  /** The state that an older release saved has no node count. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void continuesWithTheStateOfAnOlderVersion(boolean isRestarted) {
@@ -625,9 +621,7 @@ class MassLossGuardTest {
     assertThat(web()).containsExactly("a");
   }
 
-  /**
-   * The guard's state must not grow when machines are replaced repeatedly.
-   */
+  /** The guard's state must not grow when machines are replaced repeatedly. */
   @Test
   void remembersOnlyWhatIsThere() {
     for (int i = 0; i < 20; i++) {

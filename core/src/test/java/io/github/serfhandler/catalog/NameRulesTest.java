@@ -94,9 +94,7 @@ class NameRulesTest {
     }
   }
 
-  /**
-   * All nodes and all releases must derive the same name.
-   */
+  /** All nodes and all releases must derive the same name. */
   @Test
   void theLegalNameStays() {
     assertThat(NameRules.legalFor("Web_1")).isEqualTo("Web_1");

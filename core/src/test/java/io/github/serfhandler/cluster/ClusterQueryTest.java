@@ -35,9 +35,7 @@ class ClusterQueryTest {
     agent.close();
   }
 
-  /**
-   * Responds to the next query with these responses, and then ends it.
-   */
+  /** Responds to the next query with these responses, and then ends it. */
   private void answer(Map<String, String> answers) {
     agent.once(
         "query",
@@ -76,7 +74,8 @@ class ClusterQueryTest {
   }
 
   /**
-   * Serf's default timeout depends on its settings and the number of members, so the choice must be left to Serf.
+   * Serf's default timeout depends on its settings and the number of members, so the choice must be
+   * left to Serf.
    */
   @Test
   void lastsAsLongAsSerfWaitsUnlessSomebodySaysOtherwise() {

@@ -27,9 +27,7 @@ class KnownNodesTest {
     look(false, others);
   }
 
-  /**
-   * Updates the known nodes as if the Serf agent had restarted.
-   */
+  /** Updates the known nodes as if the Serf agent had restarted. */
   private void lookAgain(Member... others) {
     look(true, others);
   }

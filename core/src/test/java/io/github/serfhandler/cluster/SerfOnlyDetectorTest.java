@@ -40,9 +40,7 @@ class SerfOnlyDetectorTest implements SerfOnlyDetector.Memory {
           () -> clock.millis() * 1_000_000,
           new RecordingLog());
 
-  /**
-   * The name of the query that each node responds to.
-   */
+  /** The name of the query that each node responds to. */
   private final Map<String, String> answering = new ConcurrentHashMap<>();
 
   private final List<Member> members =
@@ -99,9 +97,7 @@ class SerfOnlyDetectorTest implements SerfOnlyDetector.Memory {
     return watch.plan();
   }
 
-  /**
-   * Advances the clock to the next query and sends it. Returns the elapsed seconds.
-   */
+  /** Advances the clock to the next query and sends it. Returns the elapsed seconds. */
   private long next() throws InterruptedException {
     long nanos = watch.step();
     if (nanos > 0) {

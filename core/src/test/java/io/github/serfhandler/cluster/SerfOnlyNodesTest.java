@@ -32,7 +32,8 @@ class SerfOnlyNodesTest {
       SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
 
   /**
-   * Only web1 has the {@code record} tag. The node named old lacks it, but its serf-handler has responded to web1.
+   * Only web1 has the {@code record} tag. The node named old lacks it, but its serf-handler has
+   * responded to web1.
    */
   private final Catalog members = cluster(PLAIN);
 
@@ -57,7 +58,8 @@ class SerfOnlyNodesTest {
   }
 
   /**
-   * Returns the Serf-only nodes that a command finds on a node without a running daemon, given this response from web1.
+   * Returns the Serf-only nodes that a command finds on a node without a running daemon, given this
+   * response from web1.
    */
   private Set<String> findWith(byte[] answer) {
     agent.on(

@@ -127,7 +127,8 @@ class ConfigIndexTest {
   }
 
   /**
-   * Anti-entropy and the API share an index in this way: one of them reads the files, and both receive every change once.
+   * Anti-entropy and the API share an index in this way: one of them reads the files, and both
+   * receive every change once.
    */
   @Test
   void tellsAllPartsThatShareItOfEachChange() throws Exception {
@@ -161,7 +162,8 @@ class ConfigIndexTest {
   }
 
   /**
-   * Another user of the index has seen both the edit and its reversal, and the edit may have had effects.
+   * Another user of the index has seen both the edit and its reversal, and the edit may have had
+   * effects.
    */
   @Test
   void tellsOfAnEditThatWasUndoneBeforeAPartHasSeenIt() throws Exception {
@@ -198,9 +200,7 @@ class ConfigIndexTest {
         .isEqualTo(Optional.empty());
   }
 
-  /**
-   * Earlier releases kept more keys with the same amount of memory.
-   */
+  /** Earlier releases kept more keys with the same amount of memory. */
   @Test
   void opensMoreKeysThanItHasMemoryForAndSaysSo() throws Exception {
     for (int i = 0; i < 6; i++) {

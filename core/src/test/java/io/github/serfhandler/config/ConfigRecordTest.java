@@ -30,7 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the history files of keys: past versions, deletions, edited configuration files and corrupt history files.
+ * Tests the history files of keys: past versions, deletions, edited configuration files and corrupt
+ * history files.
  */
 class ConfigRecordTest {
   @TempDir Path folder;
@@ -120,9 +121,7 @@ class ConfigRecordTest {
     assertThat(mode(file())).isEqualTo("rw-r--r--");
   }
 
-  /**
-   * With a different mode or owner, the application could not read the recreated file.
-   */
+  /** With a different mode or owner, the application could not read the recreated file. */
   @Test
   void aFileThatReturnsHasTheModeAndOwnerAsBefore() throws Exception {
     ConfigStore store = store(folder, notices::add);
@@ -155,7 +154,8 @@ class ConfigRecordTest {
   }
 
   /**
-   * Files of the first format are world-readable, and programs that run as other users must also be able to read new files.
+   * Files of the first format are world-readable, and programs that run as other users must also be
+   * able to read new files.
    */
   @Test
   void givesANewFileTheModeOfMostOthers() throws Exception {
@@ -182,7 +182,8 @@ class ConfigRecordTest {
   }
 
   /**
-   * A job that publishes the same content every night must not evict the other versions from the history.
+   * A job that publishes the same content every night must not evict the other versions from the
+   * history.
    */
   @Test
   void keepsOneVersionOfEqualContents() throws Exception {

@@ -171,7 +171,8 @@ class ConfigRendererTest {
   }
 
   /**
-   * The rendered copy must be removed together with conf/shop/db.json when the key is deleted or the node leaves the product.
+   * The rendered copy must be removed together with conf/shop/db.json when the key is deleted or
+   * the node leaves the product.
    */
   @Test
   void removesItsFileWithTheKey() throws Exception {

@@ -48,7 +48,8 @@ class ConfigStoreCrashIT {
   }
 
   /**
-   * Returns an already started process that is waiting to begin. Each process updates its own key in addition to the shared keys.
+   * Returns an already started process that is waiting to begin. Each process updates its own key
+   * in addition to the shared keys.
    */
   private Process next() throws IOException {
     while (waiting.size() < WARM && begun < KILLS) {
@@ -110,7 +111,8 @@ class ConfigStoreCrashIT {
   }
 
   /**
-   * Opens the store as a restart would, and checks that each file matches its history file and that no version seen earlier is lost.
+   * Opens the store as a restart would, and checks that each file matches its history file and that
+   * no version seen earlier is lost.
    */
   private void recover(String own, List<String> notices) throws Exception {
     ConfigStore store = Updates.store(folder, notices::add);

@@ -19,9 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests several processes that share one directory, as the daemon and one-shot commands do.
- */
+/** Tests several processes that share one directory, as the daemon and one-shot commands do. */
 class ConfigStoreIT {
   private static final int NEWEST = 400;
 

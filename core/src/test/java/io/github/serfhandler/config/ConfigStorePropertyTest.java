@@ -100,7 +100,8 @@ class ConfigStorePropertyTest {
   }
 
   /**
-   * Simulates a manual change to the file of a key, provided that the key already has a history file.
+   * Simulates a manual change to the file of a key, provided that the key already has a history
+   * file.
    */
   private static void tamper(Path node, String key, Random random) throws IOException {
     Path record = node.resolve(".serf-handler/config/product1").resolve(key + ".record");

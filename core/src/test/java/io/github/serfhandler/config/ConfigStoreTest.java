@@ -107,9 +107,7 @@ class ConfigStoreTest {
         .isEqualTo(first.content().orElseThrow().compact());
   }
 
-  /**
-   * Nodes that run earlier releases forward an update with its JSON fields sorted.
-   */
+  /** Nodes that run earlier releases forward an update with its JSON fields sorted. */
   @Test
   void allNodesKeepTheSameOrderOfAVersion() throws Exception {
     List<Update> orders =
@@ -129,7 +127,8 @@ class ConfigStoreTest {
   }
 
   /**
-   * The signature does not cover the order of the JSON fields, so any cluster member could change the order.
+   * The signature does not cover the order of the JSON fields, so any cluster member could change
+   * the order.
    */
   @Test
   void signedMembersAreSorted() throws Exception {
@@ -146,7 +145,8 @@ class ConfigStoreTest {
     store.apply(routes(1, "c", "a", "b"), "test");
     Files.write(file(), routes(1, "b", "a", "c").fileBytes());
     assertThat(store.state(Updates.SECURITY).drift()).contains(ConfigStore.Drift.EDITED);
-    // If an earlier release published the version, a hand-written file may have a different field order.
+    // If an earlier release published the version, a hand-written file may have a different field
+    // order.
     store.apply(routes(2, "a", "b", "c"), "test");
     Files.write(file(), routes(2, "b", "a", "c").fileBytes());
     assertThat(store.state(Updates.SECURITY).drift()).isEmpty();
@@ -417,9 +417,7 @@ class ConfigStoreTest {
     return Update.ofFile(Updates.SECURITY, Files.readAllBytes(file()));
   }
 
-  /**
-   * Without trusted keys, any cluster member can use up the highest version numbers of a key.
-   */
+  /** Without trusted keys, any cluster member can use up the highest version numbers of a key. */
   @Test
   void forgetsOnlyUnsignedVersionsThatLeaveNoRoom() throws Exception {
     ConfigStore store = store(folder);

@@ -17,9 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests how the store handles configuration that other releases of serf-handler have written.
- */
+/** Tests how the store handles configuration that other releases of serf-handler have written. */
 class OtherVersionsTest {
   private static final Key KEY = new Key("shop", "db");
 
@@ -37,9 +35,7 @@ class OtherVersionsTest {
       """
           .formatted(version(2, "b").version().sha256(), version(1, "a").version().sha256());
 
-  /**
-   * A history file with a signed deletion at version 2.
-   */
+  /** A history file with a signed deletion at version 2. */
   private static final String DELETED =
       """
       {"format":1,"versions":[{"bytes":0,"deleted":true,"origin":"event, signed by ops",\
@@ -119,7 +115,8 @@ class OtherVersionsTest {
 
   @Test
   void keepsARecordAsideIfTheKeyHasChangedSince() throws Exception {
-    // Three cases: the key's file was removed, the file has a newer version, or the key was published again.
+    // Three cases: the key's file was removed, the file has a newer version, or the key was
+    // published again.
     Files.writeString(broken, RECORD);
     assertThat(store().states("shop")).isEmpty();
     assertThat(file).doesNotExist();
@@ -166,9 +163,7 @@ class OtherVersionsTest {
     assertThat(notices).singleElement().asString().contains("until you update this one");
   }
 
-  /**
-   * A signature in the first format could come from another cluster that trusts the same key.
-   */
+  /** A signature in the first format could come from another cluster that trusts the same key. */
   @Test
   void keepsWhatIsSignedWithoutAFleetButTakesNothingNewOnceTheFleetHasAName() throws Exception {
     SigningKey.Pair pair = SigningKey.generate("ops");
@@ -187,7 +182,8 @@ class OtherVersionsTest {
     }
     assertThat(store().products()).containsExactly("shop");
     assertThat(store().states("shop")).containsOnlyKeys("db");
-    // The key is not reported as accepted, so that a source that this node watches publishes it again.
+    // The key is not reported as accepted, so that a source that this node watches publishes it
+    // again.
     assertThat(named.isAccepted(KEY)).isFalse();
     assertThat(unnamed.isAccepted(KEY)).isTrue();
   }

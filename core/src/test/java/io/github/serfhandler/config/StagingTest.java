@@ -27,9 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests staged versions, which a node uses before they are published.
- */
+/** Tests staged versions, which a node uses before they are published. */
 class StagingTest {
   @TempDir Path folder;
 
@@ -75,7 +73,8 @@ class StagingTest {
   }
 
   /**
-   * Rendered files must use the field order of the staged version. Otherwise they would change again when the version is published.
+   * Rendered files must use the field order of the staged version. Otherwise they would change
+   * again when the version is published.
    */
   @Test
   void renderedFilesHaveItsOrder() throws Exception {
@@ -129,7 +128,8 @@ class StagingTest {
   }
 
   /**
-   * A user who runs "config rollback" just after a staged version was rolled back does not mean the version before the published one.
+   * A user who runs "config rollback" just after a staged version was rolled back does not mean the
+   * version before the published one.
    */
   @Test
   void theNodeSaysForSomeMinutesThatItWasGivenBack() throws Exception {
@@ -231,9 +231,7 @@ class StagingTest {
     assertThat(changes).containsExactly(1L, 2L, 1L, 3L);
   }
 
-  /**
-   * Fails to write the files of keys while {@code isFull} is set.
-   */
+  /** Fails to write the files of keys while {@code isFull} is set. */
   private static final class FullDisk extends ConfigFiles {
     private boolean isFull;
 
@@ -285,9 +283,7 @@ class StagingTest {
     private static final long serialVersionUID = 1;
   }
 
-  /**
-   * Simulates a crash after a given number of writes.
-   */
+  /** Simulates a crash after a given number of writes. */
   private static final class Limited extends ConfigFiles {
     private int left;
 
@@ -320,7 +316,8 @@ class StagingTest {
   }
 
   /**
-   * Simulates a crash before each write of {@code work}, and returns the version that the next process finds in each case.
+   * Simulates a crash before each write of {@code work}, and returns the version that the next
+   * process finds in each case.
    */
   private List<Optional<Version>> crash(boolean isLent, Work work)
       throws IOException, InterruptedException {

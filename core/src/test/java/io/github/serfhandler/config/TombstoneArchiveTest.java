@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the archiving of tombstones on a node that holds at most 20 keys, while one key is created and deleted every minute.
+ * Tests the archiving of tombstones on a node that holds at most 20 keys, while one key is created
+ * and deleted every minute.
  */
 class TombstoneArchiveTest {
   private static final String SIGNATURE = "s".repeat(SignatureFormat.LENGTH);
@@ -42,9 +43,7 @@ class TombstoneArchiveTest {
     return new Key("branches", "b" + number);
   }
 
-  /**
-   * Creates and deletes {@code count} keys.
-   */
+  /** Creates and deletes {@code count} keys. */
   private void use(int count) throws Exception {
     for (int i = 0; i < count; i++) {
       minute++;
@@ -76,7 +75,8 @@ class TombstoneArchiveTest {
     assertThat(result.result()).isEqualTo(Result.OLDER_OR_EQUAL);
     assertThat(result.stored()).isEqualTo(Version.ofDeletion(2));
     assertThat(folder.resolve("branches/b3.json")).doesNotExist();
-    // The tombstone has a history file again, so that anti-entropy repairs the node that sent the old update.
+    // The tombstone has a history file again, so that anti-entropy repairs the node that sent the
+    // old update.
     Entry deletion = store().state(key(3)).newest().orElseThrow();
     assertThat(deletion.version()).isEqualTo(Version.ofDeletion(2));
     assertThat(deletion.signature()).contains(SIGNATURE);

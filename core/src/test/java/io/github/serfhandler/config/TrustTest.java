@@ -16,9 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests which signatures a node accepts on updates.
- */
+/** Tests which signatures a node accepts on updates. */
 class TrustTest {
   private static final SigningKey.Pair ALICE = SigningKey.generate("alice");
   private static final SigningKey.Pair BOB = SigningKey.generate("bob");
@@ -51,9 +49,7 @@ class TrustTest {
         .contains("alice");
   }
 
-  /**
-   * Nodes trust both keys while the publisher rotates its signing key.
-   */
+  /** Nodes trust both keys while the publisher rotates its signing key. */
   @Test
   void replacesAKeyWithoutRejectingUpdates() {
     Trust before = Trust.of(List.of(ALICE.publicKey()));
@@ -121,7 +117,8 @@ class TrustTest {
   }
 
   /**
-   * The signatures were made by commit 67d2ff01 with the private key that matches the public key in this test.
+   * The signatures were made by commit 67d2ff01 with the private key that matches the public key in
+   * this test.
    */
   @Test
   void acceptsSignaturesOfTheFirstFormatUnlessTheFleetHasAName(@TempDir Path folder) {
@@ -159,7 +156,8 @@ class TrustTest {
     Update update = SigningKey.parse(ALICE.text()).withoutFleet().sign(update(1, "x"));
     assertThat(update.signature().orElseThrow()).hasSize(86);
     assertThat(check(TRUST, update)).contains("alice");
-    // A cluster ID can neither be added to a signature of the first format nor removed from a signature that has one.
+    // A cluster ID can neither be added to a signature of the first format nor removed from a
+    // signature that has one.
     String fleet = FleetIdentity.of("production").known().orElseThrow();
     Update named = update.withSignature(fleet + update.signature().orElseThrow());
     assertThatThrownBy(() -> check(TRUST, named)).hasMessageContaining("not signed by a key");

@@ -10,13 +10,9 @@ import java.time.ZoneOffset;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
 
-/**
- * Shared fixtures for configuration tests.
- */
+/** Shared fixtures for configuration tests. */
 final class Updates {
-  /**
-   * The timestamp that {@link #CLOCK} puts into history files.
-   */
+  /** The timestamp that {@link #CLOCK} puts into history files. */
   static final String TIME = "2026-11-25T08:30:00Z";
 
   static final Clock CLOCK = Clock.fixed(Instant.parse(TIME), ZoneOffset.UTC);
@@ -39,9 +35,7 @@ final class Updates {
     return Update.ofDeletion(SECURITY, version);
   }
 
-  /**
-   * Creates a store that fails the test if it reports a notice.
-   */
+  /** Creates a store that fails the test if it reports a notice. */
   static ConfigStore store(Path confDir) {
     return store(confDir, Updates::none);
   }
@@ -59,7 +53,8 @@ final class Updates {
   }
 
   /**
-   * Creates a store with a long lock timeout, for processes that compete for the lock and may rarely find it free.
+   * Creates a store with a long lock timeout, for processes that compete for the lock and may
+   * rarely find it free.
    */
   static ConfigStore patient(Path confDir) {
     return store(configFiles(confDir), Duration.ofMinutes(5), 1000);

@@ -82,9 +82,7 @@ class ChangeLoggerTest {
     logger.passed(discovery.pass("node1", List.of(members)));
   }
 
-  /**
-   * Returns a JSON field of the status file.
-   */
+  /** Returns a JSON field of the status file. */
   private String status(String key) {
     try {
       byte[] json = Files.readAllBytes(folder.resolve(".serf-handler/status.json"));

@@ -125,9 +125,7 @@ class DiscoveryTest {
     assertThat(warnings).isEmpty();
   }
 
-  /**
-   * API and DNS clients must not wait for disk writes.
-   */
+  /** API and DNS clients must not wait for disk writes. */
   @Test
   void showsTheSnapshotBeforeTheFilesAreWritten() {
     List<Boolean> written = new ArrayList<>();
@@ -250,7 +248,8 @@ class DiscoveryTest {
   }
 
   /**
-   * Instances that are restored from the guard's state file, or after a node lost its tags, carry no metadata of their own.
+   * Instances that are restored from the guard's state file, or after a node lost its tags, carry
+   * no metadata of their own.
    */
   @Test
   void showsWhatWasRegisteredOfInstancesThatNoTagsDescribe() {
@@ -316,7 +315,8 @@ class DiscoveryTest {
   }
 
   /**
-   * A short-lived process cannot retain the instance for a few seconds, because nothing would remove it afterwards.
+   * A short-lived process cannot retain the instance for a few seconds, because nothing would
+   * remove it afterwards.
    */
   @Test
   void removesTheLastInstanceAtOnceInAProcessThatEnds() throws IOException {

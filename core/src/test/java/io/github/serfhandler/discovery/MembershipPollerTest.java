@@ -46,9 +46,7 @@ class MembershipPollerTest {
   private final RecordedEvents events = new RecordedEvents();
   private MembershipPoller follower;
 
-  /**
-   * Records the listener calls of a {@code MembershipPoller} in order.
-   */
+  /** Records the listener calls of a {@code MembershipPoller} in order. */
   private static final class RecordedEvents implements SnapshotListener {
     final List<String> lines = new ArrayList<>();
     final List<PassResult> passes = new ArrayList<>();
@@ -115,9 +113,7 @@ class MembershipPollerTest {
     return Fixtures.member(name, status, "svc=p/web:" + port);
   }
 
-  /**
-   * Steps the poller until it next reads the member list, and returns the elapsed time.
-   */
+  /** Steps the poller until it next reads the member list, and returns the elapsed time. */
   private Duration untilNextReading() {
     Instant from = clock.instant();
     int before = agent.readings;
@@ -149,9 +145,7 @@ class MembershipPollerTest {
     assertThat(events.passes).hasSize(1);
   }
 
-  /**
-   * A refresh is needed for new weights, for example, because they are not stored in tags.
-   */
+  /** A refresh is needed for new weights, for example, because they are not stored in tags. */
   @Test
   void updatesTheFilesWithoutAChangeOfTheMembersWhenToldSo() {
     follower.step();
@@ -280,7 +274,8 @@ class MembershipPollerTest {
   }
 
   /**
-   * Sets the cost of a read, and lets the poller read an unchanged member list often enough to estimate that cost.
+   * Sets the cost of a read, and lets the poller read an unchanged member list often enough to
+   * estimate that cost.
    */
   private void paysEachTime(Duration cost) {
     agent.cost(cost);

@@ -49,9 +49,7 @@ class NameConflictTest {
     }
   }
 
-  /**
-   * The conflict also appears in the log of the other machine, but operators do not look there.
-   */
+  /** The conflict also appears in the log of the other machine, but operators do not look there. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void namesMachinesThatOthersHaveClonedUntilTheyAreRenamedOrOff(boolean isRenamed) {

@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 
 class NodeDistancesTest {
   /**
-   * A fake source of network coordinates that places nodes on a line. Positions are in milliseconds.
+   * A fake source of network coordinates that places nodes on a line. Positions are in
+   * milliseconds.
    */
   private static final class Line {
     final Map<String, Double> millis = new HashMap<>();

@@ -13,7 +13,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scripted Serf agent that counts how often its member list is read. Confined to the test's thread.
+ * A scripted Serf agent that counts how often its member list is read. Confined to the test's
+ * thread.
  */
 final class ScriptedAgent {
   private final ManualClock clock;
@@ -27,24 +28,18 @@ final class ScriptedAgent {
   private boolean closed;
   int readings;
 
-  /**
-   * Creates an agent that advances {@code clock} by the cost of each read of the member list.
-   */
+  /** Creates an agent that advances {@code clock} by the cost of each read of the member list. */
   ScriptedAgent(ManualClock clock) {
     this.clock = clock;
   }
 
-  /**
-   * Changes the member list and the stats.
-   */
+  /** Changes the member list and the stats. */
   void changed(Member... next) {
     members = List.of(next);
     beat();
   }
 
-  /**
-   * Changes the member list but not the stats, as happens when a tag changes on another node.
-   */
+  /** Changes the member list but not the stats, as happens when a tag changes on another node. */
   void changedQuietly(Member... next) {
     members = List.of(next);
   }
@@ -60,24 +55,18 @@ final class ScriptedAgent {
     cost = next;
   }
 
-  /**
-   * Makes all requests fail with the given reason.
-   */
+  /** Makes all requests fail with the given reason. */
   void away(String reason) {
     fault = reason;
   }
 
-  /**
-   * Makes requests for the member list fail while requests for the stats succeed.
-   */
+  /** Makes requests for the member list fail while requests for the stats succeed. */
   void answersHalf(String reason) {
     fault = reason;
     membersFail = true;
   }
 
-  /**
-   * Simulates that serf-handler has closed the client.
-   */
+  /** Simulates that serf-handler has closed the client. */
   void closed() {
     closed = true;
   }

@@ -49,9 +49,7 @@ class OutputTailTest {
         .containsExactly("a link");
   }
 
-  /**
-   * A carriage return overwrites the line, as it does for a progress bar on a terminal.
-   */
+  /** A carriage return overwrites the line, as it does for a progress bar on a terminal. */
   @Test
   void showsNoProgress() {
     String curl =

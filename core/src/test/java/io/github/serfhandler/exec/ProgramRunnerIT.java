@@ -23,9 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ProgramRunnerIT {
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  /**
-   * A timeout that is long enough for a script to start on a slow machine.
-   */
+  /** A timeout that is long enough for a script to start on a slow machine. */
   private static final Duration TO_BEGIN = Duration.ofSeconds(5);
 
   @TempDir Path folder;
@@ -67,9 +65,7 @@ class ProgramRunnerIT {
     }
   }
 
-  /**
-   * No temporary file can be created in a container with a read-only file system, for example.
-   */
+  /** No temporary file can be created in a container with a read-only file system, for example. */
   @Test
   void runsAProgramWithoutAPlaceForItsOutput() throws Exception {
     String before = System.getProperty("java.io.tmpdir");
@@ -77,7 +73,8 @@ class ProgramRunnerIT {
     try {
       List<String> command = List.of("/bin/sh", "-c", "echo out && touch ran");
       Program program = new Program(command, LONG, Map.of(), Optional.of(folder));
-      assertThat(runner.runWithoutKilling(program, ProgramRunner.NO_INPUT, true).succeeded()).isTrue();
+      assertThat(runner.runWithoutKilling(program, ProgramRunner.NO_INPUT, true).succeeded())
+          .isTrue();
       assertThat(folder.resolve("ran")).exists();
     } finally {
       System.setProperty("java.io.tmpdir", before);

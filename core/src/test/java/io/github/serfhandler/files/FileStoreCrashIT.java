@@ -54,7 +54,8 @@ class FileStoreCrashIT {
     }
     assertComplete(file);
 
-    // The next write succeeds. A writer that runs late enough also deletes the leftover temporary files.
+    // The next write succeeds. A writer that runs late enough also deletes the leftover temporary
+    // files.
     Clock later = Clock.offset(Clock.systemUTC(), TempFiles.STALE.plus(Duration.ofMinutes(1)));
     new FileStore(later, notice -> {}).write(file, new byte[] {'z'});
     assertThat(file).hasContent("z");

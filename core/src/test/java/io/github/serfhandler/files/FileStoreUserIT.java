@@ -211,7 +211,8 @@ class FileStoreUserIT {
   }
 
   /**
-   * Otherwise the service would keep the mode that an administrator's umask gave to the files that root created.
+   * Otherwise the service would keep the mode that an administrator's umask gave to the files that
+   * root created.
    */
   @Test
   void filesOfRootAreAsOpenAsTheDirectoryOfAnotherUser() throws IOException {

@@ -24,9 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests staged files, which are checked before they replace the target file, and their modes.
- */
+/** Tests staged files, which are checked before they replace the target file, and their modes. */
 class StagedFileTest {
   @TempDir Path folder;
 

@@ -23,9 +23,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Writes files in a separate process, which a test can run anywhere and kill at any time. */
 final class StoreProbe {
-  /**
-   * The contents that {@code loop} writes in rotation. Each consists of one repeated letter.
-   */
+  /** The contents that {@code loop} writes in rotation. Each consists of one repeated letter. */
   static final List<byte[]> CONTENTS = List.of(of('a', 300_000), of('b', 1_000), of('c', 170_001));
 
   private StoreProbe() {}
@@ -85,7 +83,9 @@ final class StoreProbe {
   }
 
   /**
-   * Returns a command line like that of {@link #command}, but with a copy of the classes, for a user who cannot read this checkout, for example below /root.
+   * Returns a command line like that of {@link #command}, but with a copy of the classes, for a
+   * user who cannot read this checkout, for example below /root.
+   *
    * @param classes a directory that the user can read; this method creates it
    */
   static List<String> commandFrom(Path classes, String... args) throws IOException {

@@ -13,9 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * A renderer that writes the node name of a snapshot as the file content and counts its calls.
- */
+/** A renderer that writes the node name of a snapshot as the file content and counts its calls. */
 public final class TextRenderer implements Renderer {
   public int rendered;
   public boolean stale;
@@ -26,9 +24,7 @@ public final class TextRenderer implements Renderer {
     this(Set.of());
   }
 
-  /**
-   * Creates a renderer that declares a dependency on the given configuration keys.
-   */
+  /** Creates a renderer that declares a dependency on the given configuration keys. */
   public TextRenderer(Set<String> configuration) {
     this.configuration = configuration;
   }

@@ -42,7 +42,8 @@ class BalancedConsumerHandlerIT {
   }
 
   /**
-   * Creates a fresh handler, as each process forked by Serf does. The check rejects files that contain 10.0.0.2.
+   * Creates a fresh handler, as each process forked by Serf does. The check rejects files that
+   * contain 10.0.0.2.
    */
   private BalancedConsumerHandler newHandler() {
     Duration timeout = Duration.ofSeconds(30);

@@ -34,9 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests how {@code ConfigHandler} handles configuration events and queries.
- */
+/** Tests how {@code ConfigHandler} handles configuration events and queries. */
 class ConfigMessagesTest {
   private static final SigningKey.Pair ALICE = SigningKey.generate("alice");
 
@@ -177,7 +175,8 @@ class ConfigMessagesTest {
   }
 
   /**
-   * If a restart is only slow, a command that waits for the node keeps waiting and does not suggest a rollback.
+   * If a restart is only slow, a command that waits for the node keeps waiting and does not suggest
+   * a rollback.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

@@ -160,9 +160,7 @@ class ConsumerHandlerTest {
     assertThatThrownBy(this::event).hasMessage(first.getMessage());
   }
 
-  /**
-   * Returns the exception that the store throws when a directory is in place of the file.
-   */
+  /** Returns the exception that the store throws when a directory is in place of the file. */
   private StoreException failureAt(String name) {
     Path directory = temp.resolve(name);
     assertThat(directory.toFile().mkdir()).isTrue();

@@ -21,9 +21,7 @@ class HandlerCallTest {
 
   private final StubNode node = new StubNode("web");
 
-  /**
-   * The body of a test handler.
-   */
+  /** The body of a test handler. */
   private interface Body {
     @Nullable Payload handle() throws Throwable;
   }

@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ScriptFilterTest {
   /**
-   * The columns are the filter, the event name, whether the script gets the user event, and whether it gets the query.
+   * The columns are the filter, the event name, whether the script gets the user event, and whether
+   * it gets the query.
    */
   @ParameterizedTest
   @CsvSource(
@@ -38,9 +39,7 @@ class ScriptFilterTest {
     assertThat(script.wants(new QueryEvent(1, 1, 1, name, Payload.EMPTY))).isEqualTo(query);
   }
 
-  /**
-   * Instance metadata changes with every instance and is not application configuration.
-   */
+  /** Instance metadata changes with every instance and is not application configuration. */
   @Test
   void metadataOfInstancesMatchOnlyTheNameOfTheEvent() {
     Key key = NodeMetadata.key("shop", "web1", "web");

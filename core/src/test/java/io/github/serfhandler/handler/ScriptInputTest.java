@@ -111,7 +111,8 @@ class ScriptInputTest {
   }
 
   /**
-   * Serf applies {@code sanitizeTagRegexp} after {@code strings.ToUpper}, which converts each character separately.
+   * Serf applies {@code sanitizeTagRegexp} after {@code strings.ToUpper}, which converts each
+   * character separately.
    */
   @Property
   void namesTagVariablesAsSerfDoes(@ForAll("names") String tag) {

@@ -34,7 +34,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the same {@code event_handlers} line for the same event in a real Serf agent and in {@link ScriptHandler}. Arguments, environment and standard input must be identical.
+ * Runs the same {@code event_handlers} line for the same event in a real Serf agent and in {@link
+ * ScriptHandler}. Arguments, environment and standard input must be identical.
  */
 class ScriptLikeSerfIT {
   private static final Duration LONG = Duration.ofSeconds(60);
@@ -58,7 +59,8 @@ class ScriptLikeSerfIT {
   private static EventStream events;
 
   /**
-   * The script tells the two runs apart by the name of its parent process, so that both can use the same line.
+   * The script tells the two runs apart by the name of its parent process, so that both can use the
+   * same line.
    */
   @BeforeAll
   static void startAgentWithARecordingScript() throws IOException {
@@ -81,9 +83,7 @@ class ScriptLikeSerfIT {
     events = client.stream(EventFilter.all());
   }
 
-  /**
-   * The stream stays open until all tests have run, because closing it can crash a Serf agent.
-   */
+  /** The stream stays open until all tests have run, because closing it can crash a Serf agent. */
   @AfterAll
   static void closeClient() {
     client.close();
@@ -183,7 +183,8 @@ class ScriptLikeSerfIT {
   }
 
   /**
-   * Returns the recorded standard input with lines and fields sorted, because Serf writes tags in random order.
+   * Returns the recorded standard input with lines and fields sorted, because Serf writes tags in
+   * random order.
    */
   private static List<List<String>> lines(Path stdin) throws IOException {
     String text = Files.readString(stdin, StandardCharsets.ISO_8859_1);

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests scripts that hang, print endlessly or leave processes behind. Each test ends because a limit is enforced, and none depends on speed.
+ * Tests scripts that hang, print endlessly or leave processes behind. Each test ends because a
+ * limit is enforced, and none depends on speed.
  */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ScriptLimitsIT {
@@ -185,9 +186,7 @@ class ScriptLimitsIT {
         "");
   }
 
-  /**
-   * Returns the process whose ID is in the file, or empty if it has exited or is a zombie.
-   */
+  /** Returns the process whose ID is in the file, or empty if it has exited or is a zombie. */
   private static Optional<ProcessHandle> process(Path file) {
     try {
       String pid = Files.readString(file).strip();

@@ -13,9 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ScriptSpecTest {
-  /**
-   * The first three cases are from Serf's documentation.
-   */
+  /** The first three cases are from Serf's documentation. */
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',

@@ -16,7 +16,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A {@code LocalNode} whose discovery results are set by the test. Confined to the test's thread, except for the log.
+ * A {@code LocalNode} whose discovery results are set by the test. Confined to the test's thread,
+ * except for the log.
  */
 public final class StubNode implements LocalNode {
   private static final Path FOLDER = Path.of("conf");
@@ -56,17 +57,13 @@ public final class StubNode implements LocalNode {
     return new StubNode(Self.of(name, tags), FOLDER);
   }
 
-  /**
-   * Sets the result that {@code refreshFiles()} returns from then on.
-   */
+  /** Sets the result that {@code refreshFiles()} returns from then on. */
   void passes(PassResult result) {
     next = result;
     fault = Optional.empty();
   }
 
-  /**
-   * Makes {@code refreshFiles()} throw the given exception.
-   */
+  /** Makes {@code refreshFiles()} throw the given exception. */
   void fails(RuntimeException e) {
     fault = Optional.of(e);
   }

@@ -20,9 +20,7 @@ final class FakeHaproxy {
     return new ArrayList<>(servers.values());
   }
 
-  /**
-   * Returns the servers that are in rotation.
-   */
+  /** Returns the servers that are in rotation. */
   List<RunningServer> inUse() {
     List<RunningServer> used = new ArrayList<>();
     for (RunningServer server : servers.values()) {

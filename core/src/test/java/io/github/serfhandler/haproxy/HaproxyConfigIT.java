@@ -84,9 +84,7 @@ class HaproxyConfigIT {
         .containsOnlyOnce("stats socket");
   }
 
-  /**
-   * This setup is described in docs/how-to/put-a-load-balancer-in-front.md.
-   */
+  /** This setup is described in docs/how-to/put-a-load-balancer-in-front.md. */
   @Test
   void worksTogetherWithTheUsersOwnFile() throws IOException {
     Path both =

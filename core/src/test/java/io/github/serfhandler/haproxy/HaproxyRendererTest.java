@@ -125,7 +125,8 @@ class HaproxyRendererTest {
   }
 
   /**
-   * The file was written by commit 67d2ff01. Users' own files and dashboards refer to its sections by name.
+   * The file was written by commit 67d2ff01. Users' own files and dashboards refer to its sections
+   * by name.
    */
   @Test
   void keepsAllNamesOfTheFirstFormat(@TempDir Path folder) throws IOException {
@@ -208,7 +209,8 @@ class HaproxyRendererTest {
 
   @Test
   void checksThePathThatMostServersDefine() {
-    // A check path set by only one node would take all other servers out of rotation, because they do not serve that path.
+    // A check path set by only one node would take all other servers out of rotation, because they
+    // do not serve that path.
     assertThat(paths("/no/such", "tcp", "tcp")).isEmpty();
     assertThat(paths("/no/such", "/health", "tcp")).isEmpty();
     assertThat(paths("/no/such", "/health")).isEmpty();

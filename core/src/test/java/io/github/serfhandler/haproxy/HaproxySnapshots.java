@@ -15,9 +15,7 @@ import java.util.Map;
 final class HaproxySnapshots {
   private HaproxySnapshots() {}
 
-  /**
-   * Creates the snapshot of a node that subscribes to {@code shop} and {@code blog}.
-   */
+  /** Creates the snapshot of a node that subscribes to {@code shop} and {@code blog}. */
   static Snapshot of(Member... members) {
     return of(List.of(members));
   }

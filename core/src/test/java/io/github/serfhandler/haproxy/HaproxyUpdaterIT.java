@@ -371,9 +371,7 @@ class HaproxyUpdaterIT {
     return servers().stream().filter(s -> s.addr().equals(site.host())).findFirst().orElseThrow();
   }
 
-  /**
-   * Sends a command for the given server to HAProxy's runtime socket, as an operator would.
-   */
+  /** Sends a command for the given server to HAProxy's runtime socket, as an operator would. */
   private void command(String command, TestWebServer site) throws Exception {
     new RuntimeSocket(dir.resolve("s"), Duration.ofSeconds(5))
         .run(List.of(command.formatted(server(site).path())));

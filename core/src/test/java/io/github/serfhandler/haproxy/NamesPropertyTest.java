@@ -23,7 +23,8 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 /**
- * Checks that no character in a name or tag can change the structure of the HAProxy configuration file.
+ * Checks that no character in a name or tag can change the structure of the HAProxy configuration
+ * file.
  */
 class NamesPropertyTest {
   @Property

@@ -23,7 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that with {@code balance: source}, a new configuration file moves only the clients that must move.
+ * Checks that with {@code balance: source}, a new configuration file moves only the clients that
+ * must move.
  */
 class StickySessionsIT {
   @TempDir private Path dir;

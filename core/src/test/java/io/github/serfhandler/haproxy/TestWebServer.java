@@ -50,9 +50,7 @@ final class TestWebServer implements AutoCloseable {
     asked.await();
   }
 
-  /**
-   * Lets the blocked requests for /slow complete.
-   */
+  /** Lets the blocked requests for /slow complete. */
   void release() {
     released.countDown();
   }

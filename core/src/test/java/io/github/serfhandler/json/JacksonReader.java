@@ -13,15 +13,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses JSON with Jackson, for comparison with our parser. Values are represented as maps, lists, strings, and numbers in their original notation.
+ * Parses JSON with Jackson, for comparison with our parser. Values are represented as maps, lists,
+ * strings, and numbers in their original notation.
  */
 final class JacksonReader {
   private static final JsonFactory FACTORY =
       JsonFactory.builder().enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION).build();
 
-  /**
-   * A number in its original notation.
-   */
+  /** A number in its original notation. */
   record Digits(String text) {}
 
   /** Represents {@code null}. */
@@ -72,9 +71,7 @@ final class JacksonReader {
     };
   }
 
-  /**
-   * Converts a {@code JsonValue} to the representation that {@link #read} returns.
-   */
+  /** Converts a {@code JsonValue} to the representation that {@link #read} returns. */
   static Object plain(JsonValue value) {
     if (value instanceof JsonObject object) {
       Map<String, Object> members = new LinkedHashMap<>();

@@ -15,9 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks that the examples in docs/reference/files.md match the output of the renderers.
- */
+/** Checks that the examples in docs/reference/files.md match the output of the renderers. */
 class FilesPageTest {
   private static final Path PAGE = Path.of("..", "docs", "reference", "files.md");
 

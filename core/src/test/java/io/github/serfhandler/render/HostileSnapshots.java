@@ -25,7 +25,8 @@ import net.jqwik.api.ArbitrarySupplier;
 import net.jqwik.api.Combinators;
 
 /**
- * Generates snapshots of clusters with unusual names and tags, and with services whose names are valid but similar.
+ * Generates snapshots of clusters with unusual names and tags, and with services whose names are
+ * valid but similar.
  */
 public final class HostileSnapshots implements ArbitrarySupplier<Snapshot> {
   /** Texts that could break one of the formats. */
@@ -94,7 +95,8 @@ public final class HostileSnapshots implements ArbitrarySupplier<Snapshot> {
   }
 
   /**
-   * Adds application metadata to an instance, with each of {@link #TEXTS} as a tag and as a metadata key.
+   * Adds application metadata to an instance, with each of {@link #TEXTS} as a tag and as a
+   * metadata key.
    */
   private static Instance registered(Instance instance) {
     Map<String, String> meta = new LinkedHashMap<>();

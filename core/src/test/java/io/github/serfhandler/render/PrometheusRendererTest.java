@@ -69,7 +69,8 @@ class PrometheusRendererTest {
   }
 
   /**
-   * The labels correspond to {@code __meta_consul_tags} and {@code __meta_consul_service_metadata_NAME}.
+   * The labels correspond to {@code __meta_consul_tags} and {@code
+   * __meta_consul_service_metadata_NAME}.
    */
   @Test
   void addsLabelsForWhatApplicationsHaveRegistered() {

@@ -23,7 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the rendered file with a real nginx, wrapped in the configuration that the check command uses.
+ * Checks the rendered file with a real nginx, wrapped in the configuration that the check command
+ * uses.
  */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RenderedByNginxIT {

@@ -155,7 +155,8 @@ class RenderedByPrometheusIT {
   }
 
   /**
-   * Adds a label as Prometheus stores it: an empty value is dropped, and unpaired surrogates are replaced.
+   * Adds a label as Prometheus stores it: an empty value is dropped, and unpaired surrogates are
+   * replaced.
    */
   private static void put(
       Map<String, String> labels, @Nullable Object name, @Nullable Object value) {

@@ -129,7 +129,8 @@ class RendererTest {
   }
 
   /**
-   * An instance with weight 0 gets no traffic from these formats, just as it gets none from a load balancer.
+   * An instance with weight 0 gets no traffic from these formats, just as it gets none from a load
+   * balancer.
    */
   @Test
   void namesNoInstanceWithoutLoadWhereOnlyOneIsUsed() {

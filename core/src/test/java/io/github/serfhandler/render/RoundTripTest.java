@@ -97,9 +97,7 @@ class RoundTripTest {
     assertThat(parse(text, new FailsafeSchema())).isEqualTo(plain(view, true));
   }
 
-  /**
-   * YAML parsers allow 1024 characters before a colon, including escape sequences.
-   */
+  /** YAML parsers allow 1024 characters before a colon, including escape sequences. */
   @Example
   void yamlMayHaveLongNames() {
     String name = "\u0001".repeat(512);

@@ -26,9 +26,7 @@ class DownReasonsTest {
     assertThat(asked.of("shop", "web", instance)).contains(Reason.other("timeout"));
   }
 
-  /**
-   * The test uses as many services as a node's tags can mark as down.
-   */
+  /** The test uses as many services as a node's tags can mark as down. */
   @Test
   void cutsReasonsUntilTheAnswerFits() {
     Map<String, Reason> reasons = new TreeMap<>();

@@ -16,7 +16,8 @@ class DrainAckQueryTest {
   private static final String SERVICES = "svc=shop/web:80,shop/db:5432,blog/web:81";
 
   /**
-   * Queries a node that subscribes to {@code product}. {@code down1} and {@code down2} are the {@code down} tags of web1 and web2.
+   * Queries a node that subscribes to {@code product}. {@code down1} and {@code down2} are the
+   * {@code down} tags of web1 and web2.
    */
   private static String ask(
       boolean inUse, String service, String product, String down1, String down2, String pending) {
@@ -72,9 +73,7 @@ class DrainAckQueryTest {
         .hasValue("its Serf agent does not know web9");
   }
 
-  /**
-   * The files of such a node may be pending for an unrelated reason.
-   */
+  /** The files of such a node may be pending for an unrelated reason. */
   @Test
   void doesNotWaitForNodesThatDoNotSeeTheService() {
     assertThat(ask(false, "shop/web:80", "blog", "", "", "updating hosts")).isEqualTo("ok");

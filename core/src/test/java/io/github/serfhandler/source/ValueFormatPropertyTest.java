@@ -19,9 +19,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.Size;
 
-/**
- * Tests parsing of random objects with random corruption.
- */
+/** Tests parsing of random objects with random corruption. */
 class ValueFormatPropertyTest {
   /** Letters that do not occur in sequence in our error messages. */
   private static final String SECRET = "qXzJ";

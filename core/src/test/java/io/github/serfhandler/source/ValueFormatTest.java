@@ -499,9 +499,7 @@ class ValueFormatTest {
         .matches("not JSON: .*|contains .*; a JSON object is expected.*");
   }
 
-  /**
-   * The test uses a class loader without the YAML library.
-   */
+  /** The test uses a class loader without the YAML library. */
   @Test
   void needsTheYamlLibraryOnlyForYaml() throws Exception {
     URL[] urls =

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the template library is loaded only when a template is rendered, and that it prints nothing.
+ * Checks that the template library is loaded only when a template is rendered, and that it prints
+ * nothing.
  */
 class LazyTemplateLibraryIT {
   @TempDir Path folder;

@@ -9,9 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks that a real shell reads the output of the {@code shell} filter as the original text.
- */
+/** Checks that a real shell reads the output of the {@code shell} filter as the original text. */
 class ShellWordIT {
   @TempDir Path folder;
 

@@ -20,9 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks that a template error is one line with the file, line number, cause and remedy.
- */
+/** Checks that a template error is one line with the file, line number, cause and remedy. */
 class TemplateErrorsTest {
   @TempDir Path folder;
 
@@ -181,9 +179,7 @@ class TemplateErrorsTest {
         .hasMessageContaining("line 1: range has more than a million numbers");
   }
 
-  /**
-   * Each of several endless templates must be stopped, even if they share one CPU.
-   */
+  /** Each of several endless templates must be stopped, even if they share one CPU. */
   @Test
   void endsSeveralEndlessTemplates() throws Exception {
     Path file =

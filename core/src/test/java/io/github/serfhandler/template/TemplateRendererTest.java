@@ -78,7 +78,8 @@ class TemplateRendererTest {
   }
 
   /**
-   * Error messages from Pebble and Java quote the offending value, and secrets must not reach the log.
+   * Error messages from Pebble and Java quote the offending value, and secrets must not reach the
+   * log.
    */
   @ParameterizedTest
   @CsvSource(

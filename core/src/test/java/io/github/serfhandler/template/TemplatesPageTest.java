@@ -14,9 +14,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks the examples in docs/reference/templates.md.
- */
+/** Checks the examples in docs/reference/templates.md. */
 class TemplatesPageTest {
   private static final Path PAGE = Path.of("..", "docs", "reference", "templates.md");
   private static final Pattern EXAMPLE =

@@ -19,7 +19,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The messages that were captured between nodes of one release, read from {@code compat/messages}. Immutable.
+ * The messages that were captured between nodes of one release, read from {@code compat/messages}.
+ * Immutable.
  */
 public final class FrozenMessages {
   /** The messages of commit 5fef9e2d. */

@@ -10,9 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class RecordingLog implements System.Logger {
   private final List<String> lines = new CopyOnWriteArrayList<>();
 
-  /**
-   * Records a line verbatim, for classes that report without a logger.
-   */
+  /** Records a line verbatim, for classes that report without a logger. */
   public void add(String line) {
     lines.add(line);
   }
@@ -34,9 +32,7 @@ public final class RecordingLog implements System.Logger {
         .toList();
   }
 
-  /**
-   * Returns the recorded lines without debug lines, and clears the log.
-   */
+  /** Returns the recorded lines without debug lines, and clears the log. */
   public List<String> take() {
     List<String> newLines = visibleLines();
     lines.clear();

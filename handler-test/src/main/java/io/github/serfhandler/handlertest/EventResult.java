@@ -9,6 +9,7 @@ import java.util.Optional;
 
 /**
  * The result of one event. Immutable.
+ *
  * @param calls the calls of the handlers that the node's roles select, in order
  * @param answer the response to a query; empty if no handler responded
  * @param log the log lines in order, including those of serf-handler
@@ -45,6 +46,7 @@ public record EventResult(List<HandlerCall> calls, Optional<Payload> answer, Lis
 
   /**
    * Returns the response to the query as text.
+   *
    * @throws AssertionError if no handler responded
    */
   @Override

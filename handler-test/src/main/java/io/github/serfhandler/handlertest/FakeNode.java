@@ -102,9 +102,7 @@ final class FakeNode implements LocalNode {
     pass = null;
   }
 
-  /**
-   * Overrides the identity that the node reports; null restores its own.
-   */
+  /** Overrides the identity that the node reports; null restores its own. */
   void actsAs(@Nullable Self other) {
     acting = other;
   }

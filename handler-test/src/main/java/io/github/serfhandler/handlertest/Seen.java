@@ -14,9 +14,7 @@ public sealed interface Seen permits EventResult {
   /** Returns the calls of the handlers. */
   List<?> calls();
 
-  /**
-   * Returns the response to a query.
-   */
+  /** Returns the response to a query. */
   Optional<Payload> answer();
 
   /** Returns the log lines. */
@@ -28,8 +26,6 @@ public sealed interface Seen permits EventResult {
   /** Returns the exceptions that the handlers threw. */
   List<Throwable> failures();
 
-  /**
-   * Returns the response to a query as text.
-   */
+  /** Returns the response to a query as text. */
   String answerText();
 }

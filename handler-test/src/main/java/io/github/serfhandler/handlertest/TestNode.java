@@ -24,14 +24,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A node for testing handlers without Serf. Confined to the test's thread, which also runs the handlers, so that a debugger works as usual.
+ * A node for testing handlers without Serf. Confined to the test's thread, which also runs the
+ * handlers, so that a debugger works as usual.
+ *
  * <pre>{@code
  * TestNode node = TestNode.named("web1").role("web").confDir(temp).running(new FleetHandlers());
  *
  * assertThat(node.userEvent("deploy", "1.4.2").handledBy()).containsExactly("WebHandler");
  * assertThat(node.query("version", "").answerText()).isEqualTo("1.4.2");
  * }</pre>
- * <p>It handles an event as serf-handler does. The roles select the handlers, and {@code default} comes last. The first response to a query is used, and a response that is too long becomes an error. A failure is logged, and the next handler runs. There are no timeouts, no queues and no mass-loss guard.
+ *
+ * <p>It handles an event as serf-handler does. The roles select the handlers, and {@code default}
+ * comes last. The first response to a query is used, and a response that is too long becomes an
+ * error. A failure is logged, and the next handler runs. There are no timeouts, no queues and no
+ * mass-loss guard.
  */
 public final class TestNode {
   private static final int SERFS_ANSWER_LIMIT = 1024;
@@ -104,30 +110,22 @@ public final class TestNode {
     return this;
   }
 
-  /**
-   * Delivers an event in which these members join or rejoin the cluster.
-   */
+  /** Delivers an event in which these members join or rejoin the cluster. */
   public EventResult joins(Member... members) {
     return deliver(MemberEvent.Type.JOIN, MemberStatus.ALIVE, members);
   }
 
-  /**
-   * Delivers an event in which these members change their tags or addresses.
-   */
+  /** Delivers an event in which these members change their tags or addresses. */
   public EventResult updates(Member... members) {
     return deliver(MemberEvent.Type.UPDATE, MemberStatus.ALIVE, members);
   }
 
-  /**
-   * Delivers an event in which these members leave the cluster.
-   */
+  /** Delivers an event in which these members leave the cluster. */
   public EventResult leaves(Member... members) {
     return deliver(MemberEvent.Type.LEAVE, MemberStatus.LEFT, members);
   }
 
-  /**
-   * Delivers an event in which these members fail.
-   */
+  /** Delivers an event in which these members fail. */
   public EventResult fails(Member... members) {
     return deliver(MemberEvent.Type.FAILED, MemberStatus.FAILED, members);
   }
@@ -142,37 +140,32 @@ public final class TestNode {
     return receives(new MemberEvent(MemberEvent.Type.REAP, List.of(members)));
   }
 
-  /**
-   * Delivers a user event with a text payload.
-   */
+  /** Delivers a user event with a text payload. */
   public EventResult userEvent(String name, String payload) {
     return userEvent(name, Payload.ofText(payload));
   }
 
-  /**
-   * Delivers a user event.
-   */
+  /** Delivers a user event. */
   public EventResult userEvent(String name, Payload payload) {
     return receives(new UserEvent(++ltime, name, payload, false));
   }
 
-  /**
-   * Delivers a query with a text payload.
-   */
+  /** Delivers a query with a text payload. */
   public EventResult query(String name, String payload) {
     return query(name, Payload.ofText(payload));
   }
 
-  /**
-   * Delivers a query.
-   */
+  /** Delivers a query. */
   public EventResult query(String name, Payload payload) {
     return receives(new QueryEvent(1, ++ltime, ltime, name, payload));
   }
 
   /**
-   * Delivers an event in the form in which Serf passes it to a forked process. The environment defines the node's name, roles and tags for this event.
-   * @param environment the variables, for example {@code SERF_EVENT}, {@code SERF_USER_EVENT}, {@code SERF_TAG_ROLE}; variables of this process are not added
+   * Delivers an event in the form in which Serf passes it to a forked process. The environment
+   * defines the node's name, roles and tags for this event.
+   *
+   * @param environment the variables, for example {@code SERF_EVENT}, {@code SERF_USER_EVENT},
+   *     {@code SERF_TAG_ROLE}; variables of this process are not added
    * @param stdin the standard input: a payload, or lines of members
    * @throws IllegalArgumentException if the input is not a valid event
    */
@@ -180,9 +173,7 @@ public final class TestNode {
     return forkedWith(environment, stdin.getBytes(StandardCharsets.UTF_8));
   }
 
-  /**
-   * Delivers an event like {@link #forkedWith(Map, String)}, but with binary input.
-   */
+  /** Delivers an event like {@link #forkedWith(Map, String)}, but with binary input. */
   public EventResult forkedWith(Map<String, String> environment, byte[] stdin) {
     ForkedEvent forked = ForkedEvent.read(environment, new ByteArrayInputStream(stdin));
     int before = node.log().size();
@@ -197,9 +188,7 @@ public final class TestNode {
     }
   }
 
-  /**
-   * Delivers any event.
-   */
+  /** Delivers any event. */
   public EventResult receives(SerfEvent event) {
     return receives(event, node.log().size());
   }

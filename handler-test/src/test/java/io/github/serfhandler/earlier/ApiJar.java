@@ -26,7 +26,9 @@ import javassist.bytecode.FieldInfo;
 import javassist.bytecode.MethodInfo;
 
 /**
- * Writes the public Java API to a small jar, without method bodies. The jar contains the classes of {@code client}, {@code handler} and {@code handlertest} from the class path, and the JSON classes that handlers use.
+ * Writes the public Java API to a small jar, without method bodies. The jar contains the classes of
+ * {@code client}, {@code handler} and {@code handlertest} from the class path, and the JSON classes
+ * that handlers use.
  */
 final class ApiJar {
   private ApiJar() {}

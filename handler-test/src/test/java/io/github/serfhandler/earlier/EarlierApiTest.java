@@ -23,7 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the public classes are binary compatible with those of earlier builds ({@code api.jar}).
+ * Checks that the public classes are binary compatible with those of earlier builds ({@code
+ * api.jar}).
  */
 class EarlierApiTest {
   private static final Path BUILDS = Path.of("..", "compat", "java");
@@ -31,7 +32,8 @@ class EarlierApiTest {
   @TempDir Path temp;
 
   /**
-   * Returns the directories of the earlier builds. With {@code -Dapi=NAME}, a directory for the current classes is added first.
+   * Returns the directories of the earlier builds. With {@code -Dapi=NAME}, a directory for the
+   * current classes is added first.
    */
   static List<Path> builds() throws IOException {
     String name = System.getProperty("api");
@@ -76,7 +78,8 @@ class EarlierApiTest {
   }
 
   /**
-   * Returns the accepted incompatibilities in the file, without the comment lines that give the reasons.
+   * Returns the accepted incompatibilities in the file, without the comment lines that give the
+   * reasons.
    */
   private static Set<String> accepted(Path file) throws IOException {
     Set<String> lines = new TreeSet<>(Files.readAllLines(file));

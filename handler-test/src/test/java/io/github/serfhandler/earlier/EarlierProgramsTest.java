@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import com.sun.net.httpserver.HttpServer;
-import io.github.serfhandler.app.handlers.Stores;
+import io.github.serfhandler.app.handlers.ConfigSources;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.handler.HandlerProvider;
@@ -45,7 +45,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /**
- * Checks that programs that users wrote for earlier builds still run unchanged, both as compiled classes ({@code programs.jar}) and when recompiled from their sources ({@code src}).
+ * Checks that programs that users wrote for earlier builds still run unchanged, both as compiled
+ * classes ({@code programs.jar}) and when recompiled from their sources ({@code src}).
  */
 @Timeout(600)
 @Tag("slow")
@@ -56,9 +57,7 @@ class EarlierProgramsTest {
 
   @TempDir Path temp;
 
-  /**
-   * Returns the class path entry for a jar or a source directory. Sources are compiled first.
-   */
+  /** Returns the class path entry for a jar or a source directory. Sources are compiled first. */
   private static Path classes(String place) throws IOException {
     return place.endsWith("src") ? compile(place) : PROGRAMS.resolve(place);
   }
@@ -260,13 +259,11 @@ class EarlierProgramsTest {
     }
   }
 
-  /**
-   * Opens the source as {@code serf-handler watch store http} does.
-   */
+  /** Opens the source as {@code serf-handler watch store http} does. */
   private static ConfigSource open(String jar, String url) {
     Map<String, String> flags =
         Map.of("--handlers", PROGRAMS.resolve(jar).toString(), "--option", "url=" + url);
-    return Stores.custom(SettingsLoader.load(Map.of(), flags), "http");
+    return ConfigSources.custom(SettingsLoader.load(Map.of(), flags), "http");
   }
 
   private static ConfigSource open(ClassLoader loader, String url) {

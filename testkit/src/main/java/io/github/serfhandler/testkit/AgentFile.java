@@ -6,9 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/**
- * Generates the JSON configuration file of a real Serf agent. Stateless.
- */
+/** Generates the JSON configuration file of a real Serf agent. Stateless. */
 final class AgentFile {
 
   private AgentFile() {}

@@ -13,12 +13,14 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The responses of the fake Serf agent. Scripted responses take precedence over those of a healthy agent. Thread-safe.
+ * The responses of the fake Serf agent. Scripted responses take precedence over those of a healthy
+ * agent. Thread-safe.
  */
 final class Answers {
 
   /**
-   * The default query timeout of a Serf agent that gossips every 25 ms. With Serf's default interval of 200 ms, the timeout is 3.2 s.
+   * The default query timeout of a Serf agent that gossips every 25 ms. With Serf's default
+   * interval of 200 ms, the timeout is 3.2 s.
    */
   private static final long DEFAULT_QUERY_NANOS = 400_000_000L;
 
@@ -54,7 +56,8 @@ final class Answers {
       return;
     }
     scripted.to(x);
-    // After a scripted response, the handshake or authentication is considered complete, whatever was sent.
+    // After a scripted response, the handshake or authentication is considered complete, whatever
+    // was sent.
     if (command.equals("handshake")) {
       x.connection().greet();
     } else if (command.equals("auth")) {
@@ -189,7 +192,8 @@ final class Answers {
   }
 
   /**
-   * Handles a query as a real Serf agent would: sends acks if requested, no responses, and {@code done} after the timeout.
+   * Handles a query as a real Serf agent would: sends acks if requested, no responses, and {@code
+   * done} after the timeout.
    */
   private void query(Exchange x) throws IOException {
     x.reply();

@@ -13,7 +13,9 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.pollinterval.PollInterval;
 
 /**
- * The output of a real program since its first start, with support for waiting on a condition. Thread-safe.
+ * The output of a real program since its first start, with support for waiting on a condition.
+ * Thread-safe.
+ *
  * @param file the file with the output; may not exist yet
  * @param program the program's name, for messages
  * @param where the program's name and address, for messages
@@ -22,9 +24,7 @@ record ChildLog(Path file, String program, String where) {
   /** Maximum time to wait for a condition. */
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /**
-   * The polling interval. It grows, because checking costs more than waiting.
-   */
+  /** The polling interval. It grows, because checking costs more than waiting. */
   static final PollInterval POLL =
       (count, previous) -> Duration.ofMillis(Math.min(250, 10 + count * count / 2));
 

@@ -16,12 +16,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real single-node etcd cluster that uses the standard ports on its own loopback address. Thread-safe. Closing it ends the process, which also ends when the JVM is killed.
- * <p>Each wait has a timeout of two minutes, and then fails with an {@link AssertionError} that shows the end of the log.
+ * A real single-node etcd cluster that uses the standard ports on its own loopback address.
+ * Thread-safe. Closing it ends the process, which also ends when the JVM is killed.
+ *
+ * <p>Each wait has a timeout of two minutes, and then fails with an {@link AssertionError} that
+ * shows the end of the log.
  */
 public final class EtcdNode implements AutoCloseable {
   /**
-   * The log message that signals readiness. It appears in both the text log (etcd 3.4) and the JSON log (3.5 and newer).
+   * The log message that signals readiness. It appears in both the text log (etcd 3.4) and the JSON
+   * log (3.5 and newer).
    */
   private static final String SERVES = "ready to serve client requests";
 
@@ -283,7 +287,8 @@ public final class EtcdNode implements AutoCloseable {
   }
 
   /**
-   * Whether the log reports readiness. An open port is not enough, because etcd listens before it can respond.
+   * Whether the log reports readiness. An open port is not enough, because etcd listens before it
+   * can respond.
    */
   private boolean serves(int starts) {
     if (!isRunning()) {

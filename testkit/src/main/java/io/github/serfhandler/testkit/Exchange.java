@@ -7,7 +7,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request to the fake Serf agent, with methods to respond to it. Each write is flushed immediately, in the agent's {@link WireFormat}. Thread-safe, so that a test may respond from its own thread.
+ * One request to the fake Serf agent, with methods to respond to it. Each write is flushed
+ * immediately, in the agent's {@link WireFormat}. Thread-safe, so that a test may respond from its
+ * own thread.
  */
 public final class Exchange {
 
@@ -28,9 +30,7 @@ public final class Exchange {
     return request;
   }
 
-  /**
-   * Sends the default response, as if the command were not scripted.
-   */
+  /** Sends the default response, as if the command were not scripted. */
   public void proceed() throws IOException {
     agent.answers().answer(this);
   }
@@ -68,9 +68,7 @@ public final class Exchange {
     }
   }
 
-  /**
-   * Sends the first {@code keep} bytes of a response and closes the connection.
-   */
+  /** Sends the first {@code keep} bytes of a response and closes the connection. */
   public void truncate(byte[] bytes, int keep) throws IOException {
     raw(Arrays.copyOf(bytes, keep));
     close();

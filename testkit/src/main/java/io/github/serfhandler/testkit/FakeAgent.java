@@ -20,8 +20,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A scriptable Serf agent on a real loopback socket. Thread-safe.
- * <p>It uses msgpack-core and shares no code with the client, so it checks the client's encoding independently. Without a script, it responds to every command of Serf's {@code ipc.go} (0.9.4) like a healthy Serf agent with one node named {@code fake}: it returns the same errors, performs its checks in the same order, and closes the connection in the same cases. A test can replace the response to a command with {@link #on} or {@link #once}, change the members and push records to open streams.
- * <p>Each fake agent has its own loopback address and uses Serf's standard port. No outgoing connection can take that port while the agent is stopped, and a client that reconnects meanwhile cannot connect to itself.
+ *
+ * <p>It uses msgpack-core and shares no code with the client, so it checks the client's encoding
+ * independently. Without a script, it responds to every command of Serf's {@code ipc.go} (0.9.4)
+ * like a healthy Serf agent with one node named {@code fake}: it returns the same errors, performs
+ * its checks in the same order, and closes the connection in the same cases. A test can replace the
+ * response to a command with {@link #on} or {@link #once}, change the members and push records to
+ * open streams.
+ *
+ * <p>Each fake agent has its own loopback address and uses Serf's standard port. No outgoing
+ * connection can take that port while the agent is stopped, and a client that reconnects meanwhile
+ * cannot connect to itself.
  */
 public final class FakeAgent implements AutoCloseable {
 
@@ -81,9 +90,7 @@ public final class FakeAgent implements AutoCloseable {
     return this;
   }
 
-  /**
-   * Sets the encoding of responses and stream records.
-   */
+  /** Sets the encoding of responses and stream records. */
   public FakeAgent format(WireFormat next) {
     format = next;
     return this;
@@ -94,9 +101,7 @@ public final class FakeAgent implements AutoCloseable {
     return memberMaps(Records.maps(members));
   }
 
-  /**
-   * Sets the members as raw maps, which need not be well-formed.
-   */
+  /** Sets the members as raw maps, which need not be well-formed. */
   public FakeAgent memberMaps(List<Map<String, @Nullable Object>> members) {
     cluster.members(members);
     return this;
@@ -108,16 +113,15 @@ public final class FakeAgent implements AutoCloseable {
     return this;
   }
 
-  /**
-   * Scripts the response to every request for the given command.
-   */
+  /** Scripts the response to every request for the given command. */
   public FakeAgent on(String command, Answer answer) {
     answers.always(command, answer);
     return this;
   }
 
   /**
-   * Scripts the response to the next request for the given command. Repeated calls queue one response each.
+   * Scripts the response to the next request for the given command. Repeated calls queue one
+   * response each.
    */
   public FakeAgent once(String command, Answer answer) {
     answers.next(command, answer);
@@ -279,7 +283,8 @@ public final class FakeAgent implements AutoCloseable {
   }
 
   /**
-   * Whether the token matches the auth key. Without a key, the empty token is valid, as in {@code handleAuth} of ipc.go.
+   * Whether the token matches the auth key. Without a key, the empty token is valid, as in {@code
+   * handleAuth} of ipc.go.
    */
   boolean isKey(String token) {
     String key = authKey;

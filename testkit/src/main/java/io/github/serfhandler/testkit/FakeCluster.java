@@ -86,7 +86,8 @@ final class FakeCluster {
   }
 
   /**
-   * Filters the members like {@code filterMembers} in ipc.go: a pattern is anchored without an enclosing group, and a missing tag is treated as empty.
+   * Filters the members like {@code filterMembers} in ipc.go: a pattern is anchored without an
+   * enclosing group, and a missing tag is treated as empty.
    */
   List<Map<String, @Nullable Object>> filtered(Map<?, ?> tags, String status, String name)
       throws PatternSyntaxException {

@@ -15,7 +15,8 @@ import org.msgpack.core.MessagePackException;
 import org.msgpack.core.MessageUnpacker;
 
 /**
- * One client connection of the fake Serf agent. A dedicated thread reads requests and responds to them. Writing and closing are thread-safe.
+ * One client connection of the fake Serf agent. A dedicated thread reads requests and responds to
+ * them. Writing and closing are thread-safe.
  */
 final class FakeConnection implements AutoCloseable {
 
@@ -147,9 +148,7 @@ final class FakeConnection implements AutoCloseable {
     }
   }
 
-  /**
-   * Handles one request. Returns false if the connection must be closed.
-   */
+  /** Handles one request. Returns false if the connection must be closed. */
   private boolean answer(MessageUnpacker in, String command, long seq)
       throws IOException, InterruptedException {
     if (!greeted && !command.equals("handshake")) {

@@ -7,7 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member in the responses of the fake Serf agent. The defaults are status {@code alive}, address 127.0.0.1, port 7946, no tags, and the protocol versions of Serf 0.9.4. To build a member that no real agent would send, modify the map that {@link #toMap} returns. Immutable.
+ * A member in the responses of the fake Serf agent. The defaults are status {@code alive}, address
+ * 127.0.0.1, port 7946, no tags, and the protocol versions of Serf 0.9.4. To build a member that no
+ * real agent would send, modify the map that {@link #toMap} returns. Immutable.
+ *
  * @param name the node's name
  * @param addr a literal IPv4 or IPv6 address
  * @param port the gossip port

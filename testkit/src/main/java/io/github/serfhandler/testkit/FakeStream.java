@@ -22,38 +22,32 @@ public final class FakeStream {
     this.seq = seq;
   }
 
-  /**
-   * Returns the command that opened the stream: {@code stream} or {@code monitor}.
-   */
+  /** Returns the command that opened the stream: {@code stream} or {@code monitor}. */
   public String command() {
     return command;
   }
 
-  /**
-   * Returns the event filter of a {@code stream}, or the log level of a {@code monitor}.
-   */
+  /** Returns the event filter of a {@code stream}, or the log level of a {@code monitor}. */
   public String type() {
     return type;
   }
 
-  /**
-   * Returns the sequence number in the headers of the stream's records.
-   */
+  /** Returns the sequence number in the headers of the stream's records. */
   public long seq() {
     return seq;
   }
 
   /**
-   * Sends a record regardless of the filter, even after the client has stopped the stream, because real Serf agents still send queued records. Blocks while the client does not read.
+   * Sends a record regardless of the filter, even after the client has stopped the stream, because
+   * real Serf agents still send queued records. Blocks while the client does not read.
+   *
    * @throws UncheckedIOException if the client has disconnected
    */
   public void send(@Nullable Object record) {
     raw(MsgpackValues.encodeAs(agent.format(), MsgpackValues.header(seq, ""), record));
   }
 
-  /**
-   * Sends several records in one write, so that the client receives all of them or none.
-   */
+  /** Sends several records in one write, so that the client receives all of them or none. */
   public void sendTogether(Object... records) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (Object record : records) {

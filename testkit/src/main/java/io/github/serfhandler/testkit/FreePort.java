@@ -9,14 +9,15 @@ import java.util.List;
 
 /**
  * Finds free ports for programs that cannot choose one themselves. Thread-safe.
- * <p>The ports are outside the kernel's ephemeral range, so that no outgoing connection takes a port before the program binds it. No other process gets the same port from this class, because the next higher port is held as a lock until this process ends.
+ *
+ * <p>The ports are outside the kernel's ephemeral range, so that no outgoing connection takes a
+ * port before the program binds it. No other process gets the same port from this class, because
+ * the next higher port is held as a lock until this process ends.
  */
 public final class FreePort {
   private static final int FIRST = 20_000;
 
-  /**
-   * The number of port pairs. Each pair is a port and its lock port.
-   */
+  /** The number of port pairs. Each pair is a port and its lock port. */
   private static final int PAIRS = 5_000;
 
   @GuardedBy("FreePort.class")

@@ -138,7 +138,8 @@ public final class GuardedProcess implements AutoCloseable {
       throw new IllegalStateException("process " + pid + " did not end");
     }
     children.forEach(ProcessHandle::destroyForcibly);
-    // A killed child remains a zombie until its new parent reaps it. A zombie appears alive but has no command.
+    // A killed child remains a zombie until its new parent reaps it. A zombie appears alive but has
+    // no command.
     Awaitility.await("the children of " + pid + " to end")
         .atMost(TIMEOUT)
         .pollDelay(Duration.ZERO)

@@ -155,9 +155,7 @@ public final class HaproxyProcess implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the path of the haproxy binary, which on Debian is only on root's PATH.
-   */
+  /** Returns the path of the haproxy binary, which on Debian is only on root's PATH. */
   private static Path find() {
     Path usual = Path.of("/usr/sbin/haproxy");
     return Files.isExecutable(usual)

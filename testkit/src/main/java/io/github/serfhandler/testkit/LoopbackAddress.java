@@ -10,7 +10,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A loopback address (127.x.y.z) that is reserved for this process until it is closed. Thread-safe.
- * <p>Each process starts its search at an address computed from its process ID. It locks an address by listening on a port that is otherwise unused. The ports are Serf's standard ports and are outside the kernel's ephemeral range.
+ *
+ * <p>Each process starts its search at an address computed from its process ID. It locks an address
+ * by listening on a port that is otherwise unused. The ports are Serf's standard ports and are
+ * outside the kernel's ephemeral range.
  */
 final class LoopbackAddress implements AutoCloseable {
 

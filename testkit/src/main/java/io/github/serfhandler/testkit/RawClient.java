@@ -13,7 +13,8 @@ import org.msgpack.core.MessagePackException;
 import org.msgpack.core.MessageUnpacker;
 
 /**
- * A minimal Serf RPC client, for testing Serf agents. It sends arbitrary requests and returns the responses without interpreting them. Confined to one thread. Reads time out after 60 s.
+ * A minimal Serf RPC client, for testing Serf agents. It sends arbitrary requests and returns the
+ * responses without interpreting them. Confined to one thread. Reads time out after 60 s.
  */
 public final class RawClient implements AutoCloseable {
 
@@ -78,6 +79,7 @@ public final class RawClient implements AutoCloseable {
 
   /**
    * Reads one value, which must be a map.
+   *
    * @throws IOException if the connection ends or nothing arrives for 60 s
    */
   @SuppressWarnings("unchecked") // MsgpackValues creates maps with String keys only.
@@ -95,18 +97,14 @@ public final class RawClient implements AutoCloseable {
     throw new IOException("the agent sent a value that is not a map");
   }
 
-  /**
-   * Sends a command whose response has a body, and returns the body.
-   */
+  /** Sends a command whose response has a body, and returns the body. */
   public Map<String, @Nullable Object> ask(String command) throws IOException {
     send(command);
     check(command, read());
     return read();
   }
 
-  /**
-   * Sends a command whose response has no body, and fails if the response is an error.
-   */
+  /** Sends a command whose response has no body, and fails if the response is an error. */
   public void must(String command, @Nullable Object body) throws IOException {
     send(command, body);
     check(command, read());

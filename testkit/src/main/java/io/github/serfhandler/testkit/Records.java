@@ -33,23 +33,17 @@ public final class Records {
     return MsgpackValues.map("Log", line);
   }
 
-  /**
-   * Creates the record that reports that a node has acknowledged the client's query.
-   */
+  /** Creates the record that reports that a node has acknowledged the client's query. */
   public static Map<String, @Nullable Object> ack(String from) {
     return MsgpackValues.map("Type", "ack", "From", from, "Payload", null);
   }
 
-  /**
-   * Creates the record that carries a node's response to the client's query.
-   */
+  /** Creates the record that carries a node's response to the client's query. */
   public static Map<String, @Nullable Object> response(String from, byte[] payload) {
     return MsgpackValues.map("Type", "response", "From", from, "Payload", payload);
   }
 
-  /**
-   * Creates the record that reports the end of the client's query.
-   */
+  /** Creates the record that reports the end of the client's query. */
   public static Map<String, @Nullable Object> done() {
     return MsgpackValues.map("Type", "done", "From", "", "Payload", null);
   }

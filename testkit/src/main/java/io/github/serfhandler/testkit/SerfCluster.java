@@ -56,22 +56,19 @@ public final class SerfCluster
     return new SerfCluster();
   }
 
-  /**
-   * Starts a Serf agent with the defaults and waits until its RPC port accepts connections.
-   */
+  /** Starts a Serf agent with the defaults and waits until its RPC port accepts connections. */
   public SerfNode start(String name) {
     return start(SerfOptions.named(name));
   }
 
-  /**
-   * Starts a Serf agent and waits until its RPC port accepts connections.
-   */
+  /** Starts a Serf agent and waits until its RPC port accepts connections. */
   public SerfNode start(SerfOptions options) {
     return startAll(List.of(options)).get(0);
   }
 
   /**
-   * Starts a Serf agent from the given binary, such as another version, instead of the {@code serf} on the {@code PATH}. Waits until its RPC port accepts connections.
+   * Starts a Serf agent from the given binary, such as another version, instead of the {@code serf}
+   * on the {@code PATH}. Waits until its RPC port accepts connections.
    */
   public SerfNode start(SerfOptions options, Path serf) {
     return startAll(List.of(options), serf).get(0);
@@ -106,7 +103,8 @@ public final class SerfCluster
   }
 
   /**
-   * Starts Serf agents with the given options, joins them, and waits until each sees all others alive.
+   * Starts Serf agents with the given options, joins them, and waits until each sees all others
+   * alive.
    */
   public List<SerfNode> startJoined(List<SerfOptions> options) {
     List<SerfNode> started = startAll(options);

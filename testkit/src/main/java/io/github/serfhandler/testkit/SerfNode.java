@@ -49,16 +49,12 @@ public final class SerfNode {
     return address.host();
   }
 
-  /**
-   * Returns the Serf agent's RPC address.
-   */
+  /** Returns the Serf agent's RPC address. */
   public InetSocketAddress rpc() {
     return new InetSocketAddress(address.inet(), LoopbackAddress.RPC_PORT);
   }
 
-  /**
-   * Returns the Serf agent's RPC address as {@code HOST:PORT}.
-   */
+  /** Returns the Serf agent's RPC address as {@code HOST:PORT}. */
   public String rpcAddr() {
     return host() + ":" + LoopbackAddress.RPC_PORT;
   }
@@ -127,7 +123,8 @@ public final class SerfNode {
   }
 
   /**
-   * Runs {@code serf tags} and ignores a broadcast timeout. On a busy machine, Serf reports that timeout although it has set the tags, and other nodes receive them later.
+   * Runs {@code serf tags} and ignores a broadcast timeout. On a busy machine, Serf reports that
+   * timeout although it has set the tags, and other nodes receive them later.
    */
   private void tags(List<String> changes) {
     List<String> args = new ArrayList<>(List.of("tags"));
@@ -155,9 +152,7 @@ public final class SerfNode {
     return ShortCommand.run(argv, Map.of("SERF_RPC_AUTH", options.authKey()));
   }
 
-  /**
-   * Returns the status of each member that this Serf agent sees, sorted by name.
-   */
+  /** Returns the status of each member that this Serf agent sees, sorted by name. */
   public Map<String, String> members() {
     try (RawClient client = RawClient.open(rpc(), keyOrNull())) {
       Map<String, String> statuses = new TreeMap<>();
@@ -201,7 +196,8 @@ public final class SerfNode {
   }
 
   /**
-   * Sends SIGSTOP and waits until every thread has stopped. The Serf agent stops responding, and its sockets stay open.
+   * Sends SIGSTOP and waits until every thread has stopped. The Serf agent stops responding, and
+   * its sockets stay open.
    */
   public void pause() {
     GuardedProcess pausing;
@@ -223,7 +219,8 @@ public final class SerfNode {
   }
 
   /**
-   * Restarts the Serf agent with the same address and options, and waits until its RPC port accepts connections. Kills the agent first if it is running.
+   * Restarts the Serf agent with the same address and options, and waits until its RPC port accepts
+   * connections. Kills the agent first if it is running.
    */
   public void restart() {
     stop();

@@ -90,9 +90,7 @@ public record SerfOptions(
     return new SerfOptions(name, tags, more, snapshot);
   }
 
-  /**
-   * Enables the snapshot file, so that the Serf agent remembers its cluster across a restart.
-   */
+  /** Enables the snapshot file, so that the Serf agent remembers its cluster across a restart. */
   public SerfOptions withSnapshot() {
     return new SerfOptions(name, tags, settings, true);
   }

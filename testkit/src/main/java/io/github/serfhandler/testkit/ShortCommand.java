@@ -11,9 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Runs a short command to completion, with a timeout of 60 s. Stateless.
- */
+/** Runs a short command to completion, with a timeout of 60 s. Stateless. */
 final class ShortCommand {
 
   private static final long TIMEOUT_SECONDS = 60;

@@ -46,7 +46,8 @@ final class StreamFilter {
   }
 
   /**
-   * Returns the event type of a filter element. Only {@code user:NAME} and {@code query:NAME} accept a name.
+   * Returns the event type of a filter element. Only {@code user:NAME} and {@code query:NAME}
+   * accept a name.
    */
   private static String type(String part) {
     if (part.startsWith("user:")) {

@@ -54,7 +54,8 @@ class FakeAgentTest {
     agent.authKey("secret");
     try (RawClient client = open()) {
       long seq = client.send("tags", MsgpackValues.map("Tags", MsgpackValues.map("a", "b")));
-      // ipc.go reads the body as the next header, and responds with the fields of the previous header.
+      // ipc.go reads the body as the next header, and responds with the fields of the previous
+      // header.
       assertThat(client.read()).isEqualTo(MsgpackValues.header(seq, "Authentication required"));
       assertThat(client.read()).isEqualTo(MsgpackValues.header(seq, "Authentication required"));
     }

@@ -74,7 +74,9 @@ final class Agent implements AutoCloseable {
   }
 
   /**
-   * Polls the Serf agent, applies any changes, and returns the delay until the next step. Neither an internal error, such as one caused by a member with unusual values, nor a temporary exhaustion of this user's process limit stops DNS or the API.
+   * Polls the Serf agent, applies any changes, and returns the delay until the next step. Neither
+   * an internal error, such as one caused by a member with unusual values, nor a temporary
+   * exhaustion of this user's process limit stops DNS or the API.
    */
   Duration step() {
     try {

@@ -74,7 +74,8 @@ final class ConfigModule implements AgentModule {
   }
 
   /**
-   * Returns whether a handler passes configuration messages to this node's replica. Without such a handler, this node would send digests but ignore those of other nodes.
+   * Returns whether a handler passes configuration messages to this node's replica. Without such a
+   * handler, this node would send digests but ignore those of other nodes.
    */
   static boolean receivesConfiguration(SerfHandlerProxy proxy, Consumer<String> warnings) {
     if (proxy.handlers().stream().anyMatch(handler -> handler instanceof ConfigHandler)) {
@@ -88,7 +89,8 @@ final class ConfigModule implements AgentModule {
   }
 
   /**
-   * Signs an update that this node publishes, on its own behalf or for an API client, if it has a signing key.
+   * Signs an update that this node publishes, on its own behalf or for an API client, if it has a
+   * signing key.
    */
   Update signed(Update update) {
     try {

@@ -20,8 +20,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.sync.PeerException;
 import io.github.serfhandler.discovery.MembershipPoller;
-import io.github.serfhandler.exec.OwnRestart;
 import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.exec.SelfRestart;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
 import io.github.serfhandler.network.metrics.Metrics;
@@ -39,16 +39,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The main loop of a long-running command, which runs beside the Serf agent until it is stopped. Confined to the main thread.
- * <p>On SIGHUP it reloads the settings and prepares the new work. If that fails, the old work continues. Otherwise the old work stops once its handlers and programs have finished, and the new work replaces it. The event stream stays open, so no event is lost. The same reload happens when the Serf agent rejects the RPC key and the key file contains a new one.
- * <p>On SIGTERM and SIGINT, handlers and programs get up to {@code handlers.timeout} to finish. Everything else, including DNS and the API, keeps running meanwhile, so that the next process has little to catch up on. A second signal, at least one second later, ends this wait.
+ * The main loop of a long-running command, which runs beside the Serf agent until it is stopped.
+ * Confined to the main thread.
+ *
+ * <p>On SIGHUP it reloads the settings and prepares the new work. If that fails, the old work
+ * continues. Otherwise the old work stops once its handlers and programs have finished, and the new
+ * work replaces it. The event stream stays open, so no event is lost. The same reload happens when
+ * the Serf agent rejects the RPC key and the key file contains a new one.
+ *
+ * <p>On SIGTERM and SIGINT, handlers and programs get up to {@code handlers.timeout} to finish.
+ * Everything else, including DNS and the API, keeps running meanwhile, so that the next process has
+ * little to catch up on. A second signal, at least one second later, ends this wait.
  */
 public final class Daemon {
   static final System.Logger LOG = System.getLogger(MembershipPoller.class.getPackageName());
 
-  /**
-   * Polling interval while a shutdown waits for work to finish.
-   */
+  /** Polling interval while a shutdown waits for work to finish. */
   private static final Duration SHUTDOWN_POLL_INTERVAL = Duration.ofMillis(20);
 
   private static final long LOG_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
@@ -57,9 +63,7 @@ public final class Daemon {
   private final Function<Settings, Workload> planner;
   private final DaemonState state = DaemonState.create(this::client);
 
-  /**
-   * Why the last reload was rejected; empty if it succeeded.
-   */
+  /** Why the last reload was rejected; empty if it succeeded. */
   private volatile List<Problem> settingsProblems = List.of();
 
   /** The settings in effect. */
@@ -67,9 +71,7 @@ public final class Daemon {
 
   private AgentConnection connection;
 
-  /**
-   * The lock on the configuration directory, which is held across reloads.
-   */
+  /** The lock on the configuration directory, which is held across reloads. */
   private @Nullable AgentLock lock;
 
   private Daemon(StopSignal stop, Function<Settings, Workload> planner, Settings settings) {
@@ -104,13 +106,12 @@ public final class Daemon {
   }
 
   /**
-   * Work together with its settings and Serf connection. {@code note} is logged once the work has started.
+   * Work together with its settings and Serf connection. {@code note} is logged once the work has
+   * started.
    */
   private record Plan(Settings settings, Workload work, AgentConnection connection, String note) {}
 
-  /**
-   * Runs a command until a signal stops it, reloading its settings on SIGHUP.
-   */
+  /** Runs a command until a signal stops it, reloading its settings on SIGHUP. */
   public static int run(
       Invocation invocation,
       Function<Settings, Workload> planner,
@@ -123,6 +124,7 @@ public final class Daemon {
 
   /**
    * Runs a command until a signal stops it.
+   *
    * @param planner creates the work from the settings, at startup and on each reload
    * @param greeting returns the text to print at startup
    * @return an exit status
@@ -260,7 +262,8 @@ public final class Daemon {
   }
 
   /**
-   * Runs the work until a reload produces a new plan, which is returned, or until a signal stops it, which returns null.
+   * Runs the work until a reload produces a new plan, which is returned, or until a signal stops
+   * it, which returns null.
    */
   private @Nullable Plan runUntilReload(Plan plan, Agent running) throws InterruptedException {
     Plan next = null;
@@ -301,7 +304,8 @@ public final class Daemon {
   }
 
   /**
-   * Waits for handlers and programs to finish before the process exits, while everything else keeps running.
+   * Waits for handlers and programs to finish before the process exits, while everything else keeps
+   * running.
    */
   private void finish(Plan plan, Agent running) throws InterruptedException {
     if (lock != null) {
@@ -313,7 +317,7 @@ public final class Daemon {
     while (!running.finish(/* last= */ true)) {
       if (stop.isUrgent()
           || System.nanoTime() - begin > limit.toNanos()
-          || OwnRestart.hasOnlyRestartChildren()) {
+          || SelfRestart.hasOnlyRestartChildren()) {
         running.stopNow();
         return;
       }
@@ -351,9 +355,7 @@ public final class Daemon {
                 .fix("correct them, then run: systemctl reload serf-handler"));
   }
 
-  /**
-   * Reloads the settings and prepares their work. Returns null if they are rejected.
-   */
+  /** Reloads the settings and prepares their work. Returns null if they are rejected. */
   private @Nullable Plan reload(Plan plan, String cause) {
     try {
       Settings settings = plan.settings().reload();
@@ -381,7 +383,8 @@ public final class Daemon {
   }
 
   /**
-   * Creates a plan. It reuses the connection to the Serf agent, and with it the event stream, if the RPC settings are unchanged.
+   * Creates a plan. It reuses the connection to the Serf agent, and with it the event stream, if
+   * the RPC settings are unchanged.
    */
   private Plan plan(
       Settings settings,
@@ -413,7 +416,8 @@ public final class Daemon {
   }
 
   /**
-   * Fails if the Serf agent rejects the RPC key. At startup that is a configuration error, whereas later the Serf agent may just be restarting.
+   * Fails if the Serf agent rejects the RPC key. At startup that is a configuration error, whereas
+   * later the Serf agent may just be restarting.
    */
   private static void checkKey(AgentConnection connection) {
     try {

@@ -49,7 +49,8 @@ final class HandlerModule implements AgentModule, SnapshotListener {
   @Override
   public void reached() {
     try {
-      Handlers.duplicateHandlingWarning(context.settings(), context.client().stats()).ifPresent(Context::warn);
+      Handlers.duplicateHandlingWarning(context.settings(), context.client().stats())
+          .ifPresent(Context::warn);
     } catch (SerfException e) {
       Daemon.LOG.log(Level.DEBUG, "cannot read the event handlers of Serf: " + e.getMessage());
     }

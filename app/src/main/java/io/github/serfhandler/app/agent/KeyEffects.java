@@ -57,7 +57,8 @@ final class KeyEffects implements Replica.Effects {
   }
 
   /**
-   * Formats a command without its arguments, which may be secret. The arguments of systemctl are shown.
+   * Formats a command without its arguments, which may be secret. The arguments of systemctl are
+   * shown.
    */
   private static String redacted(Program program) {
     return program.argv().get(0).endsWith("systemctl")

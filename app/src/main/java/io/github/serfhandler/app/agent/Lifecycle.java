@@ -9,56 +9,40 @@ import java.util.Map;
 
 /**
  * Manages the shutdown order of the components of a long-running command. Confined to one thread.
- * <p>On shutdown and on reload, the components first {@link #finish} their work in progress. All others keep running meanwhile, so that a slow script delays neither files nor responses. Then they {@link #close}, which takes at most a few seconds each.
+ *
+ * <p>On shutdown and on reload, the components first {@link #finish} their work in progress. All
+ * others keep running meanwhile, so that a slow script delays neither files nor responses. Then
+ * they {@link #close}, which takes at most a few seconds each.
  */
 public final class Lifecycle implements AutoCloseable {
   /**
-   * The components in closing order: a producer of work closes before its consumer. They finish in the opposite order, because events must be handled until the programs have exited.
+   * The components in closing order: a producer of work closes before its consumer. They finish in
+   * the opposite order, because events must be handled until the programs have exited.
    */
   public enum Part {
     /** Publishes the keys that API clients write. */
     API_WRITES,
-    /**
-     * The configuration sources, such as etcd and directories.
-     */
+    /** The configuration sources, such as etcd and directories. */
     STORES,
-    /**
-     * Publishes the metadata that applications register.
-     */
+    /** Publishes the metadata that applications register. */
     METADATA,
-    /**
-     * Adds the metadata registered on this and other nodes to the catalog.
-     */
+    /** Adds the metadata registered on this and other nodes to the catalog. */
     REGISTERED,
-    /**
-     * The event handlers, which receive configuration from events and respond to queries.
-     */
+    /** The event handlers, which receive configuration from events and respond to queries. */
     HANDLERS,
-    /**
-     * Synchronizes configuration with other nodes.
-     */
+    /** Synchronizes configuration with other nodes. */
     CONFIG_SYNC,
-    /**
-     * Applies and rolls back staged versions.
-     */
+    /** Applies and rolls back staged versions. */
     ROLLOUTS,
-    /**
-     * The generated files, and the commands that run after a change.
-     */
+    /** The generated files, and the commands that run after a change. */
     FILES,
-    /**
-     * The health checks of this node's services, and its tags.
-     */
+    /** The health checks of this node's services, and its tags. */
     CHECKS,
-    /**
-     * Exchanges service records with other nodes.
-     */
+    /** Exchanges service records with other nodes. */
     RECORDS,
     /** The connection to the Serf agent, with the event stream. */
     AGENT,
-    /**
-     * DNS and the API, which serve the last known state until this point.
-     */
+    /** DNS and the API, which serve the last known state until this point. */
     PORTS,
     /**
      * The lock on the configuration directory. After this point, another process may write there.
@@ -66,26 +50,23 @@ public final class Lifecycle implements AutoCloseable {
     DIRECTORY
   }
 
-  /**
-   * Lets a component finish its work in progress.
-   */
+  /** Lets a component finish its work in progress. */
   @FunctionalInterface
   public interface Finish {
     /**
-     * Stops accepting new work and returns whether the work in progress is done. It must not block, and is called repeatedly until it returns true.
-     * @param last whether the process is exiting; otherwise the component is recreated with new settings
+     * Stops accepting new work and returns whether the work in progress is done. It must not block,
+     * and is called repeatedly until it returns true.
+     *
+     * @param last whether the process is exiting; otherwise the component is recreated with new
+     *     settings
      */
     boolean finish(boolean last) throws InterruptedException;
   }
 
-  /**
-   * Closes a component without throwing checked exceptions.
-   */
+  /** Closes a component without throwing checked exceptions. */
   @FunctionalInterface
   public interface End {
-    /**
-     * Closes the component within a few seconds.
-     */
+    /** Closes the component within a few seconds. */
     void close();
   }
 
@@ -96,24 +77,18 @@ public final class Lifecycle implements AutoCloseable {
 
   public Lifecycle() {}
 
-  /**
-   * Adds a component to close with this lifecycle.
-   */
+  /** Adds a component to close with this lifecycle. */
   public void add(Part part, End end) {
     ends.put(part, end);
   }
 
-  /**
-   * Adds a component whose work in progress can take a long time to finish.
-   */
+  /** Adds a component whose work in progress can take a long time to finish. */
   public void add(Part part, Finish finish, End end) {
     finishes.put(part, finish);
     ends.put(part, end);
   }
 
-  /**
-   * Returns whether all components have finished their work; see {@link Finish}.
-   */
+  /** Returns whether all components have finished their work; see {@link Finish}. */
   public boolean finish(boolean last) throws InterruptedException {
     List<Finish> order = new ArrayList<>(finishes.values());
     Collections.reverse(order);
@@ -125,9 +100,7 @@ public final class Lifecycle implements AutoCloseable {
     return true;
   }
 
-  /**
-   * Closes all components in order, continuing after a failure. Idempotent.
-   */
+  /** Closes all components in order, continuing after a failure. Idempotent. */
   @Override
   public void close() {
     for (Map.Entry<Part, End> part : ends.entrySet()) {

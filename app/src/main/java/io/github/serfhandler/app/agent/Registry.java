@@ -2,8 +2,8 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.discovery.SnapshotListener;
-import io.github.serfhandler.problem.LastingProblems;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.util.MetricSink;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ final class Registry {
   final List<Runnable> onForcedStop = new ArrayList<>();
 
   private final Map<Stage, List<SnapshotListener>> listeners = new EnumMap<>(Stage.class);
-  private final List<LastingProblems> problems = new ArrayList<>();
+  private final List<ProblemGracePeriod> problems = new ArrayList<>();
 
   /** Registers a module, and returns it for the modules that depend on it. */
   <M extends AgentModule> M add(M module) {
@@ -77,7 +77,7 @@ final class Registry {
 
   /** Reports each problem of a thread-safe source once it has lasted for the grace period. */
   void report(Duration gracePeriod, Supplier<List<Problem>> source) {
-    problems.add(new LastingProblems(source, gracePeriod, System::nanoTime));
+    problems.add(new ProblemGracePeriod(source, gracePeriod, System::nanoTime));
   }
 
   /** Returns the problems of all modules. Any thread may call this after the last registration. */

@@ -2,8 +2,8 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.doctor.MissingPrograms;
+import io.github.serfhandler.app.handlers.ConfigSources;
 import io.github.serfhandler.app.handlers.Handlers;
-import io.github.serfhandler.app.handlers.Stores;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Setting;
@@ -52,7 +52,7 @@ public record Workload(
         settings.value(SettingsTable.EVENTS)
             ? Optional.of(Handlers.load(settings, providers, /* isResident= */ true, log::log))
             : Optional.empty();
-    return new Workload(Mode.AGENT, FileSetting.specs(settings), proxy, Stores.of(settings));
+    return new Workload(Mode.AGENT, FileSetting.specs(settings), proxy, ConfigSources.of(settings));
   }
 
   /** Returns the workload of {@code render}. */
@@ -68,7 +68,8 @@ public record Workload(
   }
 
   /**
-   * Creates the work like {@link #prepared}, and also rejects settings that would leave a part of the daemon unable to run.
+   * Creates the work like {@link #prepared}, and also rejects settings that would leave a part of
+   * the daemon unable to run.
    */
   public static Workload checked(Function<Settings, Workload> planner, Settings settings) {
     Workload work = prepared(planner, settings);
@@ -85,7 +86,8 @@ public record Workload(
   }
 
   /**
-   * Creates the work for the settings. For {@code agent}, a missing or invalid template or schema is not an error: its application may not be installed yet, and discovery must continue.
+   * Creates the work for the settings. For {@code agent}, a missing or invalid template or schema
+   * is not an error: its application may not be installed yet, and discovery must continue.
    */
   static Workload prepared(Function<Settings, Workload> planner, Settings settings) {
     Workload work = planner.apply(settings);

@@ -4,7 +4,7 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.legacy.FormerNames;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,7 +12,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the flags and positional arguments that follow a command name. A flag is written as {@code --flag value} or {@code --flag=value}. If a flag is repeated, the last value applies, except that a list flag collects all values. {@code --} ends the flags. Confined to its caller's thread.
+ * Parses the flags and positional arguments that follow a command name. A flag is written as {@code
+ * --flag value} or {@code --flag=value}. If a flag is repeated, the last value applies, except that
+ * a list flag collects all values. {@code --} ends the flags. Confined to its caller's thread.
  */
 final class Arguments {
   private final Command command;
@@ -22,9 +24,7 @@ final class Arguments {
    */
   final Map<String, String> settings = new HashMap<>();
 
-  /**
-   * Parsed option values. An option may have the same flag as a setting.
-   */
+  /** Parsed option values. An option may have the same flag as a setting. */
   final Map<Setting<?>, Object> options = new HashMap<>();
 
   private final Map<String, String> optionTexts = new HashMap<>();
@@ -32,18 +32,15 @@ final class Arguments {
   /** The arguments that are not flags. */
   final List<String> rest = new ArrayList<>();
 
-  /**
-   * The value of a {@code --config} flag that a later one overrode; empty if there is none.
-   */
+  /** The value of a {@code --config} flag that a later one overrode; empty if there is none. */
   String replacedFile = "";
 
-  /**
-   * Whether help was requested. The arguments after the help flag are not parsed.
-   */
+  /** Whether help was requested. The arguments after the help flag are not parsed. */
   boolean help;
 
   /**
    * Parses the arguments, starting at index {@code from}.
+   *
    * @throws UsageException if they are invalid
    */
   Arguments(Command command, String[] args, int from) {
@@ -75,9 +72,7 @@ final class Arguments {
     checkArgumentCount();
   }
 
-  /**
-   * Accepts {@code PRODUCT/KEY}, the form that messages use, in place of {@code PRODUCT KEY}.
-   */
+  /** Accepts {@code PRODUCT/KEY}, the form that messages use, in place of {@code PRODUCT KEY}. */
   private void splitKey() {
     if (command.arguments().matches("\\[?PRODUCT \\[?KEY.*")
         && !rest.isEmpty()
@@ -88,9 +83,7 @@ final class Arguments {
     }
   }
 
-  /**
-   * Checks the number of arguments against the usage line.
-   */
+  /** Checks the number of arguments against the usage line. */
   private void checkArgumentCount() {
     String[] names = command.arguments().isEmpty() ? new String[0] : command.arguments().split(" ");
     boolean isOpen = command.arguments().endsWith(" ...");
@@ -102,9 +95,7 @@ final class Arguments {
     }
   }
 
-  /**
-   * Parses one flag and returns whether it consumed the next argument as its value.
-   */
+  /** Parses one flag and returns whether it consumed the next argument as its value. */
   private boolean readFlag(String arg, @Nullable String next) {
     int equals = arg.indexOf('=');
     String name = equals < 0 ? arg : arg.substring(0, equals);
@@ -153,7 +144,9 @@ final class Arguments {
   }
 
   /**
-   * Returns whether the argument after a flag is that flag's value. Free text may start with dashes, but a known flag is never a value: the shell turns {@code -m $EMPTY --wait} into {@code -m --wait}.
+   * Returns whether the argument after a flag is that flag's value. Free text may start with
+   * dashes, but a known flag is never a value: the shell turns {@code -m $EMPTY --wait} into {@code
+   * -m --wait}.
    */
   private boolean isValueOf(Setting<?> flag, String next) {
     if (!next.startsWith("--")) {
@@ -184,7 +177,7 @@ final class Arguments {
     command.settings().forEach(setting -> known.add(setting.flag()));
     // Serf's own flags have one dash: -rpc-addr means --rpc-addr.
     String typed = flag.startsWith("--") ? flag : "-" + flag;
-    String hint = Nearest.hint(typed, known);
+    String hint = NameSuggestions.hint(typed, known);
     return new UsageException(
         "unknown option "
             + SafeText.escape(flag)

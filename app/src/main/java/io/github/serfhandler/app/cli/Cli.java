@@ -13,7 +13,7 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.WorkerThread;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -27,7 +27,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command-line dispatcher: finds the command, loads its settings, runs it and reports errors. A user error is reported as one line on standard error, never as a stack trace. Confined to the main thread.
+ * The command-line dispatcher: finds the command, loads its settings, runs it and reports errors. A
+ * user error is reported as one line on standard error, never as a stack trace. Confined to the
+ * main thread.
  */
 public final class Cli {
   private static final String PROGRAM = "serf-handler";
@@ -44,6 +46,7 @@ public final class Cli {
 
   /**
    * Creates a dispatcher for a table of commands.
+   *
    * @param defaultFile the settings file to read, if it exists, when no other file is specified
    */
   public Cli(
@@ -94,9 +97,7 @@ public final class Cli {
         : usageError("", unknownCommand(name));
   }
 
-  /**
-   * Returns the version of this program, as recorded by the build.
-   */
+  /** Returns the version of this program, as recorded by the build. */
   public static String version() {
     return resource("version.txt").orElse("unknown").strip();
   }
@@ -107,7 +108,8 @@ public final class Cli {
   }
 
   /**
-   * Returns the help text of a command or group, or of the whole program if the name is empty. A test ensures that the help files list all options.
+   * Returns the help text of a command or group, or of the whole program if the name is empty. A
+   * test ensures that the help files list all options.
    */
   private static Optional<String> helpText(String name) {
     return resource("help/" + (name.isEmpty() ? PROGRAM : name.replace(' ', '-')) + ".txt");
@@ -133,7 +135,7 @@ public final class Cli {
     // The first words include group names such as config.
     table.names().forEach(each -> names.add(each.split(" ", 2)[0]));
     names.add("help");
-    return "unknown command " + SafeText.quote(name) + Nearest.hint(name, names);
+    return "unknown command " + SafeText.quote(name) + NameSuggestions.hint(name, names);
   }
 
   private int run(Command command, String[] args, int from) {
@@ -212,7 +214,8 @@ public final class Cli {
   }
 
   /**
-   * Flushes standard output and returns the given status, or a failure status if the output could not be written.
+   * Flushes standard output and returns the given status, or a failure status if the output could
+   * not be written.
    */
   private int flushed(int status) {
     // A reader that closes the pipe early, such as head -1, is not a failure.
@@ -224,7 +227,9 @@ public final class Cli {
   }
 
   /**
-   * Returns whether an error was caused by running out of memory. Closing resources may also run out of memory and mask the first error. A class that failed to load for lack of memory stays unusable, and Java then reports the cause only in the message text.
+   * Returns whether an error was caused by running out of memory. Closing resources may also run
+   * out of memory and mask the first error. A class that failed to load for lack of memory stays
+   * unusable, and Java then reports the cause only in the message text.
    */
   private static boolean isOutOfMemory(Throwable error) {
     for (@Nullable Throwable each = error; each != null; each = each.getCause()) {
@@ -237,7 +242,8 @@ public final class Cli {
   }
 
   /**
-   * Returns the out-of-memory message. Avoids {@code formatted}, whose classes may have failed to load.
+   * Returns the out-of-memory message. Avoids {@code formatted}, whose classes may have failed to
+   * load.
    */
   private static String outOfMemory() {
     long mebibytes = Runtime.getRuntime().maxMemory() >> 20;

@@ -9,7 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The definition of a command: its help texts, its flags and its action. A command is created only when it is run or its help is printed, so that no command loads the classes of another. Confined to its caller's thread.
+ * The definition of a command: its help texts, its flags and its action. A command is created only
+ * when it is run or its help is printed, so that no command loads the classes of another. Confined
+ * to its caller's thread.
  */
 public final class Command {
   private final String name;
@@ -25,23 +27,21 @@ public final class Command {
 
   /** What a command does if the settings file has an error. */
   public enum WrongSettings {
-    /**
-     * The command fails.
-     */
+    /** The command fails. */
     FAIL,
     /**
-     * The command prints a warning and continues with the valid settings. Meant for read-only commands.
+     * The command prints a warning and continues with the valid settings. Meant for read-only
+     * commands.
      */
     WARN,
-    /**
-     * The command continues and includes the error in its output.
-     */
+    /** The command continues and includes the error in its output. */
     REPORT
   }
 
   public interface Work {
     /**
      * Runs the command.
+     *
      * @return an exit status, see {@link ExitStatus}
      * @throws FailedException if the command fails; the message is one line
      * @throws UsageException if the arguments conflict
@@ -52,7 +52,9 @@ public final class Command {
   }
 
   /**
-   * Creates a command without arguments, options or settings. Its help text is a resource file, see {@link Cli}.
+   * Creates a command without arguments, options or settings. Its help text is a resource file, see
+   * {@link Cli}.
+   *
    * @param name the name that the user types, including the group name if there is one
    * @param summary one line without a full stop
    */
@@ -63,7 +65,8 @@ public final class Command {
   }
 
   /**
-   * Sets the argument names for the usage line, such as {@code PRODUCT [KEY]}. Arguments in brackets are optional, and the last one may be repeated if {@code ...} follows it.
+   * Sets the argument names for the usage line, such as {@code PRODUCT [KEY]}. Arguments in
+   * brackets are optional, and the last one may be repeated if {@code ...} follows it.
    */
   public Command arguments(String names) {
     arguments = names;
@@ -77,7 +80,10 @@ public final class Command {
   }
 
   /**
-   * Declares the settings that this command uses in addition to the common ones. The argument is a space-separated list of keys and groups, such as {@code rpc products}, or {@code *} for all. Settings that have a text form become flags.
+   * Declares the settings that this command uses in addition to the common ones. The argument is a
+   * space-separated list of keys and groups, such as {@code rpc products}, or {@code *} for all.
+   * Settings that have a text form become flags.
+   *
    * @throws IllegalArgumentException if there is no such setting
    */
   public Command settings(String names) {
@@ -107,31 +113,29 @@ public final class Command {
   }
 
   /**
-   * Makes the command ignore the environment and the default settings file when this option is given.
+   * Makes the command ignore the environment and the default settings file when this option is
+   * given.
    */
   public Command isolatedBy(Setting<?> option) {
     isolatedBy = option;
     return this;
   }
 
-  /**
-   * Allows root to run this command with a settings file that other users can modify.
-   */
+  /** Allows root to run this command with a settings file that other users can modify. */
   public Command acceptInsecureSettings() {
     acceptsInsecureSettings = true;
     return this;
   }
 
-  /**
-   * Sets how the command reacts to an invalid settings file. By default it fails.
-   */
+  /** Sets how the command reacts to an invalid settings file. By default it fails. */
   public Command ifSettingsAreWrong(WrongSettings reaction) {
     wrongSettings = reaction;
     return this;
   }
 
   /**
-   * Makes the command exit with status 0 despite invalid settings or options when it runs in an application's systemd unit.
+   * Makes the command exit with status 0 despite invalid settings or options when it runs in an
+   * application's systemd unit.
    */
   public Command optionalInUnits() {
     isOptional = true;
@@ -151,7 +155,8 @@ public final class Command {
   }
 
   /**
-   * Returns whether the command takes a program after {@code --}. If so, {@code --} is kept in the argument list.
+   * Returns whether the command takes a program after {@code --}. If so, {@code --} is kept in the
+   * argument list.
    */
   public boolean takesProgram() {
     return arguments.contains(" -- ");
@@ -166,7 +171,8 @@ public final class Command {
   }
 
   /**
-   * Returns whether settings come from the command line only, ignoring the environment and the default file.
+   * Returns whether settings come from the command line only, ignoring the environment and the
+   * default file.
    */
   boolean isIsolated(Map<Setting<?>, Object> given) {
     return settings.isEmpty() || (isolatedBy != null && given.containsKey(isolatedBy));
@@ -180,9 +186,7 @@ public final class Command {
     return acceptsInsecureSettings;
   }
 
-  /**
-   * Returns whether usage and settings errors must not fail the application's systemd unit.
-   */
+  /** Returns whether usage and settings errors must not fail the application's systemd unit. */
   boolean isOptional(Map<String, String> environment) {
     // systemd sets these variables for a service's control commands, such as ExecStartPost.
     return isOptional

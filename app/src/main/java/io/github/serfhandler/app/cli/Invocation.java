@@ -14,7 +14,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a command: its settings, options, arguments, output streams and configuration store. Thread-safe.
+ * One run of a command: its settings, options, arguments, output streams and configuration store.
+ * Thread-safe.
  */
 public final class Invocation {
   private final Settings settings;
@@ -43,9 +44,7 @@ public final class Invocation {
     return settings;
   }
 
-  /**
-   * Returns the positional arguments.
-   */
+  /** Returns the positional arguments. */
   public List<String> arguments() {
     return arguments;
   }
@@ -55,15 +54,14 @@ public final class Invocation {
     return out;
   }
 
-  /**
-   * Returns standard error, for all output other than results.
-   */
+  /** Returns standard error, for all output other than results. */
   public PrintStream err() {
     return err;
   }
 
   /**
-   * Returns this node's configuration store, opening it on first use. Its notices are printed as warnings.
+   * Returns this node's configuration store, opening it on first use. Its notices are printed as
+   * warnings.
    */
   public synchronized ConfigStore configStore() {
     if (configStore == null) {
@@ -90,37 +88,33 @@ public final class Invocation {
     return index < arguments.size() ? Optional.of(arguments.get(index)) : Optional.empty();
   }
 
-  /**
-   * Returns the name of the user who ran the command; under sudo, the original user.
-   */
+  /** Returns the name of the user who ran the command; under sudo, the original user. */
   public static String user() {
     return System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
   }
 
   /**
-   * Prints a line on standard output. Unsafe characters, which member names can contain, are escaped.
+   * Prints a line on standard output. Unsafe characters, which member names can contain, are
+   * escaped.
    */
   public void print(String line) {
     out.println(SafeText.escape(line));
   }
 
-  /**
-   * Prints text without escaping, for JSON, file contents and coloured lines.
-   */
+  /** Prints text without escaping, for JSON, file contents and coloured lines. */
   public void printData(String text) {
     out.println(text);
   }
 
-  /**
-   * Prints lines on standard error, with unsafe characters escaped as in {@link #print}.
-   */
+  /** Prints lines on standard error, with unsafe characters escaped as in {@link #print}. */
   public void note(String lines) {
     lines.lines().forEach(line -> err.println(SafeText.escape(line)));
     err.flush(); // Flush immediately, because the note may say what the command is waiting for.
   }
 
   /**
-   * Prints a message prefixed with the program name on standard error, and flushes it. Unsafe characters are escaped.
+   * Prints a message prefixed with the program name on standard error, and flushes it. Unsafe
+   * characters are escaped.
    */
   public void report(String text) {
     err.println("serf-handler: " + SafeText.escape(text));
@@ -131,17 +125,13 @@ public final class Invocation {
     report("warning: " + text);
   }
 
-  /**
-   * Prints a diff, in colour if standard output is a terminal.
-   */
+  /** Prints a diff, in colour if standard output is a terminal. */
   public void printDiff(List<String> diff) {
     boolean isColoured = StandardStreams.outWantsColour(System.getenv());
     (isColoured ? LineDiff.coloured(diff) : diff).forEach(out::println);
   }
 
-  /**
-   * Returns only the arguments, because options may contain secrets.
-   */
+  /** Returns only the arguments, because options may contain secrets. */
   @Override
   public String toString() {
     return arguments.toString();

@@ -14,9 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Rows of a result, printed as a table or as JSON. Not thread-safe. */
 public final class Rows {
-  /**
-   * The {@code --format} option of every command that prints rows. The value true means JSON.
-   */
+  /** The {@code --format} option of every command that prints rows. The value true means JSON. */
   public static final Setting<Boolean> FORMAT =
       Setting.option(
           "--format",
@@ -36,9 +34,7 @@ public final class Rows {
     this.names = names.clone();
   }
 
-  /**
-   * Adds a row. A cell is a string, an integer, a JSON value, or null for a missing value.
-   */
+  /** Adds a row. A cell is a string, an integer, a JSON value, or null for a missing value. */
   public void add(@Nullable Object... cells) {
     if (cells.length != names.length) {
       throw new IllegalArgumentException(names.length + " cells, not " + cells.length);

@@ -15,7 +15,10 @@ import java.util.Map;
 
 /**
  * The standard streams of this process, and what they are connected to. Stateless.
- * <p>The targets are read from {@code /proc/self/fd}, because {@code System.console()} does not distinguish standard output from standard error. Without {@code /proc}, no stream is considered a terminal.
+ *
+ * <p>The targets are read from {@code /proc/self/fd}, because {@code System.console()} does not
+ * distinguish standard output from standard error. Without {@code /proc}, no stream is considered a
+ * terminal.
  */
 public final class StandardStreams {
   private StandardStreams() {}
@@ -29,22 +32,19 @@ public final class StandardStreams {
             || target.endsWith(".jar")
             || target.endsWith(".jsa")
             || target.endsWith(".aot");
-    // The buffer is needed: in Java 17, FileInputStream.readNBytes queries the file position, which fails on a pipe.
+    // The buffer is needed: in Java 17, FileInputStream.readNBytes queries the file position, which
+    // fails on a pipe.
     return isOfJvm
         ? InputStream.nullInputStream()
         : new BufferedInputStream(new FileInputStream(FileDescriptor.in));
   }
 
-  /**
-   * Returns standard output, buffered and in UTF-8 regardless of the locale.
-   */
+  /** Returns standard output, buffered and in UTF-8 regardless of the locale. */
   public static PrintStream out() {
     return stream(FileDescriptor.out);
   }
 
-  /**
-   * Returns standard error, buffered and in UTF-8 regardless of the locale.
-   */
+  /** Returns standard error, buffered and in UTF-8 regardless of the locale. */
   public static PrintStream err() {
     return stream(FileDescriptor.err);
   }
@@ -79,7 +79,8 @@ public final class StandardStreams {
   }
 
   /**
-   * Returns whether standard output is a pipe or socket, where a failed write means that the reader has closed it.
+   * Returns whether standard output is a pipe or socket, where a failed write means that the reader
+   * has closed it.
    */
   static boolean outIsPipe() {
     String target = target(1);

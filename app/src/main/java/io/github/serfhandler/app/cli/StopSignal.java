@@ -11,21 +11,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Signal handling for long-running commands: a graceful shutdown on SIGTERM and SIGINT, and a reload on SIGHUP. Thread-safe.
- * <p>The JVM runs its shutdown hooks on these signals. This class's hook wakes the main thread and waits for it to halt the process with its own status ({@link Runtime#halt}). After a timeout, the hook halts the process with {@link ExitStatus#FAILED}. It never interrupts a thread, because that could close a file in the middle of a write. A second signal makes {@link #isUrgent} true.
- * <p>SIGHUP also stops the command if {@link #reloadOnHangup} has not been called or if the terminal has been closed.
+ * Signal handling for long-running commands: a graceful shutdown on SIGTERM and SIGINT, and a
+ * reload on SIGHUP. Thread-safe.
+ *
+ * <p>The JVM runs its shutdown hooks on these signals. This class's hook wakes the main thread and
+ * waits for it to halt the process with its own status ({@link Runtime#halt}). After a timeout, the
+ * hook halts the process with {@link ExitStatus#FAILED}. It never interrupts a thread, because that
+ * could close a file in the middle of a write. A second signal makes {@link #isUrgent} true.
+ *
+ * <p>SIGHUP also stops the command if {@link #reloadOnHangup} has not been called or if the
+ * terminal has been closed.
  */
 public final class StopSignal {
   private static final long GRACE_MILLIS = 1000;
 
   /**
-   * Time without a return from {@link #await} after which the main thread is considered stuck. It exceeds the default timeout for the Serf agent's responses.
+   * Time without a return from {@link #await} after which the main thread is considered stuck. It
+   * exceeds the default timeout for the Serf agent's responses.
    */
   private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /**
-   * Base shutdown timeout, for closing the event stream and stopping background work.
-   */
+  /** Base shutdown timeout, for closing the event stream and stopping background work. */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
 
   private final Semaphore wakeUps = new Semaphore(0);
@@ -40,9 +46,7 @@ public final class StopSignal {
 
   private StopSignal() {}
 
-  /**
-   * Installs the signal handling. Call once, on the main thread.
-   */
+  /** Installs the signal handling. Call once, on the main thread. */
   public static StopSignal install() {
     StopSignal signal = new StopSignal();
     Thread main = Thread.currentThread();
@@ -51,9 +55,7 @@ public final class StopSignal {
     return signal;
   }
 
-  /**
-   * Makes SIGHUP request a reload. Requires the Java module {@code jdk.unsupported}.
-   */
+  /** Makes SIGHUP request a reload. Requires the Java module {@code jdk.unsupported}. */
   public void reloadOnHangup() {
     hadTerminal = hasTerminal();
     if (!handle("HUP", this::hangup)) {
@@ -64,7 +66,9 @@ public final class StopSignal {
   }
 
   /**
-   * Ignores Ctrl-C, for use while another program controls the terminal and also receives the signal.
+   * Ignores Ctrl-C, for use while another program controls the terminal and also receives the
+   * signal.
+   *
    * @return an action that restores the previous handler
    */
   public static Runnable ignoreInterrupt() {
@@ -73,6 +77,7 @@ public final class StopSignal {
 
   /**
    * Replaces the JVM's handling of the named signal with an action.
+   *
    * @return an action that restores the previous handler
    */
   public static Runnable intercept(String name, Runnable action) {
@@ -91,7 +96,8 @@ public final class StopSignal {
     }
   }
 
-  // Uses reflection because javac warns about every use of sun.misc.Signal, and there is no alternative API.
+  // Uses reflection because javac warns about every use of sun.misc.Signal, and there is no
+  // alternative API.
 
   private static Object handler(Runnable action) throws ReflectiveOperationException {
     return Proxy.newProxyInstance(
@@ -103,9 +109,7 @@ public final class StopSignal {
         });
   }
 
-  /**
-   * Sets the handler of a signal and returns the previous handler.
-   */
+  /** Sets the handler of a signal and returns the previous handler. */
   private static Object replace(String name, Object handler) throws ReflectiveOperationException {
     Class<?> signal = Class.forName("sun.misc.Signal");
     return signal
@@ -114,7 +118,8 @@ public final class StopSignal {
   }
 
   /**
-   * Installs a signal handler. Returns false if the signal is ignored, a disposition inherited from the parent process.
+   * Installs a signal handler. Returns false if the signal is ignored, a disposition inherited from
+   * the parent process.
    */
   private static boolean handle(String name, Runnable action) {
     try {
@@ -146,7 +151,9 @@ public final class StopSignal {
   }
 
   /**
-   * Returns whether SIGHUP has requested a reload since the last call. If the terminal has been closed in the meantime, this requests a stop instead, because the kernel may send SIGHUP just before it closes the terminal.
+   * Returns whether SIGHUP has requested a reload since the last call. If the terminal has been
+   * closed in the meantime, this requests a stop instead, because the kernel may send SIGHUP just
+   * before it closes the terminal.
    */
   public boolean takeReload() {
     if (!reload.getAndSet(false)) {
@@ -173,6 +180,7 @@ public final class StopSignal {
 
   /**
    * Waits until a signal arrives, the time elapses, or {@link #wake} is called.
+   *
    * @return whether a stop has been requested
    */
   public boolean await(Duration time) throws InterruptedException {
@@ -184,9 +192,7 @@ public final class StopSignal {
     return noticed;
   }
 
-  /**
-   * Makes the current or the next {@link #await} return.
-   */
+  /** Makes the current or the next {@link #await} return. */
   public void wake() {
     wakeUps.release();
   }
@@ -201,22 +207,22 @@ public final class StopSignal {
   }
 
   /**
-   * Returns whether a second signal arrived at least one second after the first. The delay is needed because some programs send each signal twice.
+   * Returns whether a second signal arrived at least one second after the first. The delay is
+   * needed because some programs send each signal twice.
    */
   public boolean isUrgent() {
     return urgent;
   }
 
   /**
-   * Sets the action that unblocks the main thread if it does not notice a signal within a second, or hangs afterwards.
+   * Sets the action that unblocks the main thread if it does not notice a signal within a second,
+   * or hangs afterwards.
    */
   public void whenOverdue(Runnable action) {
     overdue = action;
   }
 
-  /**
-   * Sets how long work in progress may take to finish. The shutdown timeout is 20 s longer.
-   */
+  /** Sets how long work in progress may take to finish. The shutdown timeout is 20 s longer. */
   public void allowToFinish(Duration time) {
     limit = SHUTDOWN_TIMEOUT.plus(time);
   }

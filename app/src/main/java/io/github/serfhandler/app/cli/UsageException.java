@@ -1,7 +1,8 @@
 package io.github.serfhandler.app.cli;
 
 /**
- * Thrown for invalid arguments. The message is one line that includes the remedy; the code that prints it appends a reference to the help.
+ * Thrown for invalid arguments. The message is one line that includes the remedy; the code that
+ * prints it appends a reference to the help.
  */
 public final class UsageException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -32,14 +32,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code agent}: the daemon, which watches the local Serf agent and keeps the generated files up to date until it is stopped.
+ * {@code agent}: the daemon, which watches the local Serf agent and keeps the generated files up to
+ * date until it is stopped.
  */
 final class AgentCommand {
   private static final int DNS_PORT = 8600;
 
-  /**
-   * The default port of Consul's HTTP API, where Consul clients expect it.
-   */
+  /** The default port of Consul's HTTP API, where Consul clients expect it. */
   private static final int API_PORT = 8500;
 
   private static final Duration DEV_START_LIMIT = Duration.ofSeconds(20);
@@ -66,7 +65,8 @@ final class AgentCommand {
             invocation -> run(invocation, providers))
         .options(DEV, NODES, ONCE, CHECK)
         .settings("*")
-        // --dev must ignore the installed settings, which name the real Serf agent, directory and peers.
+        // --dev must ignore the installed settings, which name the real Serf agent, directory and
+        // peers.
         .isolatedBy(DEV);
   }
 
@@ -136,12 +136,14 @@ final class AgentCommand {
   }
 
   /**
-   * Returns settings that point to the first private Serf agent and enable the DNS server and the HTTP API.
+   * Returns settings that point to the first private Serf agent and enable the DNS server and the
+   * HTTP API.
    */
   private static Settings withPrivatePorts(Settings settings, DevCluster cluster)
       throws IOException {
     InetSocketAddress agent = cluster.nodes().get(0).rpcAddr();
-    // Derive the ports from the RPC address, so that clusters that start concurrently try different ports.
+    // Derive the ports from the RPC address, so that clusters that start concurrently try different
+    // ports.
     InetSocketAddress usual =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), DevCluster.FIRST_RPC_PORT);
     int offset = Math.floorMod(agent.hashCode() - usual.hashCode(), DNS_PORT - API_PORT);
@@ -154,9 +156,7 @@ final class AgentCommand {
     return withPort(own, SettingsTable.API_LISTEN, API_PORT + offset);
   }
 
-  /**
-   * Sets a listen address to a free loopback port, unless it is already configured.
-   */
+  /** Sets a listen address to a free loopback port, unless it is already configured. */
   private static Settings withPort(Settings own, Setting<InetSocketAddress> listen, int port)
       throws IOException {
     return own.get(listen).isPresent()
@@ -171,7 +171,8 @@ final class AgentCommand {
       Path confDir = settings.value(SettingsTable.CONF_DIR);
       AgentLock.acquire(confDir, (level, text) -> {}, stop::requested).close();
     }
-    // Accept only the flag: an address in the --config file refers to this machine's real Serf agent.
+    // Accept only the flag: an address in the --config file refers to this machine's real Serf
+    // agent.
     Optional<InetSocketAddress> rpcAddr =
         settings
             .get(SettingsTable.RPC_ADDR)
@@ -181,7 +182,8 @@ final class AgentCommand {
   }
 
   /**
-   * Starts serf-handler on the other development nodes, with the settings variables removed from its environment.
+   * Starts serf-handler on the other development nodes, with the settings variables removed from
+   * its environment.
    */
   private static void startHandlers(DevCluster cluster) throws IOException {
     String launcher = System.getProperty("serf-handler.command");

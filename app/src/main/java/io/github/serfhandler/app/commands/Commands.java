@@ -66,7 +66,9 @@ public final class Commands implements CommandTable {
           "completion");
 
   /**
-   * Commands that continue with a warning if the settings file has an error. Most are read-only and help with diagnosis. The others must still be able to take a service out of rotation and put it back.
+   * Commands that continue with a warning if the settings file has an error. Most are read-only and
+   * help with diagnosis. The others must still be able to take a service out of rotation and put it
+   * back.
    */
   private static final Set<String> TOLERATE_INVALID_SETTINGS =
       Set.of(
@@ -164,7 +166,8 @@ public final class Commands implements CommandTable {
   }
 
   /**
-   * Prints a completion script. A test generates the scripts from the commands, so they are always complete.
+   * Prints a completion script. A test generates the scripts from the commands, so they are always
+   * complete.
    */
   private static int printCompletion(Invocation invocation) throws IOException {
     String name = "completion." + invocation.arguments().get(0);

@@ -17,7 +17,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * {@code dns setup}: prints the configuration that makes this machine's resolver forward the cluster's domain.
+ * {@code dns setup}: prints the configuration that makes this machine's resolver forward the
+ * cluster's domain.
  */
 final class DnsSetupCommand {
   private static final String RESOLVED = "systemd-resolved";
@@ -25,9 +26,7 @@ final class DnsSetupCommand {
   private static final String DNSMASQ = "dnsmasq";
   private static final List<String> RESOLVERS = List.of(RESOLVED, DNSMASQ, UNBOUND);
 
-  /**
-   * Matches a {@code resolv.conf} line with one of systemd-resolved's stub addresses.
-   */
+  /** Matches a {@code resolv.conf} line with one of systemd-resolved's stub addresses. */
   private static final Pattern RESOLVED_ADDRESS =
       Pattern.compile("(?m)^\\s*nameserver\\s+127\\.0\\.0\\.5[34]\\s*$");
 
@@ -66,9 +65,7 @@ final class DnsSetupCommand {
     return ExitStatus.DONE;
   }
 
-  /**
-   * Detects the resolver in use from the files under {@code root}.
-   */
+  /** Detects the resolver in use from the files under {@code root}. */
   static Optional<String> find(Path root) {
     try {
       String file = Files.readString(root.resolve("etc/resolv.conf"), StandardCharsets.ISO_8859_1);

@@ -25,7 +25,8 @@ final class DoctorCommand {
         .options(Rows.FORMAT)
         .settings("*")
         .ifSettingsAreWrong(WrongSettings.REPORT)
-        // doctor reports an insecure settings file and skips every check that could run a program named in it.
+        // doctor reports an insecure settings file and skips every check that could run a program
+        // named in it.
         .acceptInsecureSettings();
   }
 

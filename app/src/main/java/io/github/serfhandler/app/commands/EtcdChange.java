@@ -21,8 +21,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A key change as described by the environment variables that {@code etcdctl watch} (v3) and {@code etcdctl exec-watch} (v2) set. Immutable.
- * @param isV3 whether the change comes from v3, which quotes its values and delivers changes sequentially; exec-watch runs commands concurrently
+ * A key change as described by the environment variables that {@code etcdctl watch} (v3) and {@code
+ * etcdctl exec-watch} (v2) set. Immutable.
+ *
+ * @param isV3 whether the change comes from v3, which quotes its values and delivers changes
+ *     sequentially; exec-watch runs commands concurrently
  * @param type how the key was changed
  * @param rawKey the key as it appears in the variable, with one character for each byte
  * @param revision etcd's revision, which becomes the version of the update
@@ -36,7 +39,8 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
           + " ETCD_WATCH_MODIFIED_INDEX=1 ETCD_WATCH_VALUE='{\"user\":\"test\"}' serf-handler etcd";
 
   /**
-   * Returns the raw environment of this process. It is read from {@code /proc}, because Java decodes the environment by locale and loses bytes.
+   * Returns the raw environment of this process. It is read from {@code /proc}, because Java
+   * decodes the environment by locale and loses bytes.
    */
   static Map<String, byte[]> environment() {
     Map<String, byte[]> all = new HashMap<>();
@@ -57,6 +61,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
 
   /**
    * Parses a change from environment variables.
+   *
    * @throws UsageException if a required variable is missing
    */
   static EtcdChange of(Map<String, byte[]> environment) {
@@ -78,15 +83,14 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
     return new String(value, StandardCharsets.ISO_8859_1);
   }
 
-  /**
-   * Returns the etcd key for use in messages. It is not escaped for a terminal.
-   */
+  /** Returns the etcd key for use in messages. It is not escaped for a terminal. */
   String name() {
     return text(bytes(rawKey)).replace("\"", "");
   }
 
   /**
    * Converts this change to an update, according to the settings.
+   *
    * @throws RejectedException if it cannot be published
    */
   Update update(Settings settings) {
@@ -119,9 +123,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
     }
   }
 
-  /**
-   * Maps an etcd key to a configuration key, using the first layout that matches.
-   */
+  /** Maps an etcd key to a configuration key, using the first layout that matches. */
   private static Key key(String name, List<KeyLayout> layouts) {
     for (KeyLayout layout : layouts.subList(0, layouts.size() - 1)) {
       try {
@@ -141,9 +143,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
     return new String(utf8, StandardCharsets.UTF_8);
   }
 
-  /**
-   * Decodes a Go-quoted string ({@code %q}), as written by {@code etcdctl watch}.
-   */
+  /** Decodes a Go-quoted string ({@code %q}), as written by {@code etcdctl watch}. */
   private static byte[] unquote(String quoted) {
     RejectedException notQuoted = new RejectedException("not in the quotes of etcdctl watch");
     int end = quoted.length() - 1;

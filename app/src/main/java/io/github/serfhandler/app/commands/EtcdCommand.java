@@ -35,14 +35,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code etcd}: publishes one etcd change. {@code etcdctl} runs this command for each change and exits if it fails, so a change that can never be published is ignored with status 0. After a transient error, such as a full disk, the command retries and fails only at the timeout.
+ * {@code etcd}: publishes one etcd change. {@code etcdctl} runs this command for each change and
+ * exits if it fails, so a change that can never be published is ignored with status 0. After a
+ * transient error, such as a full disk, the command retries and fails only at the timeout.
  */
 final class EtcdCommand implements Command.Work {
   /** How many nodes are asked for their version of a key. */
   private static final int MAX_QUERIED_NODES = 3;
 
   /**
-   * Maximum number of version queries while no node responds. Without a response, etcd's revision could be lower than the nodes' version.
+   * Maximum number of version queries while no node responds. Without a response, etcd's revision
+   * could be lower than the nodes' version.
    */
   private static final int MAX_QUERIES = 3;
 
@@ -139,7 +142,8 @@ final class EtcdCommand implements Command.Work {
   }
 
   /**
-   * Records the change in the {@link LastChange} file. Returns null, after a warning, if the file cannot be used.
+   * Records the change in the {@link LastChange} file. Returns null, after a warning, if the file
+   * cannot be used.
    */
   private static @Nullable LastChange remember(Update update, Invocation invocation)
       throws InterruptedException {
@@ -154,14 +158,13 @@ final class EtcdCommand implements Command.Work {
     }
   }
 
-  /**
-   * Signs an update. Fails if the settings would make the nodes reject every change.
-   */
+  /** Signs an update. Fails if the settings would make the nodes reject every change. */
   private static Update sign(
       Update update, ProductNodes.Answers answers, ProductNodes fleet, Settings settings) {
     try {
       Update signed = fleet.sign(update, answers);
-      // If the cluster has no identity, sign without one; otherwise each run would generate a different identity.
+      // If the cluster has no identity, sign without one; otherwise each run would generate a
+      // different identity.
       return Factories.signingKey(settings)
           .filter(key -> fleet.identity(answers).isEmpty())
           .map(key -> key.withoutFleet().sign(update))
@@ -190,14 +193,17 @@ final class EtcdCommand implements Command.Work {
     int queries = 0;
     do {
       Collections.shuffle(nodes);
-      answers = fleet.ask(key, nodes.subList(0, Math.min(MAX_QUERIED_NODES, nodes.size())), Duration.ZERO);
+      answers =
+          fleet.ask(
+              key, nodes.subList(0, Math.min(MAX_QUERIED_NODES, nodes.size())), Duration.ZERO);
       queries++;
     } while (answers.statuses().isEmpty() && queries < MAX_QUERIES);
     return answers;
   }
 
   /**
-   * Returns the update with a version that the nodes accept: its own, or a higher one if the nodes are ahead of etcd.
+   * Returns the update with a version that the nodes accept: its own, or a higher one if the nodes
+   * are ahead of etcd.
    */
   private static Update withAcceptableVersion(Update update, Optional<Version> newest) {
     Version own = update.version();
@@ -209,7 +215,8 @@ final class EtcdCommand implements Command.Work {
     if (isSame) {
       throw new RejectedException("the nodes have " + newest.get() + " already");
     }
-    // Use the sum, so that the next change gets a higher version even if the nodes have not received this one yet.
+    // Use the sum, so that the next change gets a higher version even if the nodes have not
+    // received this one yet.
     return update.withNumber(newest.get().number() + Math.max(1, own.number()));
   }
 }

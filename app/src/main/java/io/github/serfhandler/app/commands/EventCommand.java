@@ -41,7 +41,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * {@code event}: the command that the Serf agent forks for each event. For a query it prints only the response, because Serf returns everything that the process prints, including standard error ({@code invokeEventScript} in {@code invoke.go}). All other output goes to the event log.
+ * {@code event}: the command that the Serf agent forks for each event. For a query it prints only
+ * the response, because Serf returns everything that the process prints, including standard error
+ * ({@code invokeEventScript} in {@code invoke.go}). All other output goes to the event log.
  */
 final class EventCommand implements Command.Work {
   private static final String SERF_EVENT = "SERF_EVENT";
@@ -157,7 +159,8 @@ final class EventCommand implements Command.Work {
   }
 
   /**
-   * Updates the files and returns the response to a drain query, which says whether they still list the drained services.
+   * Updates the files and returns the response to a drain query, which says whether they still list
+   * the drained services.
    */
   private static byte[] answer(QueryEvent query, ForkedNode node, System.Logger log) {
     DrainAckQuery use;
@@ -171,9 +174,7 @@ final class EventCommand implements Command.Work {
     return use.answer(pass.snapshot(), node::problems).getBytes(StandardCharsets.UTF_8);
   }
 
-  /**
-   * Captures what handlers print, because standard output is reserved for the query response.
-   */
+  /** Captures what handlers print, because standard output is reserved for the query response. */
   private static OutputTail captureOutput() {
     OutputTail printed = new OutputTail(MAX_PRINTED_BYTES);
     PrintStream stream = new PrintStream(printed, true, StandardCharsets.UTF_8);

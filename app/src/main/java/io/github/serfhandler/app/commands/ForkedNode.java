@@ -34,7 +34,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link LocalNode} for handlers that run under the {@code event} command. It connects to the Serf agent only when a handler needs it, and updates the files at most once unless the configuration changes. Thread-safe.
+ * The {@link LocalNode} for handlers that run under the {@code event} command. It connects to the
+ * Serf agent only when a handler needs it, and updates the files at most once unless the
+ * configuration changes. Thread-safe.
  */
 final class ForkedNode implements LocalNode {
   private final Self self;
@@ -44,9 +46,7 @@ final class ForkedNode implements LocalNode {
   @GuardedBy("this")
   private @Nullable PassResult pass;
 
-  /**
-   * The reloads that failed in the last pass.
-   */
+  /** The reloads that failed in the last pass. */
   private final List<String> failedReloads = new CopyOnWriteArrayList<>();
 
   @GuardedBy("this")
@@ -95,9 +95,7 @@ final class ForkedNode implements LocalNode {
     return result;
   }
 
-  /**
-   * Describes the failed file updates and reloads; empty if there were none.
-   */
+  /** Describes the failed file updates and reloads; empty if there were none. */
   synchronized String problems() {
     List<String> all = new ArrayList<>(pass == null ? List.of() : pass.failures());
     all.addAll(failedReloads);
@@ -156,7 +154,9 @@ final class ForkedNode implements LocalNode {
   }
 
   /**
-   * Updates the files of {@code files.render} after a configuration change and reloads their consumers. Does nothing if a daemon uses the same directory, because the daemon notices the change and does this before it runs the commands of its rules.
+   * Updates the files of {@code files.render} after a configuration change and reloads their
+   * consumers. Does nothing if a daemon uses the same directory, because the daemon notices the
+   * change and does this before it runs the commands of its rules.
    */
   private final class ShownConfiguration implements Replica.Listener, Replica.Effects {
     private final boolean hasAgent;
@@ -186,9 +186,7 @@ final class ForkedNode implements LocalNode {
     }
   }
 
-  /**
-   * Updates the files again, even if they were updated before the configuration changed.
-   */
+  /** Updates the files again, even if they were updated before the configuration changed. */
   private synchronized PassResult refreshAgain() {
     pass = null;
     failedReloads.clear();

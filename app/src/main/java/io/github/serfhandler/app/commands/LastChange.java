@@ -16,8 +16,13 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * A file that records the newest change of a key reported by one {@code etcdctl exec-watch} (v2) process. The file stays locked until this object is closed.
- * <p>{@code exec-watch} starts a command for each change without waiting for the previous one, so changes can arrive out of order. A late change and the first change from a rebuilt etcd both have a lower index than the nodes' version. They can be told apart because only the late change comes from the same {@code etcdctl} process as the newer one.
+ * A file that records the newest change of a key reported by one {@code etcdctl exec-watch} (v2)
+ * process. The file stays locked until this object is closed.
+ *
+ * <p>{@code exec-watch} starts a command for each change without waiting for the previous one, so
+ * changes can arrive out of order. A late change and the first change from a rebuilt etcd both have
+ * a lower index than the nodes' version. They can be told apart because only the late change comes
+ * from the same {@code etcdctl} process as the newer one.
  */
 final class LastChange implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -31,6 +36,7 @@ final class LastChange implements AutoCloseable {
 
   /**
    * Records a change, after waiting for any other process that is publishing the same key.
+   *
    * @param etcdctl identifies the process that reports the change, see {@link #etcdctl()}
    * @throws RejectedException if that process has already reported a newer change
    */
@@ -78,7 +84,8 @@ final class LastChange implements AutoCloseable {
   }
 
   /**
-   * Returns the process ID and start time of the {@code etcdctl} ancestor of this process; empty if there is none.
+   * Returns the process ID and start time of the {@code etcdctl} ancestor of this process; empty if
+   * there is none.
    */
   static String etcdctl() {
     try {

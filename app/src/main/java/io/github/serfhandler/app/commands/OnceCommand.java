@@ -39,7 +39,10 @@ import java.util.function.Consumer;
 
 /**
  * {@code once}: runs a job on only one node although all nodes of a product start it. Stateless.
- * <p>Each node hashes the job name with the name of each alive node, and the highest hash wins (rendezvous hashing). Nodes with the same member list therefore agree without messages or clocks, jobs are spread across the nodes, and a job moves only when its node leaves or a new node wins.
+ *
+ * <p>Each node hashes the job name with the name of each alive node, and the highest hash wins
+ * (rendezvous hashing). Nodes with the same member list therefore agree without messages or clocks,
+ * jobs are spread across the nodes, and a job moves only when its node leaves or a new node wins.
  */
 final class OnceCommand {
   private static final Setting<Boolean> DRY_RUN =
@@ -62,7 +65,8 @@ final class OnceCommand {
     if (names.size() > 1) {
       throw new UsageException("write one PRODUCT/JOB before --");
     }
-    // Check the program first, so that a node that lacks it reports this before the job moves there.
+    // Check the program first, so that a node that lacks it reports this before the job moves
+    // there.
     return RunCommand.withChild(
         invocation,
         child -> {
@@ -75,7 +79,8 @@ final class OnceCommand {
   }
 
   /**
-   * Runs the job unless its previous run is still alive. A locking error never prevents the job from running.
+   * Runs the job unless its previous run is still alive. A locking error never prevents the job
+   * from running.
    */
   private static int runExclusively(Invocation invocation, Key job, String node, Child child)
       throws IOException, InterruptedException {
@@ -111,9 +116,7 @@ final class OnceCommand {
     }
   }
 
-  /**
-   * Returns this node's name and Serf port if it is chosen to run the job.
-   */
+  /** Returns this node's name and Serf port if it is chosen to run the job. */
   private static Optional<String> nodeIfChosen(Invocation invocation, Key job) {
     try (SerfClient client = Factories.client(invocation.settings())) {
       ProductNodes fleet = new ProductNodes(client, invocation);
@@ -155,7 +158,8 @@ final class OnceCommand {
   }
 
   /**
-   * Fails if this node has lost contact with all others, since a network partition is more likely than the failure of all of them.
+   * Fails if this node has lost contact with all others, since a network partition is more likely
+   * than the failure of all of them.
    */
   private static void requireNotPartitioned(
       Invocation invocation, Key job, String self, List<Member> members) {

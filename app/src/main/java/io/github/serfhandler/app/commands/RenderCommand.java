@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * {@code render}: keeps the generated files up to date without running handlers, writes them once, or shows what would change. Stateless.
+ * {@code render}: keeps the generated files up to date without running handlers, writes them once,
+ * or shows what would change. Stateless.
  */
 final class RenderCommand {
   private static final Setting<Boolean> ONCE =
@@ -61,6 +62,7 @@ final class RenderCommand {
 
   /**
    * Prints a unified diff for each file that would change, and their number on standard error.
+   *
    * @throws FailedException if a file cannot be rendered or read; the other files are still shown
    */
   private static int showChanges(Invocation invocation) {
@@ -94,9 +96,7 @@ final class RenderCommand {
     return ExitStatus.DONE;
   }
 
-  /**
-   * Returns the diff of a file; empty if the file would not change.
-   */
+  /** Returns the diff of a file; empty if the file would not change. */
   static List<String> diff(FilePreview preview) {
     if (preview.isCurrent()) {
       return List.of();
@@ -121,7 +121,8 @@ final class RenderCommand {
   }
 
   /**
-   * Splits file content into lines for a diff. Tabs are kept; other unsafe characters, such as a trailing CR, are escaped.
+   * Splits file content into lines for a diff. Tabs are kept; other unsafe characters, such as a
+   * trailing CR, are escaped.
    */
   private static List<String> lines(byte[] bytes) {
     String text = new String(bytes, StandardCharsets.UTF_8);

@@ -35,7 +35,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * {@code run}: runs a program with configuration and services in its environment variables. Stateless.
+ * {@code run}: runs a program with configuration and services in its environment variables.
+ * Stateless.
  */
 final class RunCommand {
   private static final List<String> SIGNALS =
@@ -62,9 +63,7 @@ final class RunCommand {
           null,
           "only these services, or none (default: all that this node sees)");
 
-  /**
-   * How long a program has to exit after SIGTERM before it is killed.
-   */
+  /** How long a program has to exit after SIGTERM before it is killed. */
   static final Setting<Duration> KILL_TIMEOUT =
       Setting.option(
           "--kill-timeout",
@@ -154,7 +153,9 @@ final class RunCommand {
   }
 
   /**
-   * Parses the {@code PRODUCT/NAME} arguments before {@code --}. At least one is required; a single one may be written as {@code PRODUCT NAME}.
+   * Parses the {@code PRODUCT/NAME} arguments before {@code --}. At least one is required; a single
+   * one may be written as {@code PRODUCT NAME}.
+   *
    * @param what the placeholder for the name in error messages
    */
   static List<Key> names(Invocation invocation, String what) {
@@ -180,15 +181,14 @@ final class RunCommand {
     }
   }
 
-  /**
-   * An action that a command performs with its child program.
-   */
+  /** An action that a command performs with its child program. */
   interface ChildWork {
     int run(Child child) throws IOException, InterruptedException;
   }
 
   /**
-   * Runs an action with the program given after {@code --}. Signals to this process are forwarded to the program.
+   * Runs an action with the program given after {@code --}. Signals to this process are forwarded
+   * to the program.
    */
   static int withChild(Invocation invocation, ChildWork work)
       throws IOException, InterruptedException {

@@ -4,7 +4,7 @@ import io.github.serfhandler.app.agent.Daemon;
 import io.github.serfhandler.app.agent.Workload;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.Invocation;
-import io.github.serfhandler.app.handlers.Stores;
+import io.github.serfhandler.app.handlers.ConfigSources;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
@@ -19,7 +19,8 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * The commands that publish the changes of a configuration source: etcd, a directory or a custom source.
+ * The commands that publish the changes of a configuration source: etcd, a directory or a custom
+ * source.
  */
 final class WatchCommands {
   private WatchCommands() {}
@@ -39,7 +40,7 @@ final class WatchCommands {
     return command(
         "watch etcd",
         "follows keys of etcd and publishes what changes",
-        (settings, argument) -> Stores.etcd(settings),
+        (settings, argument) -> ConfigSources.etcd(settings),
         "etcd.endpoints watch.keys watch.values etcd.user etcd.password"
             + " etcd.password_file etcd.ca_file etcd.cert_file etcd.key_file watch.deletes watch.rolling");
   }
@@ -63,7 +64,7 @@ final class WatchCommands {
     return command(
             "watch store",
             "follows a store of your own and publishes what changes",
-            Stores::custom,
+            ConfigSources::custom,
             "handlers.jars watch.options watch.keys watch.values watch.deletes watch.rolling")
         .arguments("NAME");
   }

@@ -22,13 +22,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text that {@code agent} prints at startup: the generated files and, with --dev, commands to try.
+ * The text that {@code agent} prints at startup: the generated files and, with --dev, commands to
+ * try.
  */
 final class Welcome {
   private Welcome() {}
 
   /**
    * Returns the text, ending with a newline.
+   *
    * @param cluster the private cluster; null without --dev
    * @param once whether the command exits after one pass, so that there is nothing to try
    */
@@ -69,7 +71,8 @@ final class Welcome {
   }
 
   /**
-   * Returns example commands that reach the private Serf agents regardless of the user's environment.
+   * Returns example commands that reach the private Serf agents regardless of the user's
+   * environment.
    */
   private static List<String> commands(Settings settings, DevCluster cluster) {
     // Set by the launcher.
@@ -100,9 +103,7 @@ final class Welcome {
     return commands;
   }
 
-  /**
-   * Returns whether a program is installed. A minimal system has neither dig nor curl.
-   */
+  /** Returns whether a program is installed. A minimal system has neither dig nor curl. */
   private static boolean exists(String program) {
     return Executables.find(program, System.getenv()).isPresent();
   }

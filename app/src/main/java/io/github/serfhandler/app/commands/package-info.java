@@ -1,6 +1,4 @@
-/**
- * The commands: their help texts, and how each is assembled from the client and core modules.
- */
+/** The commands: their help texts, and how each is assembled from the client and core modules. */
 @NullMarked
 package io.github.serfhandler.app.commands;
 

@@ -35,8 +35,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The client through which a command reads the state of the local daemon. Each command creates one. Confined to one thread.
- * <p>The daemon keeps its state in status files, and {@link #status} returns the current content of one of them. It first sends a request to {@code api.socket}, see {@link CommandRoutes}. It falls back to reading the file if no daemon is running, if the daemon has no socket, hangs or is an older release, or if this user is not authorized. Only a hanging daemon is reported to the caller, through {@link #timeoutWarning}.
+ * The client through which a command reads the state of the local daemon. Each command creates one.
+ * Confined to one thread.
+ *
+ * <p>The daemon keeps its state in status files, and {@link #status} returns the current content of
+ * one of them. It first sends a request to {@code api.socket}, see {@link CommandRoutes}. It falls
+ * back to reading the file if no daemon is running, if the daemon has no socket, hangs or is an
+ * older release, or if this user is not authorized. Only a hanging daemon is reported to the
+ * caller, through {@link #timeoutWarning}.
  */
 public final class AgentClient {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -47,9 +53,7 @@ public final class AgentClient {
   private final Path confDir;
   private final Duration timeout;
 
-  /**
-   * Whether a request has timed out. If so, no further requests are sent.
-   */
+  /** Whether a request has timed out. If so, no further requests are sent. */
   private boolean timedOut;
 
   public AgentClient(Settings settings) {
@@ -62,9 +66,7 @@ public final class AgentClient {
     this.confDir = settings.value(SettingsTable.CONF_DIR);
   }
 
-  /**
-   * Returns whether a daemon is running with this directory; true if this user cannot tell.
-   */
+  /** Returns whether a daemon is running with this directory; true if this user cannot tell. */
   public boolean isRunning() {
     try {
       return hasLock();
@@ -74,7 +76,8 @@ public final class AgentClient {
   }
 
   /**
-   * Returns whether the daemon with this process ID is running. The ID alone is insufficient, because another program may have it after a reboot.
+   * Returns whether the daemon with this process ID is running. The ID alone is insufficient,
+   * because another program may have it after a reboot.
    */
   public boolean isRunning(long pid) {
     return ProcessHandle.of(pid).isPresent() && isRunning();
@@ -89,7 +92,9 @@ public final class AgentClient {
 
   /**
    * Returns whether a process holds the lock on the directory.
-   * @throws IOException if this user may not open the lock file, or the file system does not support locks
+   *
+   * @throws IOException if this user may not open the lock file, or the file system does not
+   *     support locks
    */
   public boolean hasLock() throws IOException {
     if (Files.notExists(lockFile(confDir))) {
@@ -102,32 +107,27 @@ public final class AgentClient {
     return lock.isEmpty();
   }
 
-  /**
-   * Returns the file that the daemon locks.
-   */
+  /** Returns the file that the daemon locks. */
   public static Path lockFile(Path confDir) {
     return confDir.resolve(StateFile.FOLDER).resolve("agent.lock");
   }
 
   /**
-   * Opens the lock file, creating it for its owner only: any user who can read a file can lock it and so keep the daemon from starting.
+   * Opens the lock file, creating it for its owner only: any user who can read a file can lock it
+   * and so keep the daemon from starting.
    */
   public static FileChannel openLock(Path confDir) throws IOException {
     return Directories.open(
         lockFile(confDir), "rw-------", Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
   }
 
-  /**
-   * Returns the warning that a command prints if no daemon is running.
-   */
+  /** Returns the warning that a command prints if no daemon is running. */
   public String notRunningWarning() {
     return "no serf-handler agent runs with the directory %s; start one, or use the --conf-dir (or SERF_HANDLER_CONFIG) of the one that runs"
         .formatted(confDir.toAbsolutePath());
   }
 
-  /**
-   * Returns a warning if a request to the daemon has timed out; otherwise empty.
-   */
+  /** Returns a warning if a request to the daemon has timed out; otherwise empty. */
   public Optional<String> timeoutWarning() {
     return timedOut
         ? Optional.of(
@@ -138,6 +138,7 @@ public final class AgentClient {
 
   /**
    * Returns a status, which may have been left by a daemon that has exited; empty if there is none.
+   *
    * @param name the name of the status file
    * @throws StoreException if the file is needed and cannot be read
    * @throws JsonException if the file is damaged
@@ -148,14 +149,16 @@ public final class AgentClient {
   }
 
   /**
-   * Returns a parsed status, or {@code missing} if it is absent or damaged. {@code doctor} reports damaged files.
+   * Returns a parsed status, or {@code missing} if it is absent or damaged. {@code doctor} reports
+   * damaged files.
    */
   public <T> T status(String name, T missing, Function<JsonValue, T> parser) {
     return orElse(missing, () -> status(name).map(parser));
   }
 
   /**
-   * Parses a state file that the daemon keeps across restarts, or returns {@code missing} if it is absent or damaged.
+   * Parses a state file that the daemon keeps across restarts, or returns {@code missing} if it is
+   * absent or damaged.
    */
   public <T> T saved(String name, T missing, Function<JsonValue, T> parser) {
     return orElse(missing, () -> read(name).map(parser));
@@ -190,9 +193,7 @@ public final class AgentClient {
         .or(() -> status);
   }
 
-  /**
-   * Sends a drain request to the daemon; returns empty if the command must apply it itself.
-   */
+  /** Sends a drain request to the daemon; returns empty if the command must apply it itself. */
   public Optional<DrainRequest.Outcome> order(DrainRequest order) {
     return ask(CommandRoutes.DRAIN, order.json()).map(DrainRequest.Outcome::of);
   }
@@ -225,7 +226,8 @@ public final class AgentClient {
   }
 
   /**
-   * Returns whether a socket belongs to root or the daemon's user. In a world-writable directory, another user could impersonate the daemon.
+   * Returns whether a socket belongs to root or the daemon's user. In a world-writable directory,
+   * another user could impersonate the daemon.
    */
   private boolean isOwnedByDaemon(Path socket) throws IOException {
     Object owner = Files.getAttribute(socket, "unix:uid", LinkOption.NOFOLLOW_LINKS);

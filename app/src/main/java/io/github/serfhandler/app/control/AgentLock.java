@@ -26,9 +26,7 @@ import org.jspecify.annotations.Nullable;
  * that stops, and fails beside one that does not. Commands ask {@link AgentClient} about it.
  */
 public final class AgentLock implements AutoCloseable {
-  /**
-   * How long to wait for the lock, since another command may be probing it at the same moment.
-   */
+  /** How long to wait for the lock, since another command may be probing it at the same moment. */
   private static final Duration TIMEOUT = Duration.ofMillis(200);
 
   private static final String STOPPING = " stopping";
@@ -45,6 +43,7 @@ public final class AgentLock implements AutoCloseable {
 
   /**
    * Locks a directory. If the file system does not support locks, this only logs a warning.
+   *
    * @param log receives that warning, and a message when this method waits for another process
    * @param stopped whether to give up waiting
    * @throws FailedException if another process holds the lock and is not shutting down
@@ -92,7 +91,8 @@ public final class AgentLock implements AutoCloseable {
   }
 
   /**
-   * Returns the content of the lock file: the holder's process ID and, during its shutdown, a marker.
+   * Returns the content of the lock file: the holder's process ID and, during its shutdown, a
+   * marker.
    */
   private static String read(FileChannel channel) throws IOException {
     ByteBuffer text = ByteBuffer.allocate(40);
@@ -100,9 +100,7 @@ public final class AgentLock implements AutoCloseable {
     return new String(text.array(), 0, text.position(), US_ASCII).strip();
   }
 
-  /**
-   * Writes this process's ID and state to the lock file, for the messages of other processes.
-   */
+  /** Writes this process's ID and state to the lock file, for the messages of other processes. */
   private static void write(FileChannel channel, String state) {
     try {
       channel.truncate(0);
@@ -113,16 +111,12 @@ public final class AgentLock implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether this lock belongs to the given directory.
-   */
+  /** Returns whether this lock belongs to the given directory. */
   public boolean isOf(Path other) {
     return confDir.equals(other);
   }
 
-  /**
-   * Returns whether the lock file has been deleted while the directory is in use again.
-   */
+  /** Returns whether the lock file has been deleted while the directory is in use again. */
   public boolean isLost() {
     return channel != null
         && Files.notExists(AgentClient.lockFile(confDir))
@@ -130,7 +124,8 @@ public final class AgentLock implements AutoCloseable {
   }
 
   /**
-   * Marks this process as shutting down, so that the next one waits for the lock instead of failing.
+   * Marks this process as shutting down, so that the next one waits for the lock instead of
+   * failing.
    */
   public void markStopping() {
     if (channel != null) {

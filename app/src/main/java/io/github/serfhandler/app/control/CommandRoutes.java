@@ -17,31 +17,27 @@ import java.util.function.UnaryOperator;
 
 /**
  * The routes through which the daemon serves local commands on {@code api.socket}. Stateless.
- * <p>Only root and the service's user are served, since they can read and change the files anyway. After any status other than 200, a command falls back to the files, as it does with an older daemon. These routes are therefore not a stable interface; to change one, give it a new path.
+ *
+ * <p>Only root and the service's user are served, since they can read and change the files anyway.
+ * After any status other than 200, a command falls back to the files, as it does with an older
+ * daemon. These routes are therefore not a stable interface; to change one, give it a new path.
  */
 public final class CommandRoutes {
-  /**
-   * The route that returns the current content of a status file.
-   */
+  /** The route that returns the current content of a status file. */
   public static final String STATUS = "/command/status";
 
-  /**
-   * The JSON field of a status request that names the file.
-   */
+  /** The JSON field of a status request that names the file. */
   public static final String NAME = "name";
 
-  /**
-   * The route that executes a {@link DrainRequest}.
-   */
+  /** The route that executes a {@link DrainRequest}. */
   public static final String DRAIN = "/command/drain";
 
-  /**
-   * The JSON field of every request that names the command's configuration directory.
-   */
+  /** The JSON field of every request that names the command's configuration directory. */
   public static final String CONF_DIR = "confDir";
 
   /**
-   * The JSON field with the command's deadline, in milliseconds since the epoch. A daemon that was suspended in the meantime must not drain a service that a later command has undrained.
+   * The JSON field with the command's deadline, in milliseconds since the epoch. A daemon that was
+   * suspended in the meantime must not drain a service that a later command has undrained.
    */
   public static final String UNTIL = "until";
 
@@ -49,6 +45,7 @@ public final class CommandRoutes {
 
   /**
    * Adds the routes to a server that has a Unix socket.
+   *
    * @param statuses returns the content of a status file by name; empty if there is none
    */
   public static void add(
@@ -67,7 +64,8 @@ public final class CommandRoutes {
   }
 
   /**
-   * Wraps a function in a request handler. The function returns the response body, or an empty string if it cannot respond at present.
+   * Wraps a function in a request handler. The function returns the response body, or an empty
+   * string if it cannot respond at present.
    */
   private static RequestHandler answer(LocalServices services, Function<JsonValue, String> work) {
     return request -> {

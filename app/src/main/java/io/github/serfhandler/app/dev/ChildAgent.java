@@ -15,7 +15,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A real {@code serf agent} that runs as a child of this process. Thread-safe.
- * <p>The Serf agent exits with this process, even after kill -9. It runs under a shell whose standard input the kernel closes when this process dies; the shell then removes the directory and kills the Serf agent. Both run in their own session ({@code setsid}), so that Ctrl-C in the terminal reaches only this process. Otherwise the Serf agent would leave the cluster while this process is still watching it.
+ *
+ * <p>The Serf agent exits with this process, even after kill -9. It runs under a shell whose
+ * standard input the kernel closes when this process dies; the shell then removes the directory and
+ * kills the Serf agent. Both run in their own session ({@code setsid}), so that Ctrl-C in the
+ * terminal reaches only this process. Otherwise the Serf agent would leave the cluster while this
+ * process is still watching it.
  */
 public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Process process)
     implements AutoCloseable {
@@ -42,8 +47,10 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
 
   /**
    * Starts a Serf agent without waiting for it to be ready.
+   *
    * @param config the text of its configuration file
-   * @param directory holds that file and the log; it must be readable only by this user, since the configuration contains a secret key
+   * @param directory holds that file and the log; it must be readable only by this user, since the
+   *     configuration contains a secret key
    */
   static ChildAgent start(
       Path serf,
@@ -61,6 +68,7 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
 
   /**
    * Starts a program that exits with this process.
+   *
    * @param directory removed when the program is stopped
    */
   static Process start(
@@ -79,6 +87,7 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
 
   /**
    * Returns the text of a file for {@code serf agent -config-file}.
+   *
    * @param encryptKey the gossip key, which keeps other Serf agents from joining by accident
    * @param join the gossip address of another Serf agent; null for the first one
    */
@@ -106,9 +115,7 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
         .indented();
   }
 
-  /**
-   * Formats an address for Serf's configuration files and flags.
-   */
+  /** Formats an address for Serf's configuration files and flags. */
   static String address(InetSocketAddress address) {
     String host = address.getAddress().getHostAddress();
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
@@ -119,39 +126,33 @@ public record ChildAgent(String name, InetSocketAddress rpcAddr, Path log, Proce
     return address(rpcAddr);
   }
 
-  /**
-   * Waits for the Serf agent to exit; returns false on timeout.
-   */
+  /** Waits for the Serf agent to exit; returns false on timeout. */
   boolean awaitExit(long millis) throws InterruptedException {
     return process.waitFor(millis, TimeUnit.MILLISECONDS);
   }
 
   /**
-   * Returns whether the Serf agent is listening for RPC. Serf logs this line after it has opened the port (startAgent in command.go, 0.8.2 to 0.10.2). A test connection would be less reliable, because another program may have opened the port first.
+   * Returns whether the Serf agent is listening for RPC. Serf logs this line after it has opened
+   * the port (startAgent in command.go, 0.8.2 to 0.10.2). A test connection would be less reliable,
+   * because another program may have opened the port first.
    */
   boolean isRunning() throws IOException {
     return Files.readString(log).contains("Serf agent running!");
   }
 
-  /**
-   * Returns the last line of the log, which says why the Serf agent exited.
-   */
+  /** Returns the last line of the log, which says why the Serf agent exited. */
   String lastLogLine() throws IOException {
     String text = Files.readString(log).strip();
     return text.isEmpty() ? "its log is empty" : text.substring(text.lastIndexOf('\n') + 1).strip();
   }
 
-  /**
-   * Stops the Serf agent and removes the directory, within about 5 seconds.
-   */
+  /** Stops the Serf agent and removes the directory, within about 5 seconds. */
   @Override
   public void close() {
     end(process);
   }
 
-  /**
-   * Stops a program started by {@link #start}.
-   */
+  /** Stops a program started by {@link #start}. */
   static void end(Process process) {
     try {
       process.getOutputStream().close();

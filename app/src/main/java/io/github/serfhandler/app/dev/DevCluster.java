@@ -22,13 +22,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A private cluster of 1 to 9 real Serf agents on the loopback interface. Thread-safe.
- * <p>It is isolated from every other Serf agent. Its RPC ports are free ports from 17373 upwards, never Serf's 7373, where other programs expect this machine's Serf agent. Each Serf agent gossips on its own loopback address ({@code 127.0.0.11} and up), without mDNS, and with a key unique to this cluster.
- * <p>Configuration files and logs are kept in a temporary directory that only this user can read. {@link #close} removes it.
+ *
+ * <p>It is isolated from every other Serf agent. Its RPC ports are free ports from 17373 upwards,
+ * never Serf's 7373, where other programs expect this machine's Serf agent. Each Serf agent gossips
+ * on its own loopback address ({@code 127.0.0.11} and up), without mDNS, and with a key unique to
+ * this cluster.
+ *
+ * <p>Configuration files and logs are kept in a temporary directory that only this user can read.
+ * {@link #close} removes it.
  */
 public final class DevCluster implements AutoCloseable {
-  /**
-   * The preferred RPC port of the first Serf agent.
-   */
+  /** The preferred RPC port of the first Serf agent. */
   public static final int FIRST_RPC_PORT = 17373;
 
   private static final int FIRST_GOSSIP_PORT = 17946;
@@ -59,13 +63,16 @@ public final class DevCluster implements AutoCloseable {
   }
 
   /**
-   * Starts the Serf agents and waits until all of them are running. Connects to no other Serf agent.
+   * Starts the Serf agents and waits until all of them are running. Connects to no other Serf
+   * agent.
+   *
    * @param rpcAddr the RPC address of the first Serf agent, resolved or not; by default a free port
    * @param nodes the number of Serf agents, 1 to 9
    * @param timeout the total time allowed for starting all of them
    * @param environment the environment variables used to find programs
    * @param cancelled whether to give up
-   * @throws IOException if they cannot be started; the message is one line with the remedy, and nothing is left running
+   * @throws IOException if they cannot be started; the message is one line with the remedy, and
+   *     nothing is left running
    */
   public static DevCluster start(
       Optional<InetSocketAddress> rpcAddr,
@@ -96,6 +103,7 @@ public final class DevCluster implements AutoCloseable {
 
   /**
    * Starts serf-handler beside every Serf agent except the first, which this process serves itself.
+   *
    * @param launcher the program, resolved against the current directory
    * @param environment the only variables that it receives
    */
@@ -114,9 +122,7 @@ public final class DevCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the Serf agents in start order.
-   */
+  /** Returns the Serf agents in start order. */
   public List<ChildAgent> nodes() {
     return List.copyOf(agents);
   }
@@ -125,16 +131,12 @@ public final class DevCluster implements AutoCloseable {
     return directory;
   }
 
-  /**
-   * Returns the wrapper process of the first Serf agent, which exits when that agent does.
-   */
+  /** Returns the wrapper process of the first Serf agent, which exits when that agent does. */
   public Process first() {
     return agents.get(0).process();
   }
 
-  /**
-   * Stops all Serf agents and removes their files.
-   */
+  /** Stops all Serf agents and removes their files. */
   @Override
   public void close() {
     handlers.forEach(ChildAgent::end);
@@ -151,7 +153,8 @@ public final class DevCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a Serf agent at the wanted address, or else at the first free port from {@code port} upwards. Returns its RPC port.
+   * Starts a Serf agent at the wanted address, or else at the first free port from {@code port}
+   * upwards. Returns its RPC port.
    */
   private int startAgent(int number, @Nullable InetSocketAddress wanted, int port)
       throws IOException, InterruptedException {

@@ -20,9 +20,7 @@ public final class Executables {
         .findFirst();
   }
 
-  /**
-   * Returns the directories of {@code PATH}, or a shell's default directories if it is not set.
-   */
+  /** Returns the directories of {@code PATH}, or a shell's default directories if it is not set. */
   public static List<Path> directories(Map<String, String> environment) {
     List<Path> directories = new ArrayList<>();
     String path = environment.getOrDefault("PATH", "/usr/local/bin:/usr/bin:/bin");

@@ -43,7 +43,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All problems visible from this node: those that the local daemon knows, and those derived from the responses of the Serf agent and the other nodes. Immutable.
+ * All problems visible from this node: those that the local daemon knows, and those derived from
+ * the responses of the Serf agent and the other nodes. Immutable.
+ *
  * @param problems the problems, the most severe first
  * @param nodes the number of alive nodes
  * @param services the number of services in the cluster
@@ -63,28 +65,29 @@ public record ClusterReport(
     rollouts = List.copyOf(rollouts);
   }
 
-  /**
-   * Returns a copy with different problems.
-   */
+  /** Returns a copy with different problems. */
   public ClusterReport with(List<Problem> others) {
     return new ClusterReport(others, nodes, services, handlers, rollouts, uses);
   }
 
-  /**
-   * Returns whether no problem is more severe than a note.
-   */
+  /** Returns whether no problem is more severe than a note. */
   public boolean isHealthy() {
     return problems.stream().allMatch(Problem::isNote);
   }
 
   /**
-   * Builds a report by querying the daemon, the Serf agent and the other nodes, and requests reachability checks from consumers.
+   * Builds a report by querying the daemon, the Serf agent and the other nodes, and requests
+   * reachability checks from consumers.
+   *
    * @param isDaemonRunning whether the local daemon is running
    * @param maxCheckAge the maximum age of the reachability checks; empty for any age
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static ClusterReport read(
-      Settings settings, AgentClient agent, boolean isDaemonRunning, Optional<Duration> maxCheckAge) {
+      Settings settings,
+      AgentClient agent,
+      boolean isDaemonRunning,
+      Optional<Duration> maxCheckAge) {
     Clock clock = Clock.systemUTC();
     ProblemList list = new ProblemList(clock);
     List<Problem> saved =
@@ -147,6 +150,7 @@ public record ClusterReport(
 
   /**
    * Queries the nodes known to run serf-handler for their reachability results for some services.
+   *
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static ConsumerReports uses(
@@ -167,7 +171,8 @@ public record ClusterReport(
   }
 
   /**
-   * Queries nodes for the reasons why their services are down. A node that runs only the Serf agent may have had its {@code down} tag set manually.
+   * Queries nodes for the reasons why their services are down. A node that runs only the Serf agent
+   * may have had its {@code down} tag set manually.
    */
   public static DownReasons reasons(
       Settings settings, SerfClient client, Collection<String> nodes) {
@@ -180,16 +185,12 @@ public record ClusterReport(
         client, nodes, SerfOnlyNodes.find(client, self, members, knownNodes(settings)));
   }
 
-  /**
-   * Returns the node list that the local daemon has saved; empty if there is none.
-   */
+  /** Returns the node list that the local daemon has saved; empty if there is none. */
   public static KnownNodes knownNodes(Settings settings) {
     return new AgentClient(settings).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
   }
 
-  /**
-   * Asynchronously queries the nodes for the reasons why instances are down.
-   */
+  /** Asynchronously queries the nodes for the reasons why instances are down. */
   private static CompletableFuture<DownReasons> reasons(
       SerfClient client, Snapshot snapshot, Set<String> serfOnly) {
     List<String> down =
@@ -204,9 +205,7 @@ public record ClusterReport(
             .exceptionally(e -> DownReasons.NONE);
   }
 
-  /**
-   * Returns the local daemon's reachability problems.
-   */
+  /** Returns the local daemon's reachability problems. */
   private static List<Problem> unreached(@Nullable NodeStatus answer, String self) {
     return (answer == null ? List.<Problem>of() : answer.problems())
         .stream()
@@ -220,7 +219,9 @@ public record ClusterReport(
   }
 
   /**
-   * Merges the local daemon's query response with its saved status. The saved status has the full texts, but may be stale if it comes from the file and the disk is full.
+   * Merges the local daemon's query response with its saved status. The saved status has the full
+   * texts, but may be stale if it comes from the file and the disk is full.
+   *
    * @param answer null if the daemon did not respond
    */
   private static List<Problem> own(List<Problem> saved, @Nullable NodeStatus answer) {
@@ -232,8 +233,11 @@ public record ClusterReport(
     List<Problem> own = new ArrayList<>(answer.problems());
     own.removeIf(one -> before.contains(one.text()));
     for (Problem problem : saved) {
-      // The response may be truncated, and omits problems that the daemon derives from the member list.
-      if (now.contains(problem.text()) || answer.omittedProblems() > 0 || problem.kind() == Kind.GUARD) {
+      // The response may be truncated, and omits problems that the daemon derives from the member
+      // list.
+      if (now.contains(problem.text())
+          || answer.omittedProblems() > 0
+          || problem.kind() == Kind.GUARD) {
         own.add(problem);
       }
     }
@@ -244,9 +248,7 @@ public record ClusterReport(
     return problems.stream().map(Problem::text).collect(Collectors.toSet());
   }
 
-  /**
-   * Returns whether a problem of this node is known only to the local daemon.
-   */
+  /** Returns whether a problem of this node is known only to the local daemon. */
   private static boolean isNew(Problem own, String self, List<Problem> found) {
     return (own.nodes().isEmpty() || own.nodes().contains(self))
         && found.stream()

@@ -18,13 +18,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Detects problems in the environment of a long-running process: a nearly full disk, a changed settings file, or configured programs that do not exist. One thread updates it, and any thread may read the results.
+ * Detects problems in the environment of a long-running process: a nearly full disk, a changed
+ * settings file, or configured programs that do not exist. One thread updates it, and any thread
+ * may read the results.
  */
 public final class MachineProblems {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * Interval between checks for missing programs, which rarely disappear. While some are missing, the check runs more often.
+   * Interval between checks for missing programs, which rarely disappear. While some are missing,
+   * the check runs more often.
    */
   private static final long PROGRAMS_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -42,9 +45,7 @@ public final class MachineProblems {
 
   private final Optional<Path> settingsFile;
 
-  /**
-   * The settings file and the secret files, with the versions that this process has read.
-   */
+  /** The settings file and the secret files, with the versions that this process has read. */
   private final Map<Path, String> read = new LinkedHashMap<>();
 
   private long next = System.nanoTime();
@@ -58,6 +59,7 @@ public final class MachineProblems {
 
   /**
    * Creates the checks for a process with these settings.
+   *
    * @param missing finds the configured programs that cannot run
    */
   public MachineProblems(Settings settings, Supplier<List<String>> missing) {
@@ -97,16 +99,12 @@ public final class MachineProblems {
     }
   }
 
-  /**
-   * Returns the problems with the configuration directory's disk.
-   */
+  /** Returns the problems with the configuration directory's disk. */
   public List<Problem> disk() {
     return disk;
   }
 
-  /**
-   * Returns a problem if configured programs cannot run.
-   */
+  /** Returns a problem if configured programs cannot run. */
   public List<Problem> programs() {
     return programs;
   }
@@ -123,9 +121,7 @@ public final class MachineProblems {
                 .because(Names.of(missing, "; ", MAX_SHOWN)));
   }
 
-  /**
-   * Returns the problems for settings that have had no effect since they were loaded.
-   */
+  /** Returns the problems for settings that have had no effect since they were loaded. */
   public List<Problem> failures() {
     return failures;
   }
@@ -137,9 +133,7 @@ public final class MachineProblems {
     return settings;
   }
 
-  /**
-   * Checks the free space, and whether this user may write to the directory.
-   */
+  /** Checks the free space, and whether this user may write to the directory. */
   public static List<Problem> disk(Path confDir) {
     List<Problem> found = new ArrayList<>(0);
     // Not Files.getFileStore: in a chroot it does not find the root's mount point.
@@ -177,9 +171,7 @@ public final class MachineProblems {
         .toList();
   }
 
-  /**
-   * Returns the files that have changed since this process read them.
-   */
+  /** Returns the files that have changed since this process read them. */
   private List<Path> changed() {
     List<Path> changed = new ArrayList<>(0);
     read.forEach(

@@ -7,7 +7,8 @@ import io.github.serfhandler.problem.ProblemList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Evaluates the daemon's problems every second and writes them to a status file for {@code status} and {@code doctor}. Confined to the thread that polls the Serf agent.
+ * Evaluates the daemon's problems every second and writes them to a status file for {@code status}
+ * and {@code doctor}. Confined to the thread that polls the Serf agent.
  */
 public final class ProblemReport implements SnapshotListener {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -17,9 +18,7 @@ public final class ProblemReport implements SnapshotListener {
   private String self = "";
   private long next = System.nanoTime();
 
-  /**
-   * Creates the report and restores the problems that a previous process saved in the file.
-   */
+  /** Creates the report and restores the problems that a previous process saved in the file. */
   public ProblemReport(ProblemList problems, StateFile file) {
     this.problems = problems;
     this.file = file;

@@ -22,7 +22,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.util.Names;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -36,30 +36,26 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds products, services and roles that are named in the settings but do not exist in the cluster, and services that generated files omit. Confined to one thread.
+ * Finds products, services and roles that are named in the settings but do not exist in the
+ * cluster, and services that generated files omit. Confined to one thread.
  */
 public final class SnapshotWarnings implements Function<Snapshot, List<String>> {
-  /**
-   * The valid last components of a service tag, {@code PRODUCT.SERVICE.WORD}.
-   */
+  /** The valid last components of a service tag, {@code PRODUCT.SERVICE.WORD}. */
   private static final List<String> SERVICE_TAGS =
       List.of("service_port", "addr", "weight", "check");
 
-  /**
-   * The valid node tags, plus common mistakes for {@code svc}.
-   */
+  /** The valid node tags, plus common mistakes for {@code svc}. */
   private static final List<String> NODE_TAGS = List.of("products", "svc", "service", "services");
 
   private final Settings settings;
   private final List<FileSpec> files;
 
-  /**
-   * The services that have had an instance since startup.
-   */
+  /** The services that have had an instance since startup. */
   private final Set<String> seen = new HashSet<>();
 
   /**
-   * The products that any node has had since startup; {@code roles} is the equivalent for roles. They are kept because their last node may have failed or changed.
+   * The products that any node has had since startup; {@code roles} is the equivalent for roles.
+   * They are kept because their last node may have failed or changed.
    */
   private final Set<String> products = new TreeSet<>();
 
@@ -112,9 +108,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     return found;
   }
 
-  /**
-   * Returns only the warnings about names in the settings.
-   */
+  /** Returns only the warnings about names in the settings. */
   public List<String> ofSettings(Snapshot snapshot) {
     warnings = new LinkedHashSet<>();
     last = null;
@@ -133,7 +127,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   /**
-   * Warns if the product of a local service looks misspelt. An unknown product alone is not a mistake, since this may be its first instance.
+   * Warns if the product of a local service looks misspelt. An unknown product alone is not a
+   * mistake, since this may be its first instance.
    */
   private void checkServices(Snapshot snapshot) {
     Set<String> known = new TreeSet<>();
@@ -143,7 +138,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     for (LocalService service : settings.value(SettingsTable.SERVICES)) {
       String product = service.product();
       if (!product.isEmpty() && !known.contains(product)) {
-        Nearest.to(product, List.copyOf(known))
+        NameSuggestions.to(product, List.copyOf(known))
             .ifPresent(
                 near ->
                     warn(
@@ -151,7 +146,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
                         settings.origin(SettingsTable.SERVICES),
                         service,
                         product,
-                        Nearest.suggestion(near)));
+                        NameSuggestions.suggestion(near)));
       }
     }
   }
@@ -194,20 +189,18 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
           if (other.equalsIgnoreCase(product) && !other.equals(product)) {
             warn(
                 "the tag products of this node: no other node belongs to the product %s%s",
-                product, Nearest.suggestion(other));
+                product, NameSuggestions.suggestion(other));
           }
         }
       }
     }
   }
 
-  /**
-   * Finds misspelt node tags, such as {@code product} and {@code service}.
-   */
+  /** Finds misspelt node tags, such as {@code product} and {@code service}. */
   private void checkNodeTags(Node self) {
     for (String tag : new TreeSet<>(self.tags().keySet())) {
       boolean hasServices = self.member().tag(tag).indexOf('/') > 0;
-      Nearest.to(tag.toLowerCase(Locale.ROOT), NODE_TAGS)
+      NameSuggestions.to(tag.toLowerCase(Locale.ROOT), NODE_TAGS)
           .map(word -> word.equals("products") ? word : "svc")
           .filter(word -> !self.tags().containsKey(word) && word.equals("svc") == hasServices)
           .ifPresent(word -> warnOfTag(tag, word));
@@ -215,18 +208,18 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   private void warnOfTag(String tag, String meant) {
-    warn("the tag %s of this node has no effect%s", SafeText.escape(tag), Nearest.suggestion(meant));
+    warn(
+        "the tag %s of this node has no effect%s",
+        SafeText.escape(tag), NameSuggestions.suggestion(meant));
   }
 
-  /**
-   * Finds misspelt service tags, such as {@code shop.web.wieght}.
-   */
+  /** Finds misspelt service tags, such as {@code shop.web.wieght}. */
   private void checkServiceTags(Node self) {
     for (ServiceRegistration service : self.services()) {
       String prefix = service.product() + "." + service.service() + ".";
       for (String tag : new TreeSet<>(self.tags().keySet())) {
         if (tag.startsWith(prefix)) {
-          Nearest.to(tag.substring(prefix.length()), SERVICE_TAGS)
+          NameSuggestions.to(tag.substring(prefix.length()), SERVICE_TAGS)
               .filter(word -> !self.tags().containsKey(prefix + word))
               .ifPresent(word -> warnOfTag(tag, prefix + word));
         }
@@ -251,9 +244,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
   }
 
-  /**
-   * Returns whether any node belongs or has belonged to a product, and warns if not.
-   */
+  /** Returns whether any node belongs or has belonged to a product, and warns if not. */
   private boolean isKnown(Object place, String product) {
     if (product.equals(ProductSubscription.ALL) || products.contains(product)) {
       return true;
@@ -265,7 +256,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   /**
-   * Warns about scripts for a role that no node has. Another node's role is fine, because all nodes may share the same settings.
+   * Warns about scripts for a role that no node has. Another node's role is fine, because all nodes
+   * may share the same settings.
    */
   private void checkRoles() {
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
@@ -281,7 +273,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   /**
-   * Warns about rules that match no known product or have a misspelt key. Another node's product is fine, because all nodes may share the same settings.
+   * Warns about rules that match no known product or have a misspelt key. Another node's product is
+   * fine, because all nodes may share the same settings.
    */
   private void checkRules() {
     List<Rule> rules = settings.value(SettingsTable.CONFIG_RULES);
@@ -302,7 +295,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
             "%s%s: keys have no .json; write %s",
             origin, name, name.substring(0, name.length() - ".json".length()));
       } else if (name.indexOf('*') < 0 && !keys.contains(name)) {
-        String hint = Nearest.hint(name, keys);
+        String hint = NameSuggestions.hint(name, keys);
         if (!hint.isEmpty()) { // Without a similar name, the key may simply be published later.
           warn("%s%s: there is no such key%s", origin, name, hint);
         }
@@ -310,9 +303,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
   }
 
-  /**
-   * Returns the names of the configuration keys on this node.
-   */
+  /** Returns the names of the configuration keys on this node. */
   private List<String> keys() {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     return new PublishedConfig(settings.configDirs(), store).names();
@@ -373,21 +364,20 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     omissions = List.copyOf(omitted);
   }
 
-  /**
-   * Warns about a key that looks misspelt. Any other missing key may be published later.
-   */
+  /** Warns about a key that looks misspelt. Any other missing key may be published later. */
   private void checkKey(String place, String name) {
     List<String> keys = keys();
     if (!keys.contains(name)) {
-      Nearest.to(name, keys)
+      NameSuggestions.to(name, keys)
           .ifPresent(
-              near -> warn("%s: there is no configuration %s%s", place, name, Nearest.suggestion(near)));
+              near ->
+                  warn(
+                      "%s: there is no configuration %s%s",
+                      place, name, NameSuggestions.suggestion(near)));
     }
   }
 
-  /**
-   * Returns whether this node sees a product, and warns if not.
-   */
+  /** Returns whether this node sees a product, and warns if not. */
   private boolean sees(String place, String product, Snapshot snapshot) {
     if (snapshot.subscription().sees(product)) {
       return true;
@@ -403,6 +393,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
 
   /**
    * Warns about a service that this node does not see.
+   *
    * @param optional whether to warn about a missing service only if its name looks misspelt
    */
   private void checkService(
@@ -420,7 +411,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       seen.add(name);
     } else {
       List<String> known = List.copyOf(snapshot.view().services(product).keySet());
-      String hint = seen.contains(name) ? "" : Nearest.hint(service, known);
+      String hint = seen.contains(name) ? "" : NameSuggestions.hint(service, known);
       if (!hint.isEmpty() || !optional) {
         warn(
             "%s: no node runs %s%s",
@@ -429,11 +420,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
   }
 
-  /**
-   * Returns the remedy for an unknown name, with a leading semicolon.
-   */
+  /** Returns the remedy for an unknown name, with a leading semicolon. */
   public static String remedy(String name, List<String> known) {
-    String hint = Nearest.hint(name, known);
+    String hint = NameSuggestions.hint(name, known);
     return hint.isEmpty() ? "; check the name" : hint;
   }
 }

@@ -20,14 +20,10 @@ import java.util.Optional;
 final class AgentChecks {
   private AgentChecks() {}
 
-  /**
-   * The Serf agent's statistics and member list. Immutable.
-   */
+  /** The Serf agent's statistics and member list. Immutable. */
   record Report(AgentStats stats, List<Member> members) {}
 
-  /**
-   * Checks the Serf agent; returns empty if it does not respond.
-   */
+  /** Checks the Serf agent; returns empty if it does not respond. */
   static Optional<Report> run(Settings settings, Findings found) {
     try (SerfClient client = SerfClient.connect(Factories.options(settings))) {
       Report report = new Report(client.stats(), client.members());
@@ -73,9 +69,7 @@ final class AgentChecks {
     }
   }
 
-  /**
-   * Reports the member counts, unless a node problem has already been reported.
-   */
+  /** Reports the member counts, unless a node problem has already been reported. */
   static void cluster(Report report, Findings found) {
     if (!found.hasSubject(Problem.Kind.NODE.word())) {
       long alive =

@@ -1,9 +1,9 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.control.AgentClient;
-import io.github.serfhandler.app.handlers.Stores;
+import io.github.serfhandler.app.handlers.ConfigSources;
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.FileRights;
+import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -16,9 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongPredicate;
 
-/**
- * Runs all {@code doctor} checks in sequence, which takes a few seconds. Not thread-safe.
- */
+/** Runs all {@code doctor} checks in sequence, which takes a few seconds. Not thread-safe. */
 public final class Doctor {
   private final Settings settings;
   private final ConfigStore configuration;
@@ -30,6 +28,7 @@ public final class Doctor {
 
   /**
    * Creates a doctor.
+   *
    * @param isDaemonAlive returns whether the daemon with the given process ID is still running
    */
   public Doctor(
@@ -46,16 +45,14 @@ public final class Doctor {
     this.daemon = new AgentClient(settings);
   }
 
-  /**
-   * Runs the checks, prerequisites first.
-   */
+  /** Runs the checks, prerequisites first. */
   public List<Findings.Check> examine() {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     found.ok("java", "version " + Runtime.version());
     run("serf program", () -> MachineChecks.serf(environment, found));
     run("settings", () -> SettingsChecks.run(settings, environment, found));
     Optional<Path> config = settings.get(SettingsTable.CONFIG);
-    if (FileRights.isRoot() && config.flatMap(FileRights::otherWriter).isPresent()) {
+    if (FilePermissions.isRoot() && config.flatMap(FilePermissions::otherWriter).isPresent()) {
       found.fail(
           "settings",
           "the other checks are left out: they would run as root what these settings name",
@@ -70,7 +67,7 @@ public final class Doctor {
     StatusChecks status = new StatusChecks(daemon, isDaemonAlive, found);
     awaitStart();
     run("resident agent", status::daemon);
-    run("permissions", () -> ForeignCode.run(settings, environment, found));
+    run("permissions", () -> WritableCodeCheck.run(settings, environment, found));
     Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
     Catalog catalog =
         Factories.records(settings)
@@ -87,7 +84,7 @@ public final class Doctor {
     run(
         "watch",
         () ->
-            Stores.of(settings)
+            ConfigSources.of(settings)
                 .values()
                 .forEach(source -> SourceCheck.run(source, catalog.products(), found)));
     run("directory", () -> FileChecks.directory(confDir, found));
@@ -112,9 +109,7 @@ public final class Doctor {
                 settings, daemon, isDaemonAlive, () -> MachineChecks.hasPorts(settings)));
   }
 
-  /**
-   * Runs one check. An exception becomes a finding, so that the other checks still run.
-   */
+  /** Runs one check. An exception becomes a finding, so that the other checks still run. */
   private void run(String subject, Runnable check) {
     try {
       check.run();

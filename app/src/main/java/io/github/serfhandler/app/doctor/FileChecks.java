@@ -54,7 +54,7 @@ final class FileChecks {
       long free = directory.toFile().getUsableSpace() >> 20;
       if (free >= MIN_MEBIBYTES) {
         found.ok("disk space", free + " MiB free");
-      // Skip the warning if the daemon has already reported it.
+        // Skip the warning if the daemon has already reported it.
       } else if (!found.mentions(" MiB free")) {
         found.warn("disk space", free + " MiB free", "make room; a full disk keeps the old files");
       }
@@ -62,13 +62,12 @@ final class FileChecks {
     }
   }
 
-  /**
-   * Finds files that the service's user, taken to be the owner of the directory, cannot access.
-   */
+  /** Finds files that the service's user, taken to be the owner of the directory, cannot access. */
   static void owners(Path directory, Findings found) {
     try (Stream<Path> files = Files.walk(directory.toRealPath(), MAX_DEPTH)) {
       if (Files.getPosixFilePermissions(directory).contains(PosixFilePermission.OTHERS_WRITE)) {
-        // The directory is world-writable, so the service may run as another user, as in a container.
+        // The directory is world-writable, so the service may run as another user, as in a
+        // container.
         return;
       }
       String user = Files.getOwner(directory).getName();

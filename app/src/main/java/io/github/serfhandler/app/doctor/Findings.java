@@ -4,27 +4,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * Collects the findings of checks in order, dropping duplicate problems. Not thread-safe.
- */
+/** Collects the findings of checks in order, dropping duplicate problems. Not thread-safe. */
 public final class Findings {
   private final List<Check> list = new ArrayList<>();
 
-  /**
-   * The severity of a finding.
-   */
+  /** The severity of a finding. */
   public enum Result {
-    /**
-     * No action is needed.
-     */
+    /** No action is needed. */
     OK,
-    /**
-     * The subject is functional, but at risk.
-     */
+    /** The subject is functional, but at risk. */
     WARN,
-    /**
-     * The subject is not functional.
-     */
+    /** The subject is not functional. */
     FAIL;
 
     public String word() {
@@ -71,16 +61,12 @@ public final class Findings {
     }
   }
 
-  /**
-   * Returns whether there is a finding about a subject.
-   */
+  /** Returns whether there is a finding about a subject. */
   boolean hasSubject(String subject) {
     return list.stream().anyMatch(check -> check.subject().equals(subject));
   }
 
-  /**
-   * Returns whether there is a finding with exactly this text.
-   */
+  /** Returns whether there is a finding with exactly this text. */
   boolean has(String finding) {
     return list.stream().anyMatch(check -> check.finding().equals(finding));
   }

@@ -35,9 +35,7 @@ import java.util.stream.Stream;
 final class MachineChecks {
   private static final Instant OLDEST = Instant.parse("2026-01-01T00:00:00Z");
 
-  /**
-   * Start of the finding with which the daemon reports that it cannot open a port.
-   */
+  /** Start of the finding with which the daemon reports that it cannot open a port. */
   private static final String CANNOT_LISTEN = "cannot listen at ";
 
   private static final int CONNECT_MILLIS = 2000;
@@ -54,9 +52,7 @@ final class MachineChecks {
             .orElse("not installed; only agent --dev needs it"));
   }
 
-  /**
-   * Finds systemd services that are running but are not enabled at boot.
-   */
+  /** Finds systemd services that are running but are not enabled at boot. */
   static void boot(Path root, Findings found) {
     for (String unit : List.of("serf", "serf-handler")) {
       Path group = root.resolve("sys/fs/cgroup/system.slice/" + unit + ".service");
@@ -94,9 +90,7 @@ final class MachineChecks {
     }
   }
 
-  /**
-   * Checks that serf-handler responds on the HTTP API port, if the API is enabled.
-   */
+  /** Checks that serf-handler responds on the HTTP API port, if the API is enabled. */
   static void api(Settings settings, Findings found) {
     InetSocketAddress listen = settings.get(SettingsTable.API_LISTEN).orElse(null);
     if (listen == null) {
@@ -124,7 +118,8 @@ final class MachineChecks {
   }
 
   /**
-   * Lists the serf-handler ports that other machines can reach, with their protection, and warns about unprotected ones.
+   * Lists the serf-handler ports that other machines can reach, with their protection, and warns
+   * about unprotected ones.
    */
   static void network(Settings settings, Findings found) {
     List<String> open = new ArrayList<>();
@@ -171,9 +166,7 @@ final class MachineChecks {
     return address != null && address.isLoopbackAddress();
   }
 
-  /**
-   * Returns the start of an API response body; empty if the request fails.
-   */
+  /** Returns the start of an API response body; empty if the request fails. */
   private static String get(String place, String path) {
     try {
       URL url = URI.create("http://" + place + path).toURL();
@@ -188,9 +181,7 @@ final class MachineChecks {
     }
   }
 
-  /**
-   * Returns whether the configured API and DNS ports accept connections.
-   */
+  /** Returns whether the configured API and DNS ports accept connections. */
   static boolean hasPorts(Settings settings) {
     return Stream.of(SettingsTable.API_LISTEN, SettingsTable.DNS_LISTEN)
         .flatMap(setting -> settings.get(setting).stream())

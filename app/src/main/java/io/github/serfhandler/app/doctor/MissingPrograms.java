@@ -13,7 +13,7 @@ import io.github.serfhandler.handler.ScriptSpec;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.definition.LocalService;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds scripts and commands in the settings that cannot be run. For shell text it checks only the first command, and only if that is a plain path. Not thread-safe.
+ * Finds scripts and commands in the settings that cannot be run. For shell text it checks only the
+ * first command, and only if that is a plain path. Not thread-safe.
  */
 public final class MissingPrograms {
   private static final Pattern VARIABLE =
@@ -53,9 +54,11 @@ public final class MissingPrograms {
   }
 
   /**
-   * Returns the problems like {@link #of}, except those of service checks, which report their own errors when they run.
+   * Returns the problems like {@link #of}, except those of service checks, which report their own
+   * errors when they run.
    */
-  public static List<String> excludingServiceChecks(Settings settings, Map<String, String> environment) {
+  public static List<String> excludingServiceChecks(
+      Settings settings, Map<String, String> environment) {
     MissingPrograms missing = new MissingPrograms(environment);
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
       missing.check("handlers.scripts: ", script.argv(), script.dir());
@@ -107,7 +110,8 @@ public final class MissingPrograms {
   }
 
   /**
-   * Finds placeholder arguments that nothing will replace. Commands with {@code find}'s {@code -exec} are exempt.
+   * Finds placeholder arguments that nothing will replace. Commands with {@code find}'s {@code
+   * -exec} are exempt.
    */
   private void checkPlaceholders(String prefix, Optional<Program> program, String known) {
     List<String> argv = program.map(Program::argv).orElse(List.of());
@@ -140,7 +144,7 @@ public final class MissingPrograms {
     Path folder = file.toAbsolutePath().getParent();
     String[] names = folder == null ? null : new File(folder.toString()).list();
     String name = String.valueOf(file.getFileName());
-    String hint = names == null ? "" : Nearest.hint(name, List.of(names));
+    String hint = names == null ? "" : NameSuggestions.hint(name, List.of(names));
     return hint.isEmpty() ? "; check the path" : hint;
   }
 }

@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.control.AgentClient;
-import io.github.serfhandler.app.settings.FileRights;
+import io.github.serfhandler.app.settings.FilePermissions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -15,7 +15,8 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * Finds the user whose process listens on a local port. Linux lists all sockets with their user IDs in {@code /proc/net/tcp} and {@code tcp6} (proc(5)). Stateless.
+ * Finds the user whose process listens on a local port. Linux lists all sockets with their user IDs
+ * in {@code /proc/net/tcp} and {@code tcp6} (proc(5)). Stateless.
  */
 public final class PortOwner {
   private static final List<Path> TABLES =
@@ -29,7 +30,10 @@ public final class PortOwner {
   private PortOwner() {}
 
   /**
-   * Returns the user of a foreign process that listens on one of serf-handler's ports. Empty if the port is free or its user could be serf-handler's: root, the current user, the daemon's user, or the owner of the configuration directory.
+   * Returns the user of a foreign process that listens on one of serf-handler's ports. Empty if the
+   * port is free or its user could be serf-handler's: root, the current user, the daemon's user, or
+   * the owner of the configuration directory.
+   *
    * @param address a port of this machine
    * @return the user ID
    */
@@ -38,19 +42,18 @@ public final class PortOwner {
     return isForeignUser(owner, confDir) ? owner : OptionalInt.empty();
   }
 
-  /**
-   * Returns whether a user cannot be serf-handler's user, see {@link #foreignUser}.
-   */
+  /** Returns whether a user cannot be serf-handler's user, see {@link #foreignUser}. */
   static boolean isForeignUser(OptionalInt user, Path confDir) {
     return user.isPresent()
         && user.getAsInt() != 0
-        && !FileRights.owner(Path.of("/proc/self")).equals(user)
-        && !FileRights.owner(confDir).equals(user)
+        && !FilePermissions.owner(Path.of("/proc/self")).equals(user)
+        && !FilePermissions.owner(confDir).equals(user)
         && !daemonUser(confDir).equals(user);
   }
 
   /**
-   * Returns the user of the daemon that uses a directory, even if the directory has the wrong owner.
+   * Returns the user of the daemon that uses a directory, even if the directory has the wrong
+   * owner.
    */
   static OptionalInt daemonUser(Path confDir) {
     try {
@@ -61,15 +64,13 @@ public final class PortOwner {
               .flatMap(process -> process.info().commandLine())
               .filter(line -> line.contains("serf-handler"))
               .isPresent();
-      return isAgent ? FileRights.owner(Path.of("/proc", pid)) : OptionalInt.empty();
+      return isAgent ? FilePermissions.owner(Path.of("/proc", pid)) : OptionalInt.empty();
     } catch (IOException | NumberFormatException e) {
       return OptionalInt.empty(); // No daemon has run here.
     }
   }
 
-  /**
-   * Looks up the user that listens on an address in the given socket tables.
-   */
+  /** Looks up the user that listens on an address in the given socket tables. */
   static OptionalInt of(InetSocketAddress address, List<Path> tables) {
     InetAddress ip = new InetSocketAddress(address.getHostString(), address.getPort()).getAddress();
     String port = ":" + HexFormat.of().withUpperCase().toHexDigits((short) address.getPort());
@@ -81,7 +82,8 @@ public final class PortOwner {
                 .map(line -> line.strip().split(" +", UID + 2))
                 .filter(fields -> fields.length > UID && fields[STATE].equals(LISTENS))
                 .filter(fields -> fields[LOCAL].endsWith(port))
-                // In the IPv6 table an IPv4 address has a prefix. All zeros is the wildcard address.
+                // In the IPv6 table an IPv4 address has a prefix. All zeros is the wildcard
+                // address.
                 .filter(
                     fields ->
                         fields[LOCAL].endsWith(there + port)

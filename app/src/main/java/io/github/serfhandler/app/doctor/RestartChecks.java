@@ -11,20 +11,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds Serf agent settings that would isolate this node after a restart. They cause no symptoms until then, so no other check finds them. Stateless.
+ * Finds Serf agent settings that would isolate this node after a restart. They cause no symptoms
+ * until then, so no other check finds them. Stateless.
  */
 final class RestartChecks {
   /**
-   * Matches join addresses such as {@code web1}, {@code 10.0.0.1:7946}, {@code [::1]:7946} and {@code ::1}.
+   * Matches join addresses such as {@code web1}, {@code 10.0.0.1:7946}, {@code [::1]:7946} and
+   * {@code ::1}.
    */
   private static final Pattern ADDRESS =
       Pattern.compile("(?:\\[(?<v6>.+)]|(?<name>[^:]+))(?::(?<port>\\d+))?|(?<bare>.+)");
 
   private RestartChecks() {}
 
-  /**
-   * Checks the Serf agent's startup settings, if this user may read them.
-   */
+  /** Checks the Serf agent's startup settings, if this user may read them. */
   static void run(SerfClient client, int rpcPort, AgentChecks.Report report, Findings found) {
     String node = report.stats().agentName();
     Optional<SerfSettings> settings = SerfSettings.ofNode(node, rpcPort);
@@ -38,7 +38,8 @@ final class RestartChecks {
   }
 
   /**
-   * Checks that the configured gossip key is still in use. {@code serf keys} changes the running Serf agents but not their files.
+   * Checks that the configured gossip key is still in use. {@code serf keys} changes the running
+   * Serf agents but not their files.
    */
   private static void key(SerfSettings.Entry key, SerfClient client, Findings found) {
     try {
@@ -55,7 +56,8 @@ final class RestartChecks {
   }
 
   /**
-   * Warns if a join address is this node's own. Serf then joins itself, treats that as a success, and does not retry the other addresses.
+   * Warns if a join address is this node's own. Serf then joins itself, treats that as a success,
+   * and does not retry the other addresses.
    */
   static void join(SerfSettings settings, Member self, Findings found) {
     Stream.of("retry_join", "start_join")

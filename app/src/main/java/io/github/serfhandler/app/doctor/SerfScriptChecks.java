@@ -9,7 +9,8 @@ final class SerfScriptChecks {
   private SerfScriptChecks() {}
 
   /**
-   * Adds the warning, unless this node receives no service records. Scripts are not quoted, because they may contain secrets.
+   * Adds the warning, unless this node receives no service records. Scripts are not quoted, because
+   * they may contain secrets.
    */
   static void run(Settings settings, AgentStats agent, Findings found) {
     if (settings.value(SettingsTable.EVENTS) && !agent.section("event_handlers").isEmpty()) {

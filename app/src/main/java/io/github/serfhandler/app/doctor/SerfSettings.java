@@ -15,15 +15,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The startup settings of a local Serf agent: its command line and its JSON files, which usually only root can read. Immutable.
- * @param entries all string values in the order in which Serf reads them; the last {@code node_name} takes precedence, whereas every {@code retry_join} applies
+ * The startup settings of a local Serf agent: its command line and its JSON files, which usually
+ * only root can read. Immutable.
+ *
+ * @param entries all string values in the order in which Serf reads them; the last {@code
+ *     node_name} takes precedence, whereas every {@code retry_join} applies
  */
 record SerfSettings(List<Entry> entries) {
   private static final String DEFAULT_RPC = "127.0.0.1:7373";
 
-  /**
-   * Maps the relevant flags to their field names in the configuration files.
-   */
+  /** Maps the relevant flags to their field names in the configuration files. */
   private static final Map<String, String> FLAGS =
       Map.of(
           "node", "node_name",
@@ -34,12 +35,14 @@ record SerfSettings(List<Entry> entries) {
 
   /**
    * A string value, or one element of a list. Immutable.
+   *
    * @param origin the file's path as the Serf agent sees it, or its command line
    */
   record Entry(String name, String text, String origin) {}
 
   /**
-   * Returns the settings of the Serf agent with this node name and RPC port; empty if this user cannot read them.
+   * Returns the settings of the Serf agent with this node name and RPC port; empty if this user
+   * cannot read them.
    */
   static Optional<SerfSettings> ofNode(String node, int rpcPort) {
     try (Stream<ProcessHandle> processes = ProcessHandle.allProcesses()) {
@@ -74,6 +77,7 @@ record SerfSettings(List<Entry> entries) {
 
   /**
    * Reads the settings of a process; empty if it is not a Serf agent.
+   *
    * @param process its directory in {@code /proc}
    */
   static Optional<SerfSettings> of(Path process) {
@@ -100,13 +104,15 @@ record SerfSettings(List<Entry> entries) {
       found.addAll(flags);
       return Optional.of(new SerfSettings(List.copyOf(found)));
     } catch (IOException | JsonException e) {
-      // The process has exited, belongs to another user, or has files with which it could not restart.
+      // The process has exited, belongs to another user, or has files with which it could not
+      // restart.
       return Optional.empty();
     }
   }
 
   /**
-   * Adds the entries of a file, or of all JSON files in a directory. Paths are resolved through {@code /proc}, because the Serf agent may run in a container.
+   * Adds the entries of a file, or of all JSON files in a directory. Paths are resolved through
+   * {@code /proc}, because the Serf agent may run in a container.
    */
   private static void addFiles(String name, Path process, List<Entry> found) throws IOException {
     Path path =

@@ -31,14 +31,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The additional checks that {@code agent --check} applies to valid settings. They write no files and run no programs.
+ * The additional checks that {@code agent --check} applies to valid settings. They write no files
+ * and run no programs.
  */
 public final class SettingsCheck {
   private SettingsCheck() {}
 
-  /**
-   * Returns one warning for each likely mistake.
-   */
+  /** Returns one warning for each likely mistake. */
   public static List<String> warnings(
       Settings settings, List<FileSpec> files, ConfigStore configuration) {
     List<String> found = new ArrayList<>(SettingsReview.of(settings, files).warnings());
@@ -54,7 +53,9 @@ public final class SettingsCheck {
   }
 
   /**
-   * Checks that the configured services fit into this node's service record, together with the saved registrations if this user can read them.
+   * Checks that the configured services fit into this node's service record, together with the
+   * saved registrations if this user can read them.
+   *
    * @throws SettingsException if they do not fit
    */
   public static void requireServicesFit(Settings settings) {
@@ -67,7 +68,8 @@ public final class SettingsCheck {
   }
 
   /**
-   * Checks that the configured services fit into this node's service record together with the registrations in {@code present}.
+   * Checks that the configured services fit into this node's service record together with the
+   * registrations in {@code present}.
    */
   public static void requireServicesFit(Settings settings, LocalServices present) {
     Optional<String> excess = present.excess(settings.value(SettingsTable.SERVICES));
@@ -78,7 +80,8 @@ public final class SettingsCheck {
   }
 
   /**
-   * Rejects settings whose {@code conf_dir} is not writable. At startup the directory may be missing for a while, but a reload must not abandon a usable directory.
+   * Rejects settings whose {@code conf_dir} is not writable. At startup the directory may be
+   * missing for a while, but a reload must not abandon a usable directory.
    */
   public static void requireWritable(Settings next) {
     Path folder = next.value(SettingsTable.CONF_DIR).toAbsolutePath();
@@ -95,7 +98,8 @@ public final class SettingsCheck {
   }
 
   /**
-   * Returns a warning for each expired certificate. These are not errors, because a reload must remain possible.
+   * Returns a warning for each expired certificate. These are not errors, because a reload must
+   * remain possible.
    */
   public static List<String> expiredCertificates(Settings settings, Instant now) {
     List<String> found = new ArrayList<>();
@@ -114,7 +118,8 @@ public final class SettingsCheck {
   }
 
   /**
-   * Returns a warning for each file that cannot be written because its owner or group does not exist on this machine.
+   * Returns a warning for each file that cannot be written because its owner or group does not
+   * exist on this machine.
    */
   static List<String> missingOwners(List<FileSpec> files) {
     List<String> found = new ArrayList<>();
@@ -128,9 +133,7 @@ public final class SettingsCheck {
     return found;
   }
 
-  /**
-   * Returns a warning if nothing can currently be published from the watched directory.
-   */
+  /** Returns a warning if nothing can currently be published from the watched directory. */
   static List<String> unusableDirectory(Settings settings) {
     Setting<Path> setting = SettingsTable.WATCH_DIR;
     return settings
@@ -162,7 +165,8 @@ public final class SettingsCheck {
   }
 
   /**
-   * Returns warnings about names that do not exist in the cluster; none if the Serf agent does not respond.
+   * Returns warnings about names that do not exist in the cluster; none if the Serf agent does not
+   * respond.
    */
   private static List<String> unknownNames(
       Settings settings, List<FileSpec> files, ConfigStore configuration) {

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.doctor;
 
-import io.github.serfhandler.app.settings.FileRights;
+import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
@@ -78,7 +78,10 @@ final class SettingsChecks {
   private static void secrets(Settings settings, Findings found) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     if (settings.get(SettingsTable.RPC_AUTH).isPresent()
-        && settings.origin(SettingsTable.RPC_AUTH).location().equals(SettingsTable.RPC_AUTH.flag())) {
+        && settings
+            .origin(SettingsTable.RPC_AUTH)
+            .location()
+            .equals(SettingsTable.RPC_AUTH.flag())) {
       found.warn(
           "rpc key",
           "it is on the command line, where every user of this machine can read it",
@@ -89,8 +92,9 @@ final class SettingsChecks {
       if (SECRET_FILE.matcher(setting.key()).matches() && settings.get(setting).isPresent()) {
         secretFiles.add(settings.origin(setting).location());
         Path file = Path.of(settings.text(setting));
-        if (FileRights.isReadableByOthers(file)) {
-          found.warn("secrets", file + " is readable for other users", restrictRemedy(file, confDir));
+        if (FilePermissions.isReadableByOthers(file)) {
+          found.warn(
+              "secrets", file + " is readable for other users", restrictRemedy(file, confDir));
         }
       }
     }
@@ -98,7 +102,7 @@ final class SettingsChecks {
     if (config == null) {
       return;
     }
-    Optional<String> writer = FileRights.otherWriter(config);
+    Optional<String> writer = FilePermissions.otherWriter(config);
     if (writer.isPresent()) {
       found.fail(
           "settings",
@@ -112,7 +116,7 @@ final class SettingsChecks {
       if (settings.text(secret).equals("(hidden)")
           && place.startsWith(config + ":")
           && !secretFiles.contains(place)
-          && FileRights.isReadableByOthers(config)) {
+          && FilePermissions.isReadableByOthers(config)) {
         found.warn(
             "secrets",
             config + " contains " + secret.key() + " and is readable for other users",
@@ -121,9 +125,7 @@ final class SettingsChecks {
     }
   }
 
-  /**
-   * Returns the command that makes a file readable only by root and the service's user.
-   */
+  /** Returns the command that makes a file readable only by root and the service's user. */
   private static String restrictRemedy(Path file, Path confDir) {
     return serviceGroup(file, confDir)
         .map(group -> "run: chgrp %s %s; chmod 640 %2$s".formatted(group, file))
@@ -131,13 +133,15 @@ final class SettingsChecks {
   }
 
   /**
-   * Returns the group through which the service can read a file; empty if the service's user is root or owns the file. The service's user is taken to be the owner of the configuration directory.
+   * Returns the group through which the service can read a file; empty if the service's user is
+   * root or owns the file. The service's user is taken to be the owner of the configuration
+   * directory.
    */
   private static Optional<String> serviceGroup(Path file, Path confDir) {
     try {
       PosixFileAttributes service = Files.readAttributes(confDir, PosixFileAttributes.class);
       // Root may be about to become the owner of the file.
-      boolean isOwner = !FileRights.isRoot() && service.owner().equals(Files.getOwner(file));
+      boolean isOwner = !FilePermissions.isRoot() && service.owner().equals(Files.getOwner(file));
       return isOwner || service.owner().getName().equals("root")
           ? Optional.empty()
           : Optional.of(service.group().getName());
@@ -168,9 +172,7 @@ final class SettingsChecks {
     }
   }
 
-  /**
-   * Reports what any local user can do through the API if it requires no token.
-   */
+  /** Reports what any local user can do through the API if it requires no token. */
   private static void openApi(Settings settings, Findings found) {
     if (settings.get(SettingsTable.API_LISTEN).isEmpty()
         || settings.get(SettingsTable.API_TOKEN).isPresent()) {

@@ -1,6 +1,6 @@
 package io.github.serfhandler.app.doctor;
 
-import io.github.serfhandler.app.settings.FileRights;
+import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import java.io.IOException;
@@ -19,9 +19,7 @@ final class SocketChecks {
 
   private SocketChecks() {}
 
-  /**
-   * Runs the checks, unless no socket is configured.
-   */
+  /** Runs the checks, unless no socket is configured. */
   static void run(Settings settings, Findings found) {
     Path socket = settings.get(SettingsTable.API_SOCKET).map(Path::toAbsolutePath).orElse(null);
     if (socket == null) {
@@ -47,7 +45,7 @@ final class SocketChecks {
 
   private static void connect(Path socket, Path confDir, Findings found) {
     try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
-      OptionalInt owner = FileRights.owner(socket);
+      OptionalInt owner = FilePermissions.owner(socket);
       if (channel.isConnected() && PortOwner.isForeignUser(owner, confDir)) {
         found.fail(
             SUBJECT,

@@ -9,7 +9,7 @@ import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.SourceFeed;
 import io.github.serfhandler.source.watch.Sources;
 import io.github.serfhandler.util.Names;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -23,9 +23,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/**
- * Lists a configuration source once and validates its values. Confined to the listing thread.
- */
+/** Lists a configuration source once and validates its values. Confined to the listing thread. */
 final class SourceCheck implements SourceFeed {
   private static final String SUBJECT = "watch";
   private static final int SECONDS = 15;
@@ -33,9 +31,7 @@ final class SourceCheck implements SourceFeed {
 
   private final List<String> problems = new ArrayList<>();
 
-  /**
-   * The entries that are not keys, each with the reason.
-   */
+  /** The entries that are not keys, each with the reason. */
   private final List<String> others = new ArrayList<>();
 
   /**
@@ -45,9 +41,7 @@ final class SourceCheck implements SourceFeed {
 
   private final Set<String> products = new TreeSet<>();
 
-  /**
-   * Keys whose files changed very recently and were not read by the listing.
-   */
+  /** Keys whose files changed very recently and were not read by the listing. */
   private final List<Key> unread = new ArrayList<>();
 
   private int keys;
@@ -55,6 +49,7 @@ final class SourceCheck implements SourceFeed {
 
   /**
    * Checks a source with the configured credentials, and closes it.
+   *
    * @param known the products that nodes belong to; empty if unknown
    */
   static void run(ConfigSource source, Set<String> known, Findings found) {
@@ -107,10 +102,10 @@ final class SourceCheck implements SourceFeed {
     Optional<String> unknown = // Prefer a product whose name looks misspelt.
         products.stream()
             .filter(product -> !known.isEmpty() && !known.contains(product))
-            .min(Comparator.comparing(product -> Nearest.hint(product, names).isEmpty()));
+            .min(Comparator.comparing(product -> NameSuggestions.hint(product, names).isEmpty()));
     String nobody =
         unknown.map(product -> "; no node belongs to the product " + product).orElse("");
-    String hint = unknown.map(product -> Nearest.hint(product, names)).orElse("");
+    String hint = unknown.map(product -> NameSuggestions.hint(product, names)).orElse("");
     if (!problems.isEmpty()) {
       found.warn(
           SUBJECT,
@@ -129,9 +124,7 @@ final class SourceCheck implements SourceFeed {
     }
   }
 
-  /**
-   * Describes the Git commit and the time of the last fetch, with a leading comma.
-   */
+  /** Describes the Git commit and the time of the last fetch, with a leading comma. */
   private String git() {
     return checkout
         .filter(git -> !git.commit().isEmpty())

@@ -13,7 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
- * Waits for a daemon that started less than 10 s ago, so that its startup is not reported as a problem. Stateless.
+ * Waits for a daemon that started less than 10 s ago, so that its startup is not reported as a
+ * problem. Stateless.
  */
 public final class StartingAgent {
   private static final Duration STARTUP_GRACE = Duration.ofSeconds(10);
@@ -22,14 +23,17 @@ public final class StartingAgent {
   private StartingAgent() {}
 
   /**
-   * Waits until the daemon has written its first problem report. Returns immediately if no daemon started recently.
+   * Waits until the daemon has written its first problem report. Returns immediately if no daemon
+   * started recently.
    */
   public static void await(Settings settings, AgentClient agent) {
     await(settings, agent, agent::isRunning, /* isReady= */ () -> true);
   }
 
   /**
-   * Waits until a recently started daemon has written its first problem report and meets an additional condition.
+   * Waits until a recently started daemon has written its first problem report and meets an
+   * additional condition.
+   *
    * @param isDaemonAlive returns whether the daemon with the given process ID is still running
    * @param isReady the additional condition
    */
@@ -50,7 +54,8 @@ public final class StartingAgent {
           }
         } else if (!isStarting(settings)
             && (pid < 0 || !isDaemonAlive.test(ProcessHandle.current().pid()))) {
-          // No daemon uses the directory. If one does, the status is a previous daemon's, so keep waiting.
+          // No daemon uses the directory. If one does, the status is a previous daemon's, so keep
+          // waiting.
           return;
         }
         Thread.sleep(POLL_MILLIS);
@@ -61,7 +66,8 @@ public final class StartingAgent {
   }
 
   /**
-   * Returns whether a recently started {@code agent} process has this directory or settings file on its command line.
+   * Returns whether a recently started {@code agent} process has this directory or settings file on
+   * its command line.
    */
   private static boolean isStarting(Settings settings) {
     List<String> places = new ArrayList<>();
@@ -78,9 +84,7 @@ public final class StartingAgent {
                     && arguments.stream().anyMatch(one -> places.stream().anyMatch(one::endsWith)));
   }
 
-  /**
-   * Returns the ID of the process that wrote a status file; -1 if there is no such file.
-   */
+  /** Returns the ID of the process that wrote a status file; -1 if there is no such file. */
   static long pid(AgentClient agent, String name) {
     return agent.status(name, -1L, status -> status.required("pid").asLong());
   }

@@ -20,9 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongPredicate;
 
-/**
- * Reports the daemon's state, and the problems that it and other nodes have found.
- */
+/** Reports the daemon's state, and the problems that it and other nodes have found. */
 final class StatusChecks {
   private static final String SUBJECT = "resident agent";
 
@@ -31,7 +29,8 @@ final class StatusChecks {
   private final Findings found;
 
   /**
-   * Creates the checks. {@code isAlive} returns whether the given process exists and a daemon uses the directory.
+   * Creates the checks. {@code isAlive} returns whether the given process exists and a daemon uses
+   * the directory.
    */
   StatusChecks(AgentClient daemon, LongPredicate isAlive, Findings found) {
     this.daemon = daemon;
@@ -51,9 +50,7 @@ final class StatusChecks {
     return Optional.empty();
   }
 
-  /**
-   * Reports the daemon's state.
-   */
+  /** Reports the daemon's state. */
   void daemon() {
     Optional<JsonValue> status = read(ChangeLogger.STATUS_FILE);
     if (status.isPresent()) {
@@ -100,9 +97,7 @@ final class StatusChecks {
     }
   }
 
-  /**
-   * Warns if events are handled both by the daemon and by a process that the Serf agent starts.
-   */
+  /** Warns if events are handled both by the daemon and by a process that the Serf agent starts. */
   void handlers(Settings settings, AgentStats agent) {
     if (isAlive.test(StartingAgent.pid(daemon, ChangeLogger.STATUS_FILE))) {
       Handlers.duplicateHandlingWarning(settings, agent)
@@ -114,6 +109,7 @@ final class StatusChecks {
 
   /**
    * Reports the problems known to the daemon and to other nodes.
+   *
    * @param self the name of this node; empty if its Serf agent does not respond
    */
   void problems(Settings settings, Optional<String> self) {

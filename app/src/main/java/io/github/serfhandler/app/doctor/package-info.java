@@ -1,5 +1,6 @@
 /**
- * The checks of {@code serf-handler doctor}. Each examines one subject, changes nothing, and explains how to fix any problem that it finds.
+ * The checks of {@code serf-handler doctor}. Each examines one subject, changes nothing, and
+ * explains how to fix any problem that it finds.
  */
 @NullMarked
 package io.github.serfhandler.app.doctor;

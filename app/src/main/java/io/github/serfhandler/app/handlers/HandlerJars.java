@@ -30,15 +30,15 @@ final class HandlerJars {
 
   private HandlerJars() {}
 
-  /**
-   * A provider, with a description of its class and jar for messages. Immutable.
-   */
+  /** A provider, with a description of its class and jar for messages. Immutable. */
   record Loaded<T>(T provider, String name) {}
 
   /**
    * Returns the providers of one kind, in the order of the jars and of their service files.
+   *
    * @param paths jars, and directories whose jars are all loaded in name order
-   * @param isResident whether the process is long-running, so that the jars may be overwritten while in use
+   * @param isResident whether the process is long-running, so that the jars may be overwritten
+   *     while in use
    * @throws SettingsException if a jar or a provider cannot be used
    */
   static <T> List<Loaded<T>> providers(
@@ -62,7 +62,7 @@ final class HandlerJars {
     ClassLoader parent = HandlerJars.class.getClassLoader();
     URLClassLoader loader =
         kind == ConfigSourceProvider.class
-            ? new LegacyStores(urls, parent)
+            ? new LegacySourceLoader(urls, parent)
             : new JarClasses(urls, parent, isResident);
     if (!jars.isEmpty()
         && loader.findResource(SERVICES + HandlerProvider.class.getName()) == null
@@ -105,6 +105,7 @@ final class HandlerJars {
 
   /**
    * Runs code from a user's jar and converts its failures to settings errors.
+   *
    * @param type the class whose code runs
    * @param who the jar or provider, for the message
    * @param what the action, for the message, such as {@code register}

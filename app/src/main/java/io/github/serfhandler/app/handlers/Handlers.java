@@ -23,7 +23,8 @@ public final class Handlers {
   private Handlers() {}
 
   /**
-   * Returns a warning if events are handled twice, by the daemon and by an {@code event} process that the Serf agent starts; otherwise empty.
+   * Returns a warning if events are handled twice, by the daemon and by an {@code event} process
+   * that the Serf agent starts; otherwise empty.
    */
   public static Optional<String> duplicateHandlingWarning(Settings settings, AgentStats agent) {
     // Do not quote the handler's command line, which may contain a key.
@@ -36,7 +37,9 @@ public final class Handlers {
   }
 
   /**
-   * Registers all handlers in this order: those of {@code providers}, those of the jars, the built-in ones unless the role {@code default} already has a handler, and the scripts.
+   * Registers all handlers in this order: those of {@code providers}, those of the jars, the
+   * built-in ones unless the role {@code default} already has a handler, and the scripts.
+   *
    * @param providers the providers built into the program
    * @param isResident whether the process keeps running after the first event
    * @throws SettingsException if a jar or a provider cannot be used
@@ -64,7 +67,8 @@ public final class Handlers {
       proxy.register(SerfHandlerProxy.DEFAULT, new ConsumerHandler());
       proxy.register(SerfHandlerProxy.DEFAULT, new ConfigHandler());
     }
-    // Register scripts last, so that one for the default role adds to the built-in handlers instead of replacing them.
+    // Register scripts last, so that one for the default role adds to the built-in handlers instead
+    // of replacing them.
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
       proxy.register(script.role(), new ScriptHandler(script));
     }

@@ -18,7 +18,10 @@ import java.util.jar.Manifest;
 import java.util.zip.ZipFile;
 
 /**
- * A class loader that reads from private copies of jars, so that overwriting the originals, as {@code scp} or a build does, has no effect. Java loads each class on first use and would otherwise read from the changed file. The copies are unlinked and disappear when the process exits.
+ * A class loader that reads from private copies of jars, so that overwriting the originals, as
+ * {@code scp} or a build does, has no effect. Java loads each class on first use and would
+ * otherwise read from the changed file. The copies are unlinked and disappear when the process
+ * exits.
  */
 class JarClasses extends URLClassLoader {
   private record Copy(URL url, JarFile jar) {}
@@ -27,6 +30,7 @@ class JarClasses extends URLClassLoader {
 
   /**
    * Creates a class loader for the given jars.
+   *
    * @param copies whether to copy the jars, which a short-lived process does not need
    */
   JarClasses(URL[] jars, ClassLoader parent, boolean copies) {
@@ -51,9 +55,7 @@ class JarClasses extends URLClassLoader {
     }
   }
 
-  /**
-   * Transforms the bytes of a class before it is defined. By default they are unchanged.
-   */
+  /** Transforms the bytes of a class before it is defined. By default they are unchanged. */
   byte[] adapt(byte[] found) throws IOException {
     return found;
   }

@@ -18,8 +18,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log file of the processes that the Serf agent starts for events, whose standard error may become a query response. All loggers write to it. Several processes can share it, because each line is appended in one write.
- * <p>At 1 MiB the file is renamed to {@code event.log.1}. It is readable by its owner and group. A link or special file at its path is never opened. After an error, further lines are dropped; see {@link #failure}. Thread-safe.
+ * The log file of the processes that the Serf agent starts for events, whose standard error may
+ * become a query response. All loggers write to it. Several processes can share it, because each
+ * line is appended in one write.
+ *
+ * <p>At 1 MiB the file is renamed to {@code event.log.1}. It is readable by its owner and group. A
+ * link or special file at its path is never opened. After an error, further lines are dropped; see
+ * {@link #failure}. Thread-safe.
  */
 public final class EventLog extends OutputStream {
   private static final String NAME = "event.log";

@@ -7,16 +7,15 @@ import java.lang.System.Logger.Level;
 import java.time.LocalDate;
 
 /**
- * Formats log lines, such as {@code 2026-11-23T15:49:48.123Z WARN text}. Characters that would break a line are escaped. Stateless.
+ * Formats log lines, such as {@code 2026-11-23T15:49:48.123Z WARN text}. Characters that would
+ * break a line are escaped. Stateless.
  */
 final class LogLine {
   private static final long DAY = 86_400_000L;
 
   private LogLine() {}
 
-  /**
-   * Formats a line without its terminator. The time is in milliseconds since the epoch.
-   */
+  /** Formats a line without its terminator. The time is in milliseconds since the epoch. */
   static StringBuilder of(long millis, Level level, String text) {
     StringBuilder line = new StringBuilder(64 + text.length());
     appendTime(line, millis);
@@ -43,9 +42,7 @@ final class LogLine {
     return lines.toString();
   }
 
-  /**
-   * Appends a time in UTC. Avoids Java's formatters, which load about a hundred classes.
-   */
+  /** Appends a time in UTC. Avoids Java's formatters, which load about a hundred classes. */
   static void appendTime(StringBuilder out, long millis) {
     LocalDate date = LocalDate.ofEpochDay(Math.floorDiv(millis, DAY));
     int rest = (int) Math.floorMod(millis, DAY);

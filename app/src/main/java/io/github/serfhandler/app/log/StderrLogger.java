@@ -12,18 +12,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A logger that writes each record as one {@link LogLine}, in a single write. For an exception it writes the message, and the stack trace only at {@code DEBUG} level. Thread-safe.
- * <p>Regardless of the log level, every {@link Incident} and every error logged with an exception is also forwarded for {@code status} to show.
+ * A logger that writes each record as one {@link LogLine}, in a single write. For an exception it
+ * writes the message, and the stack trace only at {@code DEBUG} level. Thread-safe.
+ *
+ * <p>Regardless of the log level, every {@link Incident} and every error logged with an exception
+ * is also forwarded for {@code status} to show.
  */
 public final class StderrLogger implements System.Logger {
-  /**
-   * Number of errors logged by all loggers since startup.
-   */
+  /** Number of errors logged by all loggers since startup. */
   static final AtomicLong ERRORS = new AtomicLong();
 
-  /**
-   * Number of warnings logged by all loggers since startup.
-   */
+  /** Number of warnings logged by all loggers since startup. */
   static final AtomicLong WARNINGS = new AtomicLong();
 
   private static final String PACKAGE_PREFIX = "io.github.serfhandler.";
@@ -37,7 +36,8 @@ public final class StderrLogger implements System.Logger {
   }
 
   /**
-   * Returns the topic shown in log lines: the package relative to this project's root package, or the full name of a third-party logger.
+   * Returns the topic shown in log lines: the package relative to this project's root package, or
+   * the full name of a third-party logger.
    */
   private static String topic(String name) {
     if (!name.startsWith(PACKAGE_PREFIX)) {

@@ -8,16 +8,16 @@ import java.io.OutputStream;
 import java.util.function.Consumer;
 
 /**
- * Creates the loggers of this process, which write to standard error. Java instantiates this class when the first logger is requested. The level and target are static, so that a process that never logs does not pay for that. Thread-safe.
+ * Creates the loggers of this process, which write to standard error. Java instantiates this class
+ * when the first logger is requested. The level and target are static, so that a process that never
+ * logs does not pay for that. Thread-safe.
  */
 public final class StderrLoggerFinder extends System.LoggerFinder {
   static volatile System.Logger.Level minLevel = System.Logger.Level.INFO;
   static volatile OutputStream target = new FileOutputStream(FileDescriptor.err);
   static volatile Consumer<Incident> incidents = incident -> {};
 
-  /**
-   * Called by Java's service loader.
-   */
+  /** Called by Java's service loader. */
   public StderrLoggerFinder() {}
 
   public static void setLevel(System.Logger.Level level) {
@@ -25,22 +25,19 @@ public final class StderrLoggerFinder extends System.LoggerFinder {
   }
 
   /**
-   * Redirects all loggers to a stream. Each line is written together with its stack trace in one call.
+   * Redirects all loggers to a stream. Each line is written together with its stack trace in one
+   * call.
    */
   public static void redirect(OutputStream stream) {
     target = stream;
   }
 
-  /**
-   * Sets the receiver of all incidents logged after this call.
-   */
+  /** Sets the receiver of all incidents logged after this call. */
   public static void onIncident(Consumer<Incident> receiver) {
     incidents = receiver;
   }
 
-  /**
-   * Adds the error and warning counters to the metrics.
-   */
+  /** Adds the error and warning counters to the metrics. */
   public static void collect(MetricSink sink) {
     String help = "Messages in the log, by level.";
     String name = "serf_handler_log_messages_total";

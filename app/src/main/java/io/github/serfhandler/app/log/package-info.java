@@ -1,5 +1,6 @@
 /**
- * The program's {@code System.Logger} implementation, which Java finds through {@code META-INF/services}.
+ * The program's {@code System.Logger} implementation, which Java finds through {@code
+ * META-INF/services}.
  */
 @NullMarked
 package io.github.serfhandler.app.log;

@@ -15,7 +15,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The settings type of a health check, which is always a mapping with exactly one {@link CheckKind}. Immutable.
+ * The settings type of a health check, which is always a mapping with exactly one {@link
+ * CheckKind}. Immutable.
  */
 final class ChecksType extends MappingType<CheckSpec> {
   private static final Duration PROGRAM_TIMEOUT = Duration.ofSeconds(10);

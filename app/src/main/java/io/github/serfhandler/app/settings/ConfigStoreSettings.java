@@ -8,14 +8,16 @@ import java.util.function.Consumer;
 
 /**
  * Creates the {@link ConfigStore} of a process from the settings. Stateless.
- * <p>A process must have only one store, because the store counts the keys and remembers what it has reported. It is held by {@code LocalConfiguration} in a long-running process, by {@code ForkedNode} in a process forked by the Serf agent, and by the {@code Invocation} in any other command. All other classes obtain it from there.
+ *
+ * <p>A process must have only one store, because the store counts the keys and remembers what it
+ * has reported. It is held by {@code LocalConfiguration} in a long-running process, by {@code
+ * ForkedNode} in a process forked by the Serf agent, and by the {@code Invocation} in any other
+ * command. All other classes obtain it from there.
  */
 public final class ConfigStoreSettings {
   private ConfigStoreSettings() {}
 
-  /**
-   * Creates the store for the configuration directory, without reading anything yet.
-   */
+  /** Creates the store for the configuration directory, without reading anything yet. */
   public static ConfigStore open(Settings settings, Consumer<String> notices) {
     return new ConfigStore(
         settings.value(SettingsTable.CONF_DIR),
@@ -26,9 +28,7 @@ public final class ConfigStoreSettings {
         notices);
   }
 
-  /**
-   * Applies reloaded settings to the existing store of their configuration directory.
-   */
+  /** Applies reloaded settings to the existing store of their configuration directory. */
   public static void reload(Settings settings, ConfigStore store) {
     store.configure(settings.value(SettingsTable.CONFIG_HISTORY), mode(settings));
   }

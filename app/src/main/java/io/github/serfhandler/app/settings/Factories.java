@@ -36,9 +36,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 
-/**
- * Factory methods that create the components of commands from the settings. Stateless.
- */
+/** Factory methods that create the components of commands from the settings. Stateless. */
 public final class Factories {
   private static final Duration MAX_CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
@@ -46,9 +44,7 @@ public final class Factories {
 
   private Factories() {}
 
-  /**
-   * Returns the address, key and timeouts for connecting to the Serf agent.
-   */
+  /** Returns the address, key and timeouts for connecting to the Serf agent. */
   public static SerfClientOptions options(Settings settings) {
     Duration timeout = settings.value(SettingsTable.RPC_TIMEOUT);
     Optional<Secret> key = settings.get(SettingsTable.RPC_AUTH);
@@ -62,30 +58,22 @@ public final class Factories {
         .build();
   }
 
-  /**
-   * Creates a client for the Serf agent. It connects on its first command.
-   */
+  /** Creates a client for the Serf agent. It connects on its first command. */
   public static SerfClient client(Settings settings) {
     return SerfClient.open(options(settings));
   }
 
-  /**
-   * Creates a file store that passes its notices to {@code notices}.
-   */
+  /** Creates a file store that passes its notices to {@code notices}. */
   public static FileStore store(Consumer<String> notices) {
     return new FileStore(Clock.systemUTC(), notices);
   }
 
-  /**
-   * Returns the trust policy, which decides whose updates are accepted.
-   */
+  /** Returns the trust policy, which decides whose updates are accepted. */
   public static Trust trust(Settings settings) {
     return Trust.of(settings.value(SettingsTable.CONFIG_TRUSTED));
   }
 
-  /**
-   * Returns the cluster identity that signed updates must be addressed to.
-   */
+  /** Returns the cluster identity that signed updates must be addressed to. */
   public static FleetIdentity fleet(Settings settings) {
     return settings
         .get(SettingsTable.CONFIG_FLEET)
@@ -96,9 +84,7 @@ public final class Factories {
                     settings.value(SettingsTable.CONF_DIR), store(notice -> {})));
   }
 
-  /**
-   * Creates this node's replica of the configuration, without listeners.
-   */
+  /** Creates this node's replica of the configuration, without listeners. */
   public static Replica replica(Settings settings, ConfigStore store) {
     boolean hasRules =
         !settings.value(SettingsTable.CONFIG_RULES).isEmpty()
@@ -110,7 +96,9 @@ public final class Factories {
   }
 
   /**
-   * Creates the replica for a process forked by the Serf agent, in which all reactions to a change complete before the process exits.
+   * Creates the replica for a process forked by the Serf agent, in which all reactions to a change
+   * complete before the process exits.
+   *
    * @param files updates the generated files after a change, before the rules' commands run
    * @param runsCommands whether to run the rules' commands
    */
@@ -128,9 +116,7 @@ public final class Factories {
     return replica;
   }
 
-  /**
-   * Returns the rules that configuration must satisfy before it is stored.
-   */
+  /** Returns the rules that configuration must satisfy before it is stored. */
   public static Rules rules(Settings settings) {
     List<Rule> rules = new ArrayList<>(settings.value(SettingsTable.CONFIG_RULES));
     if (settings.value(SettingsTable.CONFIG_ROLLING)) {
@@ -143,7 +129,9 @@ public final class Factories {
   }
 
   /**
-   * Loads the signing key, bound to the cluster identity that this node knows, or else to a new one; empty if no key is configured.
+   * Loads the signing key, bound to the cluster identity that this node knows, or else to a new
+   * one; empty if no key is configured.
+   *
    * @throws SettingsException if the key file cannot be used
    */
   public static Optional<SigningKey> signingKey(Settings settings) {
@@ -163,7 +151,9 @@ public final class Factories {
   }
 
   /**
-   * Returns the key with which this node signs the updates that it publishes automatically. If the node does not know its cluster identity, signatures have none, as in the legacy format, because each node would otherwise generate a different one.
+   * Returns the key with which this node signs the updates that it publishes automatically. If the
+   * node does not know its cluster identity, signatures have none, as in the legacy format, because
+   * each node would otherwise generate a different one.
    */
   public static Optional<SigningKey> ownSigningKey(Settings settings) {
     return signingKey(settings)
@@ -172,6 +162,7 @@ public final class Factories {
 
   /**
    * Returns the secrets of the peer port; empty if none is configured.
+   *
    * @throws SettingsException if they are invalid
    */
   public static Optional<PeerSecret> peerSecret(Settings settings) {
@@ -185,6 +176,7 @@ public final class Factories {
 
   /**
    * Returns the resolved listen address of the peer port; empty if it is disabled.
+   *
    * @throws SettingsException if its host is unknown
    */
   public static Optional<InetSocketAddress> peerListen(Settings settings) {
@@ -203,9 +195,7 @@ public final class Factories {
     return listen;
   }
 
-  /**
-   * Loads the API's certificate and key, if they are configured.
-   */
+  /** Loads the API's certificate and key, if they are configured. */
   public static Optional<SSLContext> apiCertificate(Settings settings) throws IOException {
     Optional<Path> path = settings.get(SettingsTable.API_CERT_FILE);
     if (path.isEmpty()) {
@@ -219,9 +209,7 @@ public final class Factories {
     }
   }
 
-  /**
-   * Returns the message size limits of the Serf agents.
-   */
+  /** Returns the message size limits of the Serf agents. */
   public static Publisher.Limits limits(Settings settings) {
     return new Publisher.Limits(
         settings.value(SettingsTable.EVENT_LIMIT), settings.value(SettingsTable.QUERY_LIMIT));
@@ -248,7 +236,8 @@ public final class Factories {
   }
 
   /**
-   * Creates a discovery that completes the catalog with the given service records and with the given tags, metadata and weights.
+   * Creates a discovery that completes the catalog with the given service records and with the
+   * given tags, metadata and weights.
    */
   public static Discovery discovery(
       Settings settings,
@@ -272,13 +261,12 @@ public final class Factories {
             Clock.systemUTC(),
             System::nanoTime,
             warnings);
-    discovery.setRegistrationOverlay(members -> metadata.apply(records.apply(members)), metadata::apply);
+    discovery.setRegistrationOverlay(
+        members -> metadata.apply(records.apply(members)), metadata::apply);
     return discovery;
   }
 
-  /**
-   * Reads the metadata that applications have registered from the configuration directory.
-   */
+  /** Reads the metadata that applications have registered from the configuration directory. */
   public static CatalogMetadata metadata(ConfigStore store, Consumer<String> warnings) {
     try {
       return new CatalogMetadata(MetadataWatcher.read(store));
@@ -290,9 +278,7 @@ public final class Factories {
     return new CatalogMetadata(PublishedMetadata.NONE);
   }
 
-  /**
-   * Returns the product selection of the settings.
-   */
+  /** Returns the product selection of the settings. */
   public static ProductSelection products(Settings settings) {
     return new ProductSelection(
         settings.get(SettingsTable.PRODUCTS), settings.value(SettingsTable.OBSERVE));

@@ -3,7 +3,7 @@ package io.github.serfhandler.app.settings;
 import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.exec.Program;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +32,7 @@ final class Fields {
 
   /**
    * Reads all fields of a mapping.
+   *
    * @throws InvalidValueException listing every error, including unknown fields
    */
   Fields(YamlNode mapping, List<Field<?>> table) {
@@ -48,7 +49,7 @@ final class Fields {
           ValueType<?> type = types.get(name);
           try {
             if (type == null) {
-              String hint = Nearest.hint(name, List.copyOf(types.keySet()));
+              String hint = NameSuggestions.hint(name, List.copyOf(types.keySet()));
               String rule =
                   nodes.size() == 1
                       ? "; a text with a colon needs quotes"
@@ -74,7 +75,8 @@ final class Fields {
   }
 
   /**
-   * Returns the value of a required field. {@code example} appears in the error message if it is missing.
+   * Returns the value of a required field. {@code example} appears in the error message if it is
+   * missing.
    */
   <T> T require(Field<T> field, String example) {
     return get(field).orElseThrow(() -> invalid(field, "is missing; write for example " + example));
@@ -90,9 +92,7 @@ final class Fields {
     return nodes.keySet();
   }
 
-  /**
-   * Returns an exception for a field that is missing or conflicts with others.
-   */
+  /** Returns an exception for a field that is missing or conflicts with others. */
   InvalidValueException invalid(Field<?> field, String reason) {
     YamlNode node = nodes.get(field.name());
     return new InvalidValueException(

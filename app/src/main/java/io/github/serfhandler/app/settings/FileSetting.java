@@ -41,9 +41,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * One entry of {@code files.render}, which describes a generated file. Immutable.
- */
+/** One entry of {@code files.render}, which describes a generated file. Immutable. */
 public final class FileSetting {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -114,30 +112,22 @@ public final class FileSetting {
     this.haproxy = haproxy;
   }
 
-  /**
-   * Returns the configuration key that the file contains instead of services, if any.
-   */
+  /** Returns the configuration key that the file contains instead of services, if any. */
   public Optional<Key> config() {
     return fields.get(FileFields.CONFIG);
   }
 
-  /**
-   * Returns the product that the file is restricted to; empty for all products.
-   */
+  /** Returns the product that the file is restricted to; empty for all products. */
   public Optional<String> product() {
     return fields.get(FileFields.PRODUCT);
   }
 
-  /**
-   * Returns the declared services, which an HAProxy or nginx file always includes.
-   */
+  /** Returns the declared services, which an HAProxy or nginx file always includes. */
   public Set<ServiceName> services() {
     return haproxy.declared();
   }
 
-  /**
-   * Returns the input files: the template and the head, if configured.
-   */
+  /** Returns the input files: the template and the head, if configured. */
   public List<Path> inputs() {
     return Stream.of(FileFields.TEMPLATE, FileFields.HEAD)
         .flatMap(field -> fields.get(field).stream())
@@ -150,7 +140,8 @@ public final class FileSetting {
   }
 
   /**
-   * Returns the command-line form, which cannot express options other than the format, template and path.
+   * Returns the command-line form, which cannot express options other than the format, template and
+   * path.
    */
   @Override
   public String toString() {
@@ -163,7 +154,9 @@ public final class FileSetting {
   }
 
   /**
-   * Returns the files to keep up to date: the default files, unless they are disabled, and those of {@code files.render}, which replace a default file with the same path.
+   * Returns the files to keep up to date: the default files, unless they are disabled, and those of
+   * {@code files.render}, which replace a default file with the same path.
+   *
    * @throws SettingsException if two entries of {@code files.render} conflict
    */
   public static List<FileSpec> specs(Settings settings) {
@@ -228,7 +221,8 @@ public final class FileSetting {
   }
 
   /**
-   * Returns this instance's own block name if the file already has such a block, created because another serf-handler shares the file; otherwise an empty name.
+   * Returns this instance's own block name if the file already has such a block, created because
+   * another serf-handler shares the file; otherwise an empty name.
    */
   private static String block(Path path, Settings settings) {
     String own = Originals.blockName(settings.value(SettingsTable.CONF_DIR));
@@ -318,7 +312,9 @@ public final class FileSetting {
   }
 
   /**
-   * Returns this file's HAProxy settings, adjusted for the other files. If one HAProxy loads several files, each service's backend goes into exactly one of them: the file that names the service, or else the first.
+   * Returns this file's HAProxy settings, adjusted for the other files. If one HAProxy loads
+   * several files, each service's backend goes into exactly one of them: the file that names the
+   * service, or else the first.
    */
   private HaproxySettings completeHaproxy(List<FileSetting> all) {
     Set<ServiceName> named = new HashSet<>();
@@ -347,7 +343,9 @@ public final class FileSetting {
   }
 
   /**
-   * Rejects overlapping binds within one HAProxy. Files with neither a socket nor a reload command are not compared with each other, because they may belong to different HAProxy instances, for example in containers.
+   * Rejects overlapping binds within one HAProxy. Files with neither a socket nor a reload command
+   * are not compared with each other, because they may belong to different HAProxy instances, for
+   * example in containers.
    */
   private static void requireDistinctBinds(List<FileSetting> files) {
     Map<Bind, FileSetting> seen = new LinkedHashMap<>();

@@ -22,7 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The settings type of a generated file: {@code FORMAT}, {@code FORMAT=PATH}, {@code template=IN[:OUT]}, or a mapping with more options. Immutable.
+ * The settings type of a generated file: {@code FORMAT}, {@code FORMAT=PATH}, {@code
+ * template=IN[:OUT]}, or a mapping with more options. Immutable.
  */
 final class FilesType extends MappingType<FileSetting> {
   private static final String CHECK_EXAMPLE = "[haproxy, -c, -f, \"" + Program.FILE + "\"]";
@@ -61,9 +62,7 @@ final class FilesType extends MappingType<FileSetting> {
     static final Field<Boolean> ZONE = field("zone", ValueTypes.onOff());
     static final Field<List<String>> BIND = field("bind", ValueTypes.texts("BIND", ","));
 
-    /**
-     * The fields that can also be set for an individual service.
-     */
+    /** The fields that can also be set for an individual service. */
     static final List<Field<?>> PER_SERVICE = List.of(PROTOCOL, BALANCE, HOST, BIND);
 
     private static <T> Field<T> field(String name, ValueType<T> type) {
@@ -136,9 +135,7 @@ final class FilesType extends MappingType<FileSetting> {
     return new FileSetting(format, fields, haproxy(fields, services));
   }
 
-  /**
-   * Returns the format of a configuration file, which defaults to that of its file extension.
-   */
+  /** Returns the format of a configuration file, which defaults to that of its file extension. */
   private static Format configFormat(Fields fields) {
     String path = fields.get(FileFields.PATH).map(Path::toString).orElse("");
     String ending = path.substring(path.lastIndexOf('.') + 1).replace("yml", "yaml");

@@ -6,7 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Thrown for an invalid value. The message contains the value, the reason and the remedy: {@code "30" is not a duration; write for example 30s}.
+ * Thrown for an invalid value. The message contains the value, the reason and the remedy: {@code
+ * "30" is not a duration; write for example 30s}.
  */
 public final class InvalidValueException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
@@ -14,12 +15,14 @@ public final class InvalidValueException extends IllegalArgumentException {
   private final List<LineError> problems;
 
   /**
-   * An error message with its 1-based line in the settings file; the line is 0 if the value came from elsewhere.
+   * An error message with its 1-based line in the settings file; the line is 0 if the value came
+   * from elsewhere.
    */
   record LineError(int line, String message) {}
 
   /**
-   * Creates an exception whose message is the quoted value followed by {@code reason}, which completes the sentence.
+   * Creates an exception whose message is the quoted value followed by {@code reason}, which
+   * completes the sentence.
    */
   public InvalidValueException(String value, String reason) {
     this(
@@ -41,6 +44,7 @@ public final class InvalidValueException extends IllegalArgumentException {
 
   /**
    * Returns the errors of a value in the settings file. A list can have several.
+   *
    * @param prefix prepended to each message
    * @param line the line of the value, used for errors that have no line of their own
    */

@@ -5,23 +5,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The settings type of a list, written as a YAML sequence or as a string with separators. Duplicate entries are dropped. Immutable.
+ * The settings type of a list, written as a YAML sequence or as a string with separators. Duplicate
+ * entries are dropped. Immutable.
+ *
  * @param <E> the type of an entry
  */
 class ListType<E> extends ValueType<List<E>> {
   final ValueType<E> entry;
   private final String separators;
 
-  /**
-   * Creates a list type whose string form has one entry per line.
-   */
+  /** Creates a list type whose string form has one entry per line. */
   ListType(ValueType<E> entry) {
     this(entry, entry.placeholder(), "\n");
   }
 
   /**
    * Creates a list type.
-   * @param separators the characters that separate entries in the string form, in addition to line breaks; the first is used to format a list
+   *
+   * @param separators the characters that separate entries in the string form, in addition to line
+   *     breaks; the first is used to format a list
    */
   ListType(ValueType<E> entry, String placeholder, String separators) {
     super(placeholder);
@@ -45,9 +47,7 @@ class ListType<E> extends ValueType<List<E>> {
     return List.copyOf(entries);
   }
 
-  /**
-   * Reads a sequence or a string. A mapping is read as a list with one entry.
-   */
+  /** Reads a sequence or a string. A mapping is read as a list with one entry. */
   @Override
   List<E> read(YamlNode node) {
     if (node.fields() != null) {

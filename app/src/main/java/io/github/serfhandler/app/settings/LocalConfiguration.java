@@ -10,7 +10,10 @@ import java.time.Clock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared objects for this node's configuration directory: the store, the index of its keys, and the service metadata. A long-running process has one set of them, which survives reloads and is used by configuration sync, the handlers, the API and the dashboard. Thread-safe.
+ * The shared objects for this node's configuration directory: the store, the index of its keys, and
+ * the service metadata. A long-running process has one set of them, which survives reloads and is
+ * used by configuration sync, the handlers, the API and the dashboard. Thread-safe.
+ *
  * <p>If new settings name another directory, all three are replaced.
  */
 public final class LocalConfiguration implements AutoCloseable {
@@ -25,9 +28,7 @@ public final class LocalConfiguration implements AutoCloseable {
 
   public LocalConfiguration() {}
 
-  /**
-   * Returns the store, after applying these settings to it.
-   */
+  /** Returns the store, after applying these settings to it. */
   public synchronized ConfigStore store(Settings settings) {
     ConfigStore current = open(settings);
     ConfigStoreSettings.reload(settings, current);
@@ -45,9 +46,7 @@ public final class LocalConfiguration implements AutoCloseable {
     return index.share();
   }
 
-  /**
-   * Returns the watcher of service tags and metadata in the configured directory.
-   */
+  /** Returns the watcher of service tags and metadata in the configured directory. */
   public synchronized MetadataWatcher metadata(Settings settings) {
     ConfigStore unused = open(settings); // This closes the watcher if the directory has changed.
     if (metadata == null) {
@@ -70,9 +69,7 @@ public final class LocalConfiguration implements AutoCloseable {
     return store;
   }
 
-  /**
-   * Stops watching the directory.
-   */
+  /** Stops watching the directory. */
   @Override
   public synchronized void close() {
     if (metadata != null) {

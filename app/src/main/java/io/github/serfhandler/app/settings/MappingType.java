@@ -3,15 +3,15 @@ package io.github.serfhandler.app.settings;
 import java.util.List;
 
 /**
- * The settings type of a value that is written as a YAML mapping, such as a check or a script. The field definitions are created when the first mapping is read. Immutable.
+ * The settings type of a value that is written as a YAML mapping, such as a check or a script. The
+ * field definitions are created when the first mapping is read. Immutable.
+ *
  * @param <T> the type of a value
  */
 abstract class MappingType<T> extends ValueType<T> {
   private final String example;
 
-  /**
-   * Creates a type. {@code example} is a sample value for error messages.
-   */
+  /** Creates a type. {@code example} is a sample value for error messages. */
   MappingType(String placeholder, String example) {
     super(placeholder);
     this.example = example;
@@ -22,6 +22,7 @@ abstract class MappingType<T> extends ValueType<T> {
 
   /**
    * Converts the fields of a mapping to a value.
+   *
    * @throws IllegalArgumentException if the fields conflict
    */
   abstract T of(Fields fields);

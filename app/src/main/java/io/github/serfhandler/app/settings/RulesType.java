@@ -30,7 +30,8 @@ final class RulesType extends MappingType<Rule> {
     static final Field<Boolean> ROLLING = Field.in(ALL, "rolling", ValueTypes.rolling());
 
     /**
-     * Loads a schema. An unreadable file gives an unusable schema instead of an error, because it may belong to an application, whose absence must not stop discovery.
+     * Loads a schema. An unreadable file gives an unusable schema instead of an error, because it
+     * may belong to an application, whose absence must not stop discovery.
      */
     private static Schema schema(String path) {
       Path file = ValueTypes.path("FILE").parse(path);

@@ -10,7 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The settings type of an event handler script: a line as in Serf's {@code event_handlers}, or a mapping with more options. Immutable.
+ * The settings type of an event handler script: a line as in Serf's {@code event_handlers}, or a
+ * mapping with more options. Immutable.
  */
 final class ScriptsType extends MappingType<ScriptSpec> {
   static final class ScriptFields {
@@ -62,9 +63,7 @@ final class ScriptsType extends MappingType<ScriptSpec> {
         fields.get(ScriptFields.NAME).orElse(""));
   }
 
-  /**
-   * The type of the {@code run} field: a shell command, or a program with its arguments.
-   */
+  /** The type of the {@code run} field: a shell command, or a program with its arguments. */
   static final class Run extends ValueType<List<String>> {
     private final Fields.CommandType command = new Fields.CommandType("[/etc/serf/deploy.sh, -v]");
 

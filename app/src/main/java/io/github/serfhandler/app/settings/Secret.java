@@ -2,9 +2,7 @@ package io.github.serfhandler.app.settings;
 
 import java.nio.file.Path;
 
-/**
- * A string that must not be printed; {@link #toString} hides it. Immutable.
- */
+/** A string that must not be printed; {@link #toString} hides it. Immutable. */
 public final class Secret {
   private static final int MAX_BYTES = 4096;
 
@@ -25,8 +23,10 @@ public final class Secret {
 
   /**
    * Reads a secret from a file, removing trailing line breaks.
+   *
    * @param type validates the secret
-   * @throws IllegalArgumentException if the file has no valid secret; the message gives the file and the remedy
+   * @throws IllegalArgumentException if the file has no valid secret; the message gives the file
+   *     and the remedy
    */
   static Secret read(Path path, ValueType<Secret> type) {
     String text = SmallFile.read(path, MAX_BYTES);
@@ -39,16 +39,12 @@ public final class Secret {
     return type.parse(text);
   }
 
-  /**
-   * The settings type of a secret. An empty string means that there is no secret.
-   */
+  /** The settings type of a secret. An empty string means that there is no secret. */
   static final class Type extends ValueType<Secret> {
     private final int minLength;
     private final int maxLines;
 
-    /**
-     * Creates a type whose value may contain up to {@code maxLines} secrets, one per line.
-     */
+    /** Creates a type whose value may contain up to {@code maxLines} secrets, one per line. */
     Type(int minLength, int maxLines) {
       super("KEY");
       this.minLength = minLength;

@@ -15,7 +15,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The contents of a directory of Consul service definitions. An invalid file, for example one truncated by a power failure, does not affect the other services.
+ * The contents of a directory of Consul service definitions. An invalid file, for example one
+ * truncated by a power failure, does not affect the other services.
+ *
  * @param texts the text of each file, by path
  * @param services the services from the settings and from the files
  * @param problems why parts of the files cannot be used: one line each, naming the file
@@ -26,8 +28,10 @@ record ServicesDir(Map<String, String> texts, List<LocalService> services, List<
 
   /**
    * Reads the service definitions in a directory.
+   *
    * @param configured the services from the settings
-   * @param isTrusted whether to accept files that other users can write, although their checks may run programs
+   * @param isTrusted whether to accept files that other users can write, although their checks may
+   *     run programs
    */
   static ServicesDir read(List<LocalService> configured, Path directory, boolean isTrusted) {
     Map<String, String> texts = new TreeMap<>();
@@ -44,7 +48,7 @@ record ServicesDir(Map<String, String> texts, List<LocalService> services, List<
           continue;
         }
         Optional<String> writer =
-            isTrusted || isHcl ? Optional.empty() : FileRights.otherWriter(file);
+            isTrusted || isHcl ? Optional.empty() : FilePermissions.otherWriter(file);
         if (writer.isPresent()) {
           problems.add(
               "refusing to use these services as root: %s; copy the files to a directory that only root can write"

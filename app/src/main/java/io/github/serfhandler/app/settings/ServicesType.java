@@ -14,7 +14,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The settings type of a local service: an entry in the notation of the {@code svc} tag, where the product is optional, or a mapping with more options. Immutable.
+ * The settings type of a local service: an entry in the notation of the {@code svc} tag, where the
+ * product is optional, or a mapping with more options. Immutable.
  */
 final class ServicesType extends MappingType<LocalService> {
   static final class ServiceFields {
@@ -86,9 +87,7 @@ final class ServicesType extends MappingType<LocalService> {
         fields.get(ServiceFields.CHECKS).orElse(List.of()));
   }
 
-  /**
-   * The settings type of a mapping from names to strings.
-   */
+  /** The settings type of a mapping from names to strings. */
   static final class Metadata extends ValueType<Map<String, String>> {
     Metadata() {
       super("{NAME: VALUE}");

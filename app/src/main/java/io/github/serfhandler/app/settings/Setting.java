@@ -3,7 +3,9 @@ package io.github.serfhandler.app.settings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A setting declared in {@link SettingsTable}, or an option of a single command. Two settings are equal if their keys are equal. Immutable.
+ * A setting declared in {@link SettingsTable}, or an option of a single command. Two settings are
+ * equal if their keys are equal. Immutable.
+ *
  * @param <T> the type of its value
  * @param key its dotted key in the YAML file; for an option, its flag
  * @param flag its flag, with the leading {@code --}
@@ -25,9 +27,7 @@ public record Setting<T>(
     return new Setting<>(flag, flag, "", type, defaultText, summary);
   }
 
-  /**
-   * Creates a boolean option that takes no value and is true when given.
-   */
+  /** Creates a boolean option that takes no value and is true when given. */
   public static Setting<Boolean> ofSwitch(String flag, String summary) {
     return option(flag, ValueTypes.flagSwitch(), "off", summary);
   }
@@ -42,15 +42,14 @@ public record Setting<T>(
     return takesValue() ? flag + "=" + type.placeholder() : flag;
   }
 
-  /**
-   * Returns whether this setting may appear in the YAML file.
-   */
+  /** Returns whether this setting may appear in the YAML file. */
   public boolean inFile() {
     return !variable.isEmpty() && !key.equals("config");
   }
 
   /**
-   * Returns the help line: the summary, the default, and the environment variable if it is one that Serf also reads.
+   * Returns the help line: the summary, the default, and the environment variable if it is one that
+   * Serf also reads.
    */
   public String help() {
     boolean hasDefault = takesValue() && defaultText != null && !defaultText.isEmpty();

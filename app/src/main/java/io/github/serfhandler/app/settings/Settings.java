@@ -27,18 +27,14 @@ public final class Settings {
     return SettingsLoader.load(Map.of(), Map.of());
   }
 
-  /**
-   * Returns a copy that points to the Serf agent at another address and has no RPC key.
-   */
+  /** Returns a copy that points to the Serf agent at another address and has no RPC key. */
   public Settings withRpcAddr(InetSocketAddress rpcAddr, String origin) {
     Settings changed = with(SettingsTable.RPC_ADDR, rpcAddr, origin);
     changed.values.remove(SettingsTable.RPC_AUTH);
     return changed;
   }
 
-  /**
-   * Returns a copy in which one setting has a different value.
-   */
+  /** Returns a copy in which one setting has a different value. */
   public <T> Settings with(Setting<T> setting, T value, String origin) {
     Map<Setting<?>, Value> changed = new HashMap<>(values);
     changed.put(setting, new Value(value, new Origin(Origin.Source.FLAG, origin), ""));
@@ -46,29 +42,31 @@ public final class Settings {
   }
 
   /**
-   * Reads the settings file and the secret files again. Flags and environment variables keep their values.
+   * Reads the settings file and the secret files again. Flags and environment variables keep their
+   * values.
+   *
    * @throws SettingsException if the new settings are invalid
    */
   public Settings reload() {
     return loader.reload();
   }
 
-  /**
-   * Returns the path and modification time of the settings file; empty if there is none.
-   */
+  /** Returns the path and modification time of the settings file; empty if there is none. */
   public String fileVersion() {
     return loader.fileVersion;
   }
 
   /**
-   * Returns one line for each part of the settings that has no effect because a file that it names is missing or invalid.
+   * Returns one line for each part of the settings that has no effect because a file that it names
+   * is missing or invalid.
    */
   public List<String> failures() {
     return List.copyOf(loader.failures);
   }
 
   /**
-   * Returns the errors, one line each, if these settings are the valid remainder from {@link SettingsException#validSettings}.
+   * Returns the errors, one line each, if these settings are the valid remainder from {@link
+   * SettingsException#validSettings}.
    */
   public List<String> problems() {
     return List.copyOf(loader.problems);
@@ -80,7 +78,8 @@ public final class Settings {
   }
 
   /**
-   * Returns the deprecated setting names that are in use, so that users can be told their replacements.
+   * Returns the deprecated setting names that are in use, so that users can be told their
+   * replacements.
    */
   public List<FormerName> formerNames() {
     return List.copyOf(loader.formerNames);
@@ -128,7 +127,8 @@ public final class Settings {
   }
 
   /**
-   * Returns the environment variables for child processes, with which {@code serf} and {@code serf-handler} find the same Serf agent and settings as this process.
+   * Returns the environment variables for child processes, with which {@code serf} and {@code
+   * serf-handler} find the same Serf agent and settings as this process.
    */
   public Map<String, String> variables() {
     Map<String, String> variables = new HashMap<>();
@@ -160,7 +160,9 @@ public final class Settings {
   }
 
   /**
-   * Returns the directories that may hold this node's published configuration: the effective configuration directory and, if a flag or variable overrides it, the one from the settings file.
+   * Returns the directories that may hold this node's published configuration: the effective
+   * configuration directory and, if a flag or variable overrides it, the one from the settings
+   * file.
    */
   public List<Path> configDirs() {
     Path usual = loader.fileConfDir;
@@ -168,9 +170,7 @@ public final class Settings {
     return usual == null || usual.equals(confDir) ? List.of(confDir) : List.of(confDir, usual);
   }
 
-  /**
-   * Returns the etcd password, rereading it if it comes from a file that is currently readable.
-   */
+  /** Returns the etcd password, rereading it if it comes from a file that is currently readable. */
   public Secret currentEtcdPassword() {
     Secret first = value(SettingsTable.ETCD_PASSWORD);
     Origin file = origin(SettingsTable.ETCD_PASSWORD_FILE);

@@ -5,16 +5,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown if the settings, or a file that they name, are invalid. The message has one line for each problem, with its origin and remedy and without secrets: {@code conf.yml:7: rpc.adr: unknown key; did you mean rpc.addr?}. Retrying does not help.
+ * Thrown if the settings, or a file that they name, are invalid. The message has one line for each
+ * problem, with its origin and remedy and without secrets: {@code conf.yml:7: rpc.adr: unknown key;
+ * did you mean rpc.addr?}. Retrying does not help.
  */
 public final class SettingsException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final List<String> problems;
 
-  /**
-   * The valid remainder of the settings; not serialized.
-   */
+  /** The valid remainder of the settings; not serialized. */
   private final transient @Nullable Settings validSettings;
 
   /** Creates an exception for one or more problems. */
@@ -34,15 +34,14 @@ public final class SettingsException extends RuntimeException {
     this.validSettings = null;
   }
 
-  /**
-   * Returns the problems, one line each.
-   */
+  /** Returns the problems, one line each. */
   public List<String> problems() {
     return problems;
   }
 
   /**
-   * Returns the settings without the invalid parts, for read-only commands. Empty if a flag is invalid or an explicitly named settings file cannot be read.
+   * Returns the settings without the invalid parts, for read-only commands. Empty if a flag is
+   * invalid or an explicitly named settings file cannot be read.
    */
   public Optional<Settings> validSettings() {
     return Optional.ofNullable(validSettings);

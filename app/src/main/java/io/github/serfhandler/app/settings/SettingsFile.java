@@ -24,7 +24,8 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.schema.CoreSchema;
 
 /**
- * Parses the YAML text of the settings file. Aliases ({@code *}) and merge keys ({@code <<}) are resolved, and tags are rejected. Used once, by one thread.
+ * Parses the YAML text of the settings file. Aliases ({@code *}) and merge keys ({@code <<}) are
+ * resolved, and tags are rejected. Used once, by one thread.
  */
 final class SettingsFile {
   static final int MAX_BYTES = 1024 * 1024;
@@ -35,9 +36,7 @@ final class SettingsFile {
 
   private final List<LineError> problems;
 
-  /**
-   * The nodes converted so far, so that nested aliases are not expanded repeatedly.
-   */
+  /** The nodes converted so far, so that nested aliases are not expanded repeatedly. */
   private final Map<Node, YamlNode> known = new HashMap<>();
 
   private SettingsFile(List<LineError> problems) {
@@ -46,13 +45,15 @@ final class SettingsFile {
 
   /**
    * Parses a text into settings by key.
+   *
    * @param problems receives the errors, which never quote a value because it may be a secret
    */
   static Map<String, YamlNode> parse(String text, List<LineError> problems) {
     LoadSettingsBuilder options =
         LoadSettings.builder()
             .setCodePointLimit(MAX_BYTES)
-            // Non-scalar keys are allowed here so that read() can reject them with a better message.
+            // Non-scalar keys are allowed here so that read() can reject them with a better
+            // message.
             .setAllowNonScalarKeys(true);
     if (text.contains("<<")) { // Only this schema supports merge keys, but it loads more classes.
       options.setSchema(new CoreSchema());
@@ -88,7 +89,8 @@ final class SettingsFile {
   }
 
   /**
-   * Parses each top-level key separately, to salvage the settings of a text that is not valid YAML as a whole.
+   * Parses each top-level key separately, to salvage the settings of a text that is not valid YAML
+   * as a whole.
    */
   static Map<String, YamlNode> parseSeparately(String text) {
     Map<String, YamlNode> settings = new LinkedHashMap<>();
@@ -103,6 +105,7 @@ final class SettingsFile {
 
   /**
    * Converts a node recursively.
+   *
    * @param line the line of its key, which for an alias differs from the node's own line
    */
   private YamlNode read(Node node, int line, int depth) {
@@ -150,9 +153,7 @@ final class SettingsFile {
     return result;
   }
 
-  /**
-   * Returns the message for a key that already appears on an earlier line.
-   */
+  /** Returns the message for a key that already appears on an earlier line. */
   static String duplicate(int line) {
     return "is set twice; remove one (the other is on line " + line + ")";
   }

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.util.advice.ForeignFile;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import io.github.serfhandler.util.advice.SuspectText;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,7 +27,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the settings of a run. In decreasing precedence, values come from flags, the environment, the settings file and the defaults. The whole file is validated, including overridden values. Not thread-safe.
+ * Loads the settings of a run. In decreasing precedence, values come from flags, the environment,
+ * the settings file and the defaults. The whole file is validated, including overridden values. Not
+ * thread-safe.
  */
 public final class SettingsLoader {
   /** The settings file of the installed service, which all commands read by default. */
@@ -42,22 +44,16 @@ public final class SettingsLoader {
   private final Map<Setting<?>, Value> values = new HashMap<>();
   private final Settings settings = new Settings(values, this);
 
-  /**
-   * The errors found, one line each.
-   */
+  /** The errors found, one line each. */
   final List<String> problems = new ArrayList<>();
 
   /** Whether the settings file has been read. */
   boolean hasFile;
 
-  /**
-   * Whether a flag is invalid or an explicitly named settings file is unusable.
-   */
+  /** Whether a flag is invalid or an explicitly named settings file is unusable. */
   private boolean hasInvalidFlag;
 
-  /**
-   * The deprecated setting names that are in use.
-   */
+  /** The deprecated setting names that are in use. */
   final List<FormerName> formerNames = new ArrayList<>();
 
   /** See {@link Settings#failures}. */
@@ -67,12 +63,14 @@ public final class SettingsLoader {
   String fileVersion = "";
 
   /**
-   * The configuration directory before flags and environment variables are applied; null if it is invalid.
+   * The configuration directory before flags and environment variables are applied; null if it is
+   * invalid.
    */
   @Nullable Path fileConfDir;
 
   /**
    * The value of a setting. Immutable.
+   *
    * @param value null if an empty secret overrides another one
    * @param text the unparsed value, used to detect changes
    */
@@ -91,20 +89,20 @@ public final class SettingsLoader {
     this.acceptsInsecureFile = acceptsInsecureFile;
   }
 
-  /**
-   * Loads all settings, without a default settings file.
-   */
+  /** Loads all settings, without a default settings file. */
   public static Settings load(Map<String, String> environment, Map<String, String> flags) {
     return load(environment, flags, null, SettingsTable.ALL, false);
   }
 
   /**
    * Loads the settings of a run.
+   *
    * @param environment the environment; an empty variable is treated as not set
    * @param flags the flag values by name ({@code --rpc-addr})
    * @param defaultFile the file to read, if it exists, when no other is specified; null for none
    * @param used the settings that the command uses; the files of other secrets are not read
-   * @param acceptsInsecureFile whether root may use a settings file that other users can modify, which lets them run programs as root
+   * @param acceptsInsecureFile whether root may use a settings file that other users can modify,
+   *     which lets them run programs as root
    * @throws SettingsException if a value is invalid or a file cannot be read
    */
   public static Settings load(
@@ -163,7 +161,8 @@ public final class SettingsLoader {
   }
 
   /**
-   * Returns the path and modification time of a file, separated by a space; empty if it is not a regular file.
+   * Returns the path and modification time of a file, separated by a space; empty if it is not a
+   * regular file.
    */
   public static String fileVersion(Path file) {
     try {
@@ -224,7 +223,8 @@ public final class SettingsLoader {
   }
 
   /**
-   * Returns whether etcdctl's environment variable applies to a setting. It does for {@code watch etcd} and {@code doctor}, but not for {@code agent}.
+   * Returns whether etcdctl's environment variable applies to a setting. It does for {@code watch
+   * etcd} and {@code doctor}, but not for {@code agent}.
    */
   private boolean acceptsEtcdctl(Setting<?> setting) {
     return setting.key().startsWith("etcd.")
@@ -236,7 +236,9 @@ public final class SettingsLoader {
   private void readFile(Path file, String hintIfUnreadable) {
     // Check before reading, because afterwards another user could have replaced the file.
     Optional<String> writer =
-        acceptsInsecureFile || !FileRights.isRoot() ? Optional.empty() : FileRights.otherWriter(file);
+        acceptsInsecureFile || !FilePermissions.isRoot()
+            ? Optional.empty()
+            : FilePermissions.otherWriter(file);
     if (writer.isPresent()) {
       problems.add(
           "refusing to run as root with these settings: %s; make root its owner, and writable for nobody else"
@@ -274,6 +276,7 @@ public final class SettingsLoader {
 
   /**
    * Reads the settings in a mapping.
+   *
    * @param prefix the keys of the enclosing mappings, each followed by a dot
    */
   private void readFields(
@@ -322,7 +325,8 @@ public final class SettingsLoader {
   }
 
   /**
-   * Returns the error and remedy for a group that has a value instead of nested settings. The value is not quoted.
+   * Returns the error and remedy for a group that has a value instead of nested settings. The value
+   * is not quoted.
    */
   private static String groupProblem(String group, YamlNode node) {
     String text = String.valueOf(node.text());
@@ -339,6 +343,7 @@ public final class SettingsLoader {
 
   /**
    * Suggests the key that the user probably meant.
+   *
    * @param above the preceding group if it has no settings; otherwise empty
    */
   private static String hint(String key, String above) {
@@ -352,12 +357,12 @@ public final class SettingsLoader {
         return "; to be " + setting + ", it must be indented below " + above + ":";
       }
       if (setting.flag().equals(key) || setting.variable().equals(key)) {
-        return Nearest.suggestion(setting.toString());
+        return NameSuggestions.suggestion(setting.toString());
       }
       keys.add(setting.key());
       keys.add(setting.key().split("\\.", 2)[0]);
     }
-    String meant = Nearest.hint(key, keys);
+    String meant = NameSuggestions.hint(key, keys);
     return meant.isEmpty() ? "; remove it, or install the version that has it" : meant;
   }
 
@@ -418,16 +423,12 @@ public final class SettingsLoader {
     requireOrder(SettingsTable.GUARD_WINDOW, SettingsTable.GUARD_HOLD);
   }
 
-  /**
-   * Returns the message for an unusable schema.
-   */
+  /** Returns the message for an unusable schema. */
   public static String schemaFailure(Settings settings, String why) {
     return settings.origin(SettingsTable.CONFIG_RULES) + ": config.rules: " + why;
   }
 
-  /**
-   * Adds the services from Consul service definitions, if the command uses services.
-   */
+  /** Adds the services from Consul service definitions, if the command uses services. */
   private void readServicesDir() {
     if (used.contains(SettingsTable.SERVICES)
         && value(SettingsTable.SERVICES_DIR) instanceof Path directory) {
@@ -435,7 +436,7 @@ public final class SettingsLoader {
           ServicesDir.read(
               settings.value(SettingsTable.SERVICES),
               directory,
-              acceptsInsecureFile || !FileRights.isRoot());
+              acceptsInsecureFile || !FilePermissions.isRoot());
       String text = settings.text(SettingsTable.SERVICES) + files.texts();
       Origin origin = origin(SettingsTable.SERVICES_DIR);
       values.put(SettingsTable.SERVICES, new Value(files.services(), origin, text));
@@ -444,7 +445,8 @@ public final class SettingsLoader {
   }
 
   /**
-   * Accepts {@code USER:PASSWORD} as etcdctl does. This password overrides one with lower precedence.
+   * Accepts {@code USER:PASSWORD} as etcdctl does. This password overrides one with lower
+   * precedence.
    */
   private void splitEtcdUser() {
     Origin origin = origin(SettingsTable.ETCD_USER);

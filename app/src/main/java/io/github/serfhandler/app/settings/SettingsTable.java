@@ -36,8 +36,12 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The declarations of all settings. Flags, YAML keys, environment variables, help texts, the JSON Schema and most of the reference page are derived from this table; further explanations are written in that page.
- * <p>Each declaration gives the YAML key, the flag if it is not derived from the key, the type, the default, and one line of help.
+ * The declarations of all settings. Flags, YAML keys, environment variables, help texts, the JSON
+ * Schema and most of the reference page are derived from this table; further explanations are
+ * written in that page.
+ *
+ * <p>Each declaration gives the YAML key, the flag if it is not derived from the key, the type, the
+ * default, and one line of help.
  */
 public final class SettingsTable {
   private static final List<Setting<?>> TABLE = new ArrayList<>();
@@ -335,9 +339,7 @@ public final class SettingsTable {
     return new Declaration<>(List.of(names.split(" ")), type, defaultText);
   }
 
-  /**
-   * A setting declaration that still lacks its help line.
-   */
+  /** A setting declaration that still lacks its help line. */
   private record Declaration<T>(
       List<String> names, ValueType<T> type, @Nullable String defaultText) {
     /** Sets the line in {@code --help}, without a full stop, and adds the setting to the table. */

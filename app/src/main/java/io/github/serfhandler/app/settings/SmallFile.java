@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.TextDecoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
@@ -41,8 +41,8 @@ public final class SmallFile {
           path, "", "is longer than " + maxBytes + " bytes; is it the right file?");
     }
     try {
-      return WrittenText.decode(bytes);
-    } catch (WrittenText.EncodingException e) {
+      return TextDecoder.decode(bytes);
+    } catch (TextDecoder.EncodingException e) {
       throw new UnusableException(path, ":" + e.line(), "is " + e.reason());
     }
   }

@@ -2,6 +2,7 @@ package io.github.serfhandler.app.settings;
 
 /**
  * Parses and formats the values of a setting or an option. Immutable.
+ *
  * @param <T> the type of a value
  */
 public abstract class ValueType<T> {
@@ -25,6 +26,7 @@ public abstract class ValueType<T> {
 
   /**
    * Parses a value.
+   *
    * @throws IllegalArgumentException if it is invalid; the message is one line with the remedy
    */
   public abstract T parse(String text);
@@ -41,16 +43,12 @@ public abstract class ValueType<T> {
     return parse(text);
   }
 
-  /**
-   * Formats a value in the form that {@link #parse} accepts; a secret becomes {@code (hidden)}.
-   */
+  /** Formats a value in the form that {@link #parse} accepts; a secret becomes {@code (hidden)}. */
   public String format(T value) {
     return value.toString();
   }
 
-  /**
-   * Returns whether a flag of this type may be repeated.
-   */
+  /** Returns whether a flag of this type may be repeated. */
   public boolean isList() {
     return false;
   }

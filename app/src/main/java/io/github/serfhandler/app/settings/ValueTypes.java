@@ -9,8 +9,8 @@ import io.github.serfhandler.config.validation.SchemaException;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.source.KeyLayout;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.advice.MeantValue;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
+import io.github.serfhandler.util.advice.ValueSuggestions;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Factory methods for the types of settings and options. Stateless.
- * <p>The types are classes rather than lambdas, and use no regular expressions for common values. The first lambda or regular expression in a process costs milliseconds, and every command loads all settings.
+ *
+ * <p>The types are classes rather than lambdas, and use no regular expressions for common values.
+ * The first lambda or regular expression in a process costs milliseconds, and every command loads
+ * all settings.
  */
 public final class ValueTypes {
   private static final int MAX_SOCKET_BYTES = 107;
@@ -34,9 +37,7 @@ public final class ValueTypes {
     return oneOf(List.of("on", "off"), List.of(true, false));
   }
 
-  /**
-   * Returns the type that says whether rolling updates are required.
-   */
+  /** Returns the type that says whether rolling updates are required. */
   static ValueType<Boolean> rolling() {
     return oneOf(List.of("off", "required"), List.of(false, true));
   }
@@ -46,9 +47,7 @@ public final class ValueTypes {
     return choice("", List.of("on", "off"), List.of(true, false));
   }
 
-  /**
-   * Returns the type of an enum constant, written in lower case.
-   */
+  /** Returns the type of an enum constant, written in lower case. */
   static <E extends Enum<E>> ValueType<E> oneOf(E[] values) {
     List<String> words = new ArrayList<>();
     for (E value : values) {
@@ -57,9 +56,7 @@ public final class ValueTypes {
     return oneOf(words, List.of(values));
   }
 
-  /**
-   * Returns a type that accepts one of the given words; the n-th word maps to the n-th value.
-   */
+  /** Returns a type that accepts one of the given words; the n-th word maps to the n-th value. */
   public static <T> ValueType<T> oneOf(List<String> words, List<T> values) {
     return choice(String.join("|", words), words, values);
   }
@@ -74,7 +71,8 @@ public final class ValueTypes {
           }
         }
         String known = placeholder.replace("|", ", ");
-        throw new InvalidValueException(text, "is not one of " + known + Nearest.hint(text, words));
+        throw new InvalidValueException(
+            text, "is not one of " + known + NameSuggestions.hint(text, words));
       }
 
       @Override
@@ -85,7 +83,8 @@ public final class ValueTypes {
   }
 
   /**
-   * Returns whether a text matches a word or a boolean synonym of it. Programs that write YAML 1.1 turn {@code on} into true.
+   * Returns whether a text matches a word or a boolean synonym of it. Programs that write YAML 1.1
+   * turn {@code on} into true.
    */
   private static boolean isWord(String word, String text) {
     return word.equalsIgnoreCase(text)
@@ -93,9 +92,7 @@ public final class ValueTypes {
         || (word.equals("off") && (text.equalsIgnoreCase("false") || text.equalsIgnoreCase("no")));
   }
 
-  /**
-   * Returns the type of an integer within inclusive bounds.
-   */
+  /** Returns the type of an integer within inclusive bounds. */
   public static ValueType<Integer> integer(int min, int max) {
     return new ValueType<>("N") {
       @Override
@@ -130,7 +127,8 @@ public final class ValueTypes {
   }
 
   /**
-   * Returns the type of a duration within inclusive bounds, which are written as a user would: {@code 10ms}, {@code 1h}.
+   * Returns the type of a duration within inclusive bounds, which are written as a user would:
+   * {@code 10ms}, {@code 1h}.
    */
   public static ValueType<Duration> duration(String min, String max) {
     return new ValueType<>("DURATION") {
@@ -145,7 +143,7 @@ public final class ValueTypes {
         if (value == null) {
           throw new InvalidValueException(
               text,
-              MeantValue.duration(text)
+              ValueSuggestions.duration(text)
                   .map(meant -> "is not a duration; write " + format(meant))
                   .orElse("is not a duration; write for example " + min + ", 30s, 10m or 1h"));
         }
@@ -191,9 +189,7 @@ public final class ValueTypes {
     };
   }
 
-  /**
-   * Returns the type of a number from 0 (inclusive) to 1 (exclusive).
-   */
+  /** Returns the type of a number from 0 (inclusive) to 1 (exclusive). */
   static ValueType<Double> fraction() {
     return new ValueType<>("FRACTION") {
       @Override
@@ -214,21 +210,20 @@ public final class ValueTypes {
         throw new InvalidValueException(
             text,
             "is not a fraction; write a number from 0 to below 1, for example "
-                + MeantValue.fraction(text).orElse("0.5"));
+                + ValueSuggestions.fraction(text).orElse("0.5"));
       }
     };
   }
 
   /**
-   * Returns the type of a single non-blank line of at most 512 characters, such as a name or address.
+   * Returns the type of a single non-blank line of at most 512 characters, such as a name or
+   * address.
    */
   public static ValueType<String> text(String placeholder) {
     return text(placeholder, 512);
   }
 
-  /**
-   * Returns a type that accepts any text, including an empty or multi-line one.
-   */
+  /** Returns a type that accepts any text, including an empty or multi-line one. */
   public static ValueType<String> freeText(String placeholder) {
     return new ValueType<>(placeholder) {
       @Override
@@ -260,7 +255,8 @@ public final class ValueTypes {
   }
 
   /**
-   * Returns a type that parses with a function. Do not use it in {@link SettingsTable}, because every command loads that class and lambdas slow startup.
+   * Returns a type that parses with a function. Do not use it in {@link SettingsTable}, because
+   * every command loads that class and lambdas slow startup.
    */
   static <T> ValueType<T> converted(String placeholder, Function<String, T> function) {
     return new ValueType<>(placeholder) {
@@ -284,7 +280,7 @@ public final class ValueTypes {
               text, "is not a path; write for example /etc/serf-handler");
         }
         Path path = Path.of(text);
-        String problem = MeantValue.problem(path);
+        String problem = ValueSuggestions.problem(path);
         if (!problem.isEmpty()) {
           throw new InvalidValueException(text, problem);
         }
@@ -293,9 +289,7 @@ public final class ValueTypes {
     };
   }
 
-  /**
-   * Returns the type of a Unix socket path, whose length Linux limits.
-   */
+  /** Returns the type of a Unix socket path, whose length Linux limits. */
   static ValueType<Path> socket() {
     ValueType<Path> path = path("SOCKET");
     return new ValueType<>(path.placeholder()) {
@@ -311,7 +305,8 @@ public final class ValueTypes {
   }
 
   /**
-   * Returns the type of a list of users and groups. As in sudoers, a group is prefixed with {@code %}.
+   * Returns the type of a list of users and groups. As in sudoers, a group is prefixed with {@code
+   * %}.
    */
   static ValueType<List<String>> users() {
     ValueType<String> user =
@@ -330,9 +325,7 @@ public final class ValueTypes {
     return new ListType<>(user, "USER[,%GROUP...]", ",");
   }
 
-  /**
-   * Returns the type of a {@code HOST:PORT} address. The host is not resolved.
-   */
+  /** Returns the type of a {@code HOST:PORT} address. The host is not resolved. */
   public static ValueType<InetSocketAddress> address() {
     return new ValueType<>("HOST:PORT") {
       @Override
@@ -350,7 +343,7 @@ public final class ValueTypes {
               isPortTooHigh
                   ? "has a port above " + Addresses.MAX_PORT + "; write " + example
                   : "is not HOST:PORT; write "
-                      + MeantValue.address(text, this::isValid).orElse(example));
+                      + ValueSuggestions.address(text, this::isValid).orElse(example));
         }
         return InetSocketAddress.createUnresolved(name, (int) port);
       }
@@ -381,9 +374,7 @@ public final class ValueTypes {
         : isAddress || host.matches("(?!-)(?=.{0,253}$)(?=.*[A-Za-z_-])[\\w-]+(\\.[\\w-]+)*");
   }
 
-  /**
-   * Returns the type of an octal file mode, as accepted by {@code chmod}.
-   */
+  /** Returns the type of an octal file mode, as accepted by {@code chmod}. */
   static ValueType<Integer> mode() {
     return new ValueType<>("MODE") {
       @Override
@@ -408,7 +399,8 @@ public final class ValueTypes {
   }
 
   /**
-   * Returns the type of a list of key patterns for a configuration source. A flag can give only one pattern.
+   * Returns the type of a list of key patterns for a configuration source. A flag can give only one
+   * pattern.
    */
   static ValueType<List<KeyLayout>> keyLayouts() {
     ValueType<KeyLayout> layout =
@@ -426,9 +418,7 @@ public final class ValueTypes {
     };
   }
 
-  /**
-   * Returns the type of a product, service or block name.
-   */
+  /** Returns the type of a product, service or block name. */
   static ValueType<String> name() {
     return new ValueType<>("NAME") {
       @Override
@@ -441,9 +431,7 @@ public final class ValueTypes {
     };
   }
 
-  /**
-   * Returns the type of a list of product names.
-   */
+  /** Returns the type of a list of product names. */
   static ValueType<List<String>> products() {
     ValueType<String> name = name();
     ValueType<String> nameOrAll =
@@ -456,9 +444,7 @@ public final class ValueTypes {
     return new ListType<>(nameOrAll, "NAME[:NAME...]", ":, \t");
   }
 
-  /**
-   * Returns the type of a list of {@code PRODUCT/SERVICE} names.
-   */
+  /** Returns the type of a list of {@code PRODUCT/SERVICE} names. */
   static ValueType<List<ServiceName>> serviceNames() {
     ValueType<ServiceName> service =
         new ValueType<>("PRODUCT/SERVICE") {
@@ -491,7 +477,8 @@ public final class ValueTypes {
   }
 
   /**
-   * Returns the type of a list of {@code NAME=VALUE} pairs. The placeholder may name the two parts differently.
+   * Returns the type of a list of {@code NAME=VALUE} pairs. The placeholder may name the two parts
+   * differently.
    */
   public static ValueType<List<String>> pairs(String placeholder) {
     ValueType<String> line = text(placeholder);
@@ -509,7 +496,8 @@ public final class ValueTypes {
   }
 
   /**
-   * Returns the type of a list of server URLs. If a URL has no scheme, the TLS settings determine it, as in etcdctl.
+   * Returns the type of a list of server URLs. If a URL has no scheme, the TLS settings determine
+   * it, as in etcdctl.
    */
   static ValueType<List<String>> endpoints() {
     ValueType<InetSocketAddress> address = address();

@@ -5,7 +5,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value in the settings file: a string, a list, a mapping, or null (all three components are null). Immutable.
+ * A value in the settings file: a string, a list, a mapping, or null (all three components are
+ * null). Immutable.
+ *
  * @param line the 1-based line of its key, or its own line in a list
  * @param fields the values of a mapping by key, in file order
  */
@@ -18,9 +20,7 @@ record YamlNode(
     return new YamlNode(0, text, null, null);
   }
 
-  /**
-   * Returns a copy with a different line number.
-   */
+  /** Returns a copy with a different line number. */
   YamlNode at(int otherLine) {
     return new YamlNode(otherLine, text, items, fields);
   }
@@ -29,9 +29,7 @@ record YamlNode(
     return text == null && items == null && fields == null;
   }
 
-  /**
-   * Returns this node, or fails if it has no value.
-   */
+  /** Returns this node, or fails if it has no value. */
   YamlNode requireValue() {
     if (isNull()) {
       throw new IllegalArgumentException("has no value; write one or remove the line");
@@ -39,9 +37,7 @@ record YamlNode(
     return this;
   }
 
-  /**
-   * Formats the value without line numbers, so that equal values give equal strings.
-   */
+  /** Formats the value without line numbers, so that equal values give equal strings. */
   @Override
   public String toString() {
     return text != null ? text : items != null ? items.toString() : String.valueOf(fields);

@@ -8,14 +8,13 @@ import com.github.difflib.patch.DeltaType;
 import com.github.difflib.patch.Patch;
 import java.util.List;
 
-/**
- * Computes the unified diff of two texts, and encapsulates the diff library. Stateless.
- */
+/** Computes the unified diff of two texts, and encapsulates the diff library. Stateless. */
 public final class LineDiff {
   private static final int CONTEXT = 3;
 
   /**
-   * Limit for the search for a minimal diff, whose time is quadratic in the number of changed lines.
+   * Limit for the search for a minimal diff, whose time is quadratic in the number of changed
+   * lines.
    */
   private static final int MAX_CHANGED_LINES = 3000;
 
@@ -27,7 +26,8 @@ public final class LineDiff {
   private LineDiff() {}
 
   /**
-   * Returns the lines of the diff; none for equal texts. If thousands of lines differ, the diff replaces the whole text.
+   * Returns the lines of the diff; none for equal texts. If thousands of lines differ, the diff
+   * replaces the whole text.
    */
   public static List<String> of(
       String oldName, List<String> old, String newName, List<String> next) {
@@ -62,9 +62,7 @@ public final class LineDiff {
     public void diffEnd() {}
   }
 
-  /**
-   * Colours the lines of a diff as git does.
-   */
+  /** Colours the lines of a diff as git does. */
   public static List<String> coloured(List<String> diff) {
     return diff.stream().map(LineDiff::coloured).toList();
   }

@@ -10,7 +10,8 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Formats the problems of several nodes, grouped by reason: {@code web1, web2, web3 and 17 more: haproxy.cfg is rejected by its check}. Stateless.
+ * Formats the problems of several nodes, grouped by reason: {@code web1, web2, web3 and 17 more:
+ * haproxy.cfg is rejected by its check}. Stateless.
  */
 public final class NodeReasons {
   private static final int MAX_NAMES = 5;
@@ -18,16 +19,12 @@ public final class NodeReasons {
 
   private NodeReasons() {}
 
-  /**
-   * Lists node names in the given order, abbreviating a long list.
-   */
+  /** Lists node names in the given order, abbreviating a long list. */
   public static String names(Collection<String> nodes) {
     return nodes.size() <= MAX_NAMES ? Names.of(nodes, ", ", MAX_NAMES) : Names.of(nodes);
   }
 
-  /**
-   * Groups nodes by reason, the most frequent reason first.
-   */
+  /** Groups nodes by reason, the most frequent reason first. */
   public static Map<String, List<String>> group(SortedMap<String, String> reasons) {
     Map<String, List<String>> nodes = new LinkedHashMap<>();
     reasons.forEach(

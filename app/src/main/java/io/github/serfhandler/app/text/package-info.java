@@ -1,6 +1,4 @@
-/**
- * Formatting shared by several commands: diffs, node lists and shell quoting.
- */
+/** Formatting shared by several commands: diffs, node lists and shell quoting. */
 @NullMarked
 package io.github.serfhandler.app.text;
 

@@ -50,9 +50,7 @@ class AgentTest {
     assertThat(warnings).hasSize(1);
   }
 
-  /**
-   * Otherwise the port could not be reopened with the old settings after a failed reload.
-   */
+  /** Otherwise the port could not be reopened with the old settings after a failed reload. */
   @Test
   void closesThePeerPortIfItCannotStart() throws Exception {
     int port = FreePort.find();
@@ -71,9 +69,7 @@ class AgentTest {
         .hasMessageStartingWith("--peer-listen: peer.listen: unknown host unknown.invalid; ");
   }
 
-  /**
-   * Tries to start the listeners, which fails because the signing key file is missing.
-   */
+  /** Tries to start the listeners, which fails because the signing key file is missing. */
   private void listen(String peerListen) throws Exception {
     Settings settings =
         SettingsLoader.load(

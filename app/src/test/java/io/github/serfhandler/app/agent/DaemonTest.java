@@ -126,9 +126,7 @@ class DaemonTest {
         .contains("api.cert_file", "server.pem has expired at ", "renew it");
   }
 
-  /**
-   * If the Serf agent rejects the key, a reload would not accept the settings either.
-   */
+  /** If the Serf agent rejects the key, a reload would not accept the settings either. */
   @Test
   void checksTheKeyOfTheSerfAgent(@TempDir Path folder) throws IOException {
     Path key = Files.writeString(folder.resolve("key"), "wrong");
@@ -158,9 +156,7 @@ class DaemonTest {
                 + " use another one");
   }
 
-  /**
-   * These files may belong to an application that is installed later or has been removed.
-   */
+  /** These files may belong to an application that is installed later or has been removed. */
   @Test
   void startsWithoutTheTemplateAndTheSchemaOfAnApplication(@TempDir Path folder)
       throws IOException {

@@ -204,7 +204,8 @@ class CliTest {
   }
 
   /**
-   * Returns two errors caused by lack of memory. Java throws the second for a class whose initialization failed earlier.
+   * Returns two errors caused by lack of memory. Java throws the second for a class whose
+   * initialization failed earlier.
    */
   static List<Error> suggestsTheVariableForMoreMemory() {
     Error unusable = new NoClassDefFoundError("Could not initialize class a.B");
@@ -230,9 +231,7 @@ class CliTest {
                 + " SERF_HANDLER_HEAP=\\d+m in the environment\n");
   }
 
-  /**
-   * Java reports this failure as an {@code OutOfMemoryError}, but more memory would not help.
-   */
+  /** Java reports this failure as an {@code OutOfMemoryError}, but more memory would not help. */
   @Test
   void namesTheLimitOfProcessesIfAThreadCannotStart() {
     command =
@@ -296,9 +295,7 @@ class CliTest {
     assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("größe\n");
   }
 
-  /**
-   * If the command failed, systemd would stop the application.
-   */
+  /** If the command failed, systemd would stop the application. */
   @Test
   void aFaultOfDiscoveryIsAWarningInTheUnitOfAnApplication() {
     Map<String, String> beside = Map.of("INVOCATION_ID", "1", "MAINPID", "7");

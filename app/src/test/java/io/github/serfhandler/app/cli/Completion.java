@@ -19,9 +19,7 @@ import java.util.Set;
  * into the files {@code completion-SHELL.txt}.
  */
 public final class Completion {
-  /**
-   * The result of {@link #words} for a placeholder that stands for a file name.
-   */
+  /** The result of {@link #words} for a placeholder that stands for a file name. */
   private static final String FILE = "FILE";
 
   /** Each suggestion with the commands that it can follow. */
@@ -31,6 +29,7 @@ public final class Completion {
 
   /**
    * A flag, subcommand or argument that can follow a command.
+   *
    * @param word a flag, or the next word of the command; empty for an argument
    * @param value the placeholder of the value of a flag; empty for none
    */
@@ -74,7 +73,8 @@ public final class Completion {
   }
 
   /**
-   * Returns the alternatives of a placeholder such as {@code on|off}, or {@link #FILE} if it stands for a file name.
+   * Returns the alternatives of a placeholder such as {@code on|off}, or {@link #FILE} if it stands
+   * for a file name.
    */
   private static String words(String placeholder) {
     return placeholder.matches("\\[?(FILE|DIR|JAR)\\b.*|.*\\[FILE]")
@@ -112,7 +112,8 @@ public final class Completion {
   }
 
   /**
-   * Returns a zsh line that adds a command, or a flag or argument in the syntax of {@code _arguments}.
+   * Returns a zsh line that adds a command, or a flag or argument in the syntax of {@code
+   * _arguments}.
    */
   private static String zsh(Suggestion suggestion, List<String> commands) {
     String words = words(suggestion.value());

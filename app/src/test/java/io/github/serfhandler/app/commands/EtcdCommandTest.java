@@ -36,9 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs the {@code etcd} command in this process with a fake Serf agent.
- */
+/** Runs the {@code etcd} command in this process with a fake Serf agent. */
 class EtcdCommandTest {
   private static final String OK = "{\"user\":\"me\"}";
 
@@ -239,7 +237,8 @@ class EtcdCommandTest {
   }
 
   /**
-   * Nodes with an earlier release also appear to run only Serf, and they would ignore a version number lower than their own.
+   * Nodes with an earlier release also appear to run only Serf, and they would ignore a version
+   * number lower than their own.
    */
   @Test
   void waitsAsLongAsSerfIfAllAskedNodesSeemToHaveOnlySerf() throws IOException {
@@ -357,7 +356,8 @@ class EtcdCommandTest {
   }
 
   /**
-   * Otherwise each run would generate a different cluster identity, and the nodes would reject the signature.
+   * Otherwise each run would generate a different cluster identity, and the nodes would reject the
+   * signature.
    */
   @Test
   void signsForNoFleetIfNobodyNamesOne() throws IOException {

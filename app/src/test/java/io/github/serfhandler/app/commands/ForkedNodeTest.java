@@ -40,9 +40,7 @@ class ForkedNodeTest {
         .isEmpty();
   }
 
-  /**
-   * Serf may still invoke {@code event} after the daemon has been installed.
-   */
+  /** Serf may still invoke {@code event} after the daemon has been installed. */
   @Test
   void leavesTheCommandsOfRulesToAnAgentWithTheSameDirectory() throws Exception {
     Path ran = conf.resolve("ran");

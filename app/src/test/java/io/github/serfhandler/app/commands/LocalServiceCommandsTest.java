@@ -74,7 +74,8 @@ class LocalServiceCommandsTest {
   }
 
   /**
-   * Writes the check states with the ID of this process, so that their writer appears to be running.
+   * Writes the check states with the ID of this process, so that their writer appears to be
+   * running.
    */
   private void writeStates(String source) throws IOException {
     Path folder = Files.createDirectories(conf.resolve(".serf-handler"));
@@ -100,9 +101,7 @@ class LocalServiceCommandsTest {
     }
   }
 
-  /**
-   * After a reboot, another program can have the process ID of the daemon.
-   */
+  /** After a reboot, another program can have the process ID of the daemon. */
   @Test
   @Tag("slow")
   void doctorReportsAnAgentThatHasEnded() throws Exception {
@@ -114,7 +113,8 @@ class LocalServiceCommandsTest {
          "instances": 6}
         """
             .formatted(ProcessHandle.current().pid()));
-    // Without this file, {@code doctor} waits for the problem list of a daemon that has just started.
+    // Without this file, {@code doctor} waits for the problem list of a daemon that has just
+    // started.
     Files.writeString(
         folder.resolve("problems.json"),
         "{\"pid\": %d, \"problems\": []}".formatted(ProcessHandle.current().pid()));
@@ -156,7 +156,8 @@ class LocalServiceCommandsTest {
   }
 
   /**
-   * Returns the local services of a daemon, including one that was registered under a name with a space.
+   * Returns the local services of a daemon, including one that was registered under a name with a
+   * space.
    */
   private LocalServices registered(Path directory) {
     LocalServices services = new LocalServices(Clock.systemUTC());
@@ -208,7 +209,8 @@ class LocalServiceCommandsTest {
   }
 
   /**
-   * In this test, nothing writes a status file or rereads the drain file, so the commands can only work through the socket.
+   * In this test, nothing writes a status file or rereads the drain file, so the commands can only
+   * work through the socket.
    */
   @Test
   void askTheAgentAtItsSocket() throws Exception {
@@ -374,9 +376,7 @@ class LocalServiceCommandsTest {
     return waiting("undrain", service, "1s");
   }
 
-  /**
-   * Runs {@code undrain --wait}, asserts that it succeeds and returns its standard error.
-   */
+  /** Runs {@code undrain --wait}, asserts that it succeeds and returns its standard error. */
   private String succeeds(String service) {
     Run done = undrain(service);
     assertThat(done.status()).as(done.toString()).isZero();
@@ -410,7 +410,8 @@ class LocalServiceCommandsTest {
   }
 
   /**
-   * Consumers may send false reports, so their reports fail an application's unit only if the instance listens on loopback alone.
+   * Consumers may send false reports, so their reports fail an application's unit only if the
+   * instance listens on loopback alone.
    */
   @Test
   void seesWhetherAnInstanceListensOnLoopbackAlone() throws IOException {
@@ -428,7 +429,8 @@ class LocalServiceCommandsTest {
   }
 
   /**
-   * Otherwise a busy load balancer would be taken for an older release, and the service would stop while it is in rotation.
+   * Otherwise a busy load balancer would be taken for an older release, and the service would stop
+   * while it is in rotation.
    */
   @Test
   @Tag("slow")
@@ -471,7 +473,8 @@ class LocalServiceCommandsTest {
   }
 
   /**
-   * A node with an earlier release appears to run only Serf, and may need more than a second to respond.
+   * A node with an earlier release appears to run only Serf, and may need more than a second to
+   * respond.
    */
   @ParameterizedTest
   // A node without the tag products can name the product in its settings.
@@ -523,9 +526,7 @@ class LocalServiceCommandsTest {
     assertThat(agent.requests("query")).hasSize(3);
   }
 
-  /**
-   * Responds to the next query with these responses, in order. Each has the form NODE=TEXT.
-   */
+  /** Responds to the next query with these responses, in order. Each has the form NODE=TEXT. */
   private void answerNext(String... answers) {
     agent.once(
         "query",
@@ -540,7 +541,8 @@ class LocalServiceCommandsTest {
   }
 
   /**
-   * Simulates a reboot with invalid settings: Serf has lost the tags, and the daemon does not start.
+   * Simulates a reboot with invalid settings: Serf has lost the tags, and the daemon does not
+   * start.
    */
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -613,7 +615,8 @@ class LocalServiceCommandsTest {
   }
 
   /**
-   * If all instances of a service are in the tag {@code down}, consumers fail open and keep using this one.
+   * If all instances of a service are in the tag {@code down}, consumers fail open and keep using
+   * this one.
    */
   @Test
   @Tag("slow")

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@code once} with a fake Serf agent, and the arguments that {@code once} and {@code run} reject.
+ * Tests {@code once} with a fake Serf agent, and the arguments that {@code once} and {@code run}
+ * reject.
  */
 class ProgramCommandsTest {
   @TempDir Path folder;

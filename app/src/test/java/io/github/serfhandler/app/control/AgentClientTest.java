@@ -17,9 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests edge cases. LocalServiceCommandsTest and WhyCommandTest cover the common ones.
- */
+/** Tests edge cases. LocalServiceCommandsTest and WhyCommandTest cover the common ones. */
 class AgentClientTest {
   @TempDir private Path conf;
 
@@ -59,9 +57,7 @@ class AgentClientTest {
     }
   }
 
-  /**
-   * A directory stands in for an unreadable lock file, because root can open any file.
-   */
+  /** A directory stands in for an unreadable lock file, because root can open any file. */
   @Test
   void whoCannotOpenTheLockLooksForTheProcess() throws IOException {
     Path unused = Files.createDirectories(AgentClient.lockFile(conf));

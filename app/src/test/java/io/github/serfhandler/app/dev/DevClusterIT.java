@@ -88,7 +88,8 @@ class DevClusterIT {
   @Test
   void detectsAProgramThatOpenedThePortFirst() throws Exception {
     InetSocketAddress rpc = rpc(6);
-    // The other program opens the port after the check for a free port, but before the Serf agent does.
+    // The other program opens the port after the check for a free port, but before the Serf agent
+    // does.
     waitForTheOtherProgram();
     List<Listener> others = new ArrayList<>();
     BooleanSupplier whileStarting =
@@ -222,9 +223,7 @@ class DevClusterIT {
     }
   }
 
-  /**
-   * A socket that listens and never responds.
-   */
+  /** A socket that listens and never responds. */
   private static final class Listener implements AutoCloseable {
     private final ServerSocketChannel channel;
 
@@ -238,7 +237,8 @@ class DevClusterIT {
     }
 
     /**
-     * Listens on the first free port at or above {@code port}. Retries if another test takes that port first.
+     * Listens on the first free port at or above {@code port}. Retries if another test takes that
+     * port first.
      */
     static Listener from(InetAddress host, int port) throws IOException {
       while (true) {

@@ -34,9 +34,7 @@ class MachineProblemsTest {
     assertThat(look(settings).settings()).isEmpty();
   }
 
-  /**
-   * This happens when Serf's RPC key is rotated.
-   */
+  /** This happens when Serf's RPC key is rotated. */
   @Test
   void findsSecretsThatWereChangedSinceTheyWereRead() throws IOException {
     Path key = Files.writeString(folder.resolve("rpc.key"), "old");
@@ -65,9 +63,7 @@ class MachineProblemsTest {
     return machine;
   }
 
-  /**
-   * FullDiskIT covers a full disk.
-   */
+  /** FullDiskIT covers a full disk. */
   @Test
   void findsNothingWrongWithAHealthyDisk() {
     assertThat(MachineProblems.disk(folder)).isEmpty();

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.sun.net.httpserver.HttpServer;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.doctor.Findings.Check;
-import io.github.serfhandler.app.settings.FileRights;
+import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.catalog.Catalog;
@@ -86,7 +86,8 @@ class ChecksTest {
   }
 
   /**
-   * If the join list contains the node's own address, Serf joins itself at boot and does not retry the other addresses.
+   * If the join list contains the node's own address, Serf joins itself at boot and does not retry
+   * the other addresses.
    */
   @Test
   void findsTheOwnAddressInWhatSerfJoins() throws IOException {
@@ -110,7 +111,8 @@ class ChecksTest {
   }
 
   /**
-   * Runs the check on a Serf agent that has this {@code retry_join} list and the command line of Debian's unit.
+   * Runs the check on a Serf agent that has this {@code retry_join} list and the command line of
+   * Debian's unit.
    */
   private List<String> joins(Member self, String... list) throws IOException {
     Path folder = Files.createDirectories(directory.resolve("root/etc/serf"));
@@ -297,7 +299,7 @@ class ChecksTest {
   /** The service runs as the owner of the configuration directory, and must read its files. */
   @Test
   void letsTheServiceReadWhatOthersMayNot() throws IOException {
-    assumeTrue(FileRights.isRoot(), "only root can give a directory away");
+    assumeTrue(FilePermissions.isRoot(), "only root can give a directory away");
     Path conf = Files.createDirectory(directory.resolve("conf"));
     Path key = Files.writeString(directory.resolve("key"), "hunter2");
     Path config = Files.writeString(directory.resolve("a.yml"), "etcd: {user: u, password: pw}\n");
@@ -344,23 +346,23 @@ class ChecksTest {
   /** In a directory such as /tmp another user can create a link to any file of root. */
   @Test
   void reportsLinksOfOthersInThePathOfTheSettings() throws IOException {
-    assumeTrue(FileRights.isRoot(), "only root can give a link away");
+    assumeTrue(FilePermissions.isRoot(), "only root can give a link away");
     Path config = Files.writeString(directory.resolve("a.yml"), "");
     Path shared = Files.createDirectory(directory.resolve("shared"));
     Files.setAttribute(shared, "unix:mode", 01777);
     Path own = Files.createSymbolicLink(directory.resolve("own"), Path.of("shared/../a.yml"));
     Path theirs = Files.createSymbolicLink(shared.resolve("theirs"), config);
     Path further = Files.createSymbolicLink(directory.resolve("further"), theirs);
-    assertThat(FileRights.otherWriter(own)).isEmpty();
-    assertThat(FileRights.otherWriter(further)).isEmpty();
+    assertThat(FilePermissions.otherWriter(own)).isEmpty();
+    assertThat(FilePermissions.otherWriter(further)).isEmpty();
     Files.setAttribute(theirs, "unix:uid", 54_321, LinkOption.NOFOLLOW_LINKS);
-    assertThat(FileRights.otherWriter(further))
+    assertThat(FilePermissions.otherWriter(further))
         .contains(theirs + " belongs to 54321, who can change it");
     Files.delete(theirs);
-    assertThat(FileRights.otherWriter(further))
+    assertThat(FilePermissions.otherWriter(further))
         .contains(theirs + " does not exist, and other users can create it");
-    assertThat(FileRights.otherWriter(Path.of("/dev/null"))).isEmpty();
-    assertThat(FileRights.otherWriter(Path.of("/dev/fd/0"))).isEmpty();
+    assertThat(FilePermissions.otherWriter(Path.of("/dev/null"))).isEmpty();
+    assertThat(FilePermissions.otherWriter(Path.of("/dev/fd/0"))).isEmpty();
   }
 
   @Test

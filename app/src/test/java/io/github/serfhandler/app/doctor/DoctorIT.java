@@ -34,9 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs {@code doctor} with real and fake Serf agents.
- */
+/** Runs {@code doctor} with real and fake Serf agents. */
 class DoctorIT {
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
 
@@ -120,7 +118,8 @@ class DoctorIT {
   void reportsFailedMembersAndAnOverloadedAgent() throws IOException {
     try (FakeAgent agent = FakeAgent.start();
         Socket closed = new Socket()) {
-      // The doctor probes this port for Serf. Binding it ensures that no other program responds there.
+      // The doctor probes this port for Serf. Binding it ensures that no other program responds
+      // there.
       closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       FakeMember down =
           FakeMember.named("down1").withStatus("failed").withPort(closed.getLocalPort());

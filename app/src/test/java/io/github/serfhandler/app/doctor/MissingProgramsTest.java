@@ -28,7 +28,8 @@ class MissingProgramsTest {
   }
 
   /**
-   * Returns the problems found in one {@code handlers.scripts} entry. DIR stands for the test's folder.
+   * Returns the problems found in one {@code handlers.scripts} entry. DIR stands for the test's
+   * folder.
    */
   private List<String> problems(String entry) throws IOException {
     String yaml = "handlers.scripts:\n  - " + entry.replace("DIR", folder.toString()) + "\n";

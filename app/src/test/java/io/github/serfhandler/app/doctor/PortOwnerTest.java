@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.app.settings.FileRights;
+import io.github.serfhandler.app.settings.FilePermissions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,7 +22,8 @@ class PortOwnerTest {
   @TempDir private Path folder;
 
   /**
-   * Port 8500 is 2134 in hexadecimal. State 0A is a listening socket, and 01 is an established connection.
+   * Port 8500 is 2134 in hexadecimal. State 0A is a listening socket, and 01 is an established
+   * connection.
    */
   @ParameterizedTest
   @CsvSource({
@@ -53,7 +54,7 @@ class PortOwnerTest {
   /** After a backup was restored as root, the directory does not belong to the service. */
   @Test
   void knowsTheUserOfTheAgentWhoeverOwnsItsDirectory() throws IOException {
-    assumeTrue(FileRights.isRoot(), "only root can start a process as another user");
+    assumeTrue(FilePermissions.isRoot(), "only root can start a process as another user");
     int user = 65534;
     Process agent =
         new ProcessBuilder(

@@ -19,7 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Collects false alarms: the warnings and critical problems that an operator could see while nothing is wrong. Reads the dashboard and the metrics of all machines every second, and runs {@code status --watch} on some of them. Confined to the test's thread.
+ * Collects false alarms: the warnings and critical problems that an operator could see while
+ * nothing is wrong. Reads the dashboard and the metrics of all machines every second, and runs
+ * {@code status --watch} on some of them. Confined to the test's thread.
  */
 final class Alarms implements AutoCloseable {
   private final List<Host> hosts;
@@ -37,6 +39,7 @@ final class Alarms implements AutoCloseable {
 
   /**
    * Starts monitoring the machines.
+   *
    * @param watching the machines where {@code status --watch} runs
    */
   Alarms(List<Host> hosts, List<Host> watching) {
@@ -51,9 +54,7 @@ final class Alarms implements AutoCloseable {
     looking = timer.scheduleWithFixedDelay(this::look, 0, 1, TimeUnit.SECONDS);
   }
 
-  /**
-   * Sets the name of the current activity, which labels subsequent alarms.
-   */
+  /** Sets the name of the current activity, which labels subsequent alarms. */
   void during(String what) {
     work = what;
     known.clear();
@@ -77,9 +78,7 @@ final class Alarms implements AutoCloseable {
     looks.incrementAndGet();
   }
 
-  /**
-   * Runs {@code status} on a machine and records its alarms.
-   */
+  /** Runs {@code status} on a machine and records its alarms. */
   void ask(Host host) {
     add("status", host, Views.status(host));
   }
@@ -105,16 +104,12 @@ final class Alarms implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns how many times the dashboards and metrics of all machines have been read.
-   */
+  /** Returns how many times the dashboards and metrics of all machines have been read. */
   long looks() {
     return looks.get();
   }
 
-  /**
-   * Runs {@code status} on every machine, and asserts that there has been no alarm.
-   */
+  /** Runs {@code status} on every machine, and asserts that there has been no alarm. */
   void assertNone() {
     hosts.forEach(this::ask);
     assertThat(looking.isDone()).as("whether reading pages and metrics has failed").isFalse();

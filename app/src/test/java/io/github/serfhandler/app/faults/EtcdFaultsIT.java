@@ -94,7 +94,7 @@ class EtcdFaultsIT {
     expected.putAll(confirmed);
     fleet.awaitContents(expected);
     for (SerfNode node : nodes) {
-      assertThat(new Remains(temp.resolve(node.name())).damage()).isEmpty();
+      assertThat(new LeftoverFiles(temp.resolve(node.name())).damage()).isEmpty();
     }
     assertThat(fleet.leftovers()).isZero();
   }

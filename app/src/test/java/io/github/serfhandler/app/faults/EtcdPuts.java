@@ -26,9 +26,7 @@ final class EtcdPuts implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration LAST_TIMEOUT = Duration.ofMinutes(2);
 
-  /**
-   * Keeps values unique, so that a value from an earlier fault cannot satisfy an assertion.
-   */
+  /** Keeps values unique, so that a value from an earlier fault cannot satisfy an assertion. */
   private static final AtomicLong NUMBERS = new AtomicLong();
 
   private final URI target;
@@ -58,9 +56,7 @@ final class EtcdPuts implements AutoCloseable {
     return puts.get();
   }
 
-  /**
-   * Returns the number of attempts that got no response.
-   */
+  /** Returns the number of attempts that got no response. */
   long failures() {
     return failures.get();
   }

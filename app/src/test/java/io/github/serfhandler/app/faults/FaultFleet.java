@@ -22,17 +22,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A test cluster whose nodes run {@code serf-handler agent} and have the service {@code p/web} and the configuration of {@code p}. Tracks the expected final state. Confined to the test's thread.
+ * A test cluster whose nodes run {@code serf-handler agent} and have the service {@code p/web} and
+ * the configuration of {@code p}. Tracks the expected final state. Confined to the test's thread.
  */
 final class FaultFleet {
-  /**
-   * The number of keys to publish.
-   */
+  /** The number of keys to publish. */
   static final int KEYS = 4;
 
-  /**
-   * The initial service port of every node.
-   */
+  /** The initial service port of every node. */
   static final int FIRST_PORT = 1000;
 
   // Long enough to need several reads, short enough for a user event.
@@ -51,19 +48,22 @@ final class FaultFleet {
   private int crashes;
 
   /**
-   * Set once a daemon has been killed. From then on, a Serf agent may crash because it has lost its client.
+   * Set once a daemon has been killed. From then on, a Serf agent may crash because it has lost its
+   * client.
    */
   private Optional<FileWatch> fileWatch = Optional.empty();
 
   /**
-   * Creates a cluster that polls and runs anti-entropy more often than by default, because the tests wait for both.
+   * Creates a cluster that polls and runs anti-entropy more often than by default, because the
+   * tests wait for both.
    */
   static FaultFleet quick(SerfCluster serf, Programs programs, Path temp) {
     return new FaultFleet(serf, programs, temp, "--config-sync-max=5s", "--poll-members-max=1s");
   }
 
   /**
-   * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by the node's address.
+   * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by
+   * the node's address.
    */
   FaultFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
     this.serf = serf;
@@ -71,9 +71,7 @@ final class FaultFleet {
     this.agents = new ConfigFleet(serf, programs, temp, options);
   }
 
-  /**
-   * Starts and joins the Serf agents, and starts their daemons.
-   */
+  /** Starts and joins the Serf agents, and starts their daemons. */
   List<SerfNode> start(String... names) {
     nodes = serf.startJoined(Stream.of(names).map(FaultFleet::options).toList());
     for (SerfNode node : nodes) {
@@ -107,9 +105,7 @@ final class FaultFleet {
     return agents.conf(node);
   }
 
-  /**
-   * Starts watching the files of all nodes.
-   */
+  /** Starts watching the files of all nodes. */
   FileWatch watch() {
     List<Path> files = new ArrayList<>();
     for (SerfNode node : nodes) {
@@ -136,7 +132,8 @@ final class FaultFleet {
   }
 
   /**
-   * Creates an update of a random key with a version above all earlier ones, and records it as published.
+   * Creates an update of a random key with a version above all earlier ones, and records it as
+   * published.
    */
   Update next(Random random) {
     updates++;
@@ -154,41 +151,35 @@ final class FaultFleet {
     }
   }
 
-  /**
-   * Increments the service port of a node.
-   */
+  /** Increments the service port of a node. */
   void movePort(SerfNode node) {
     updates++;
     node.setTag("svc", "p/web:" + ports.merge(node.name(), 1, Integer::sum));
   }
 
-  /**
-   * Kills the daemon of a node with SIGKILL.
-   */
+  /** Kills the daemon of a node with SIGKILL. */
   void kill(SerfNode node) {
     PackagedProgram program = program(node);
     program.process().destroyForcibly();
     assertThat(program.status()).as(program.toString()).isEqualTo(137);
   }
 
-  /**
-   * Starts the daemon of a node.
-   */
+  /** Starts the daemon of a node. */
   PackagedProgram handle(SerfNode node) {
     PackagedProgram program = agents.handle(node);
     started.add(program);
     return program;
   }
 
-  /**
-   * Tells the watch that the Serf agents of these nodes may be down.
-   */
+  /** Tells the watch that the Serf agents of these nodes may be down. */
   void allowMissing(FileWatch watch, List<SerfNode> some) {
     some.forEach(node -> watch.allowMissing(conf(node).folder(), node.name()));
   }
 
   /**
-   * Restarts the Serf agents that crashed because a client of their event stream disconnected. Their service port is reset to {@link #FIRST_PORT}. The crash can happen later, so {@link #awaitListening} and {@link #assertConverged} check again.
+   * Restarts the Serf agents that crashed because a client of their event stream disconnected.
+   * Their service port is reset to {@link #FIRST_PORT}. The crash can happen later, so {@link
+   * #awaitListening} and {@link #assertConverged} check again.
    */
   void revive(FileWatch watch) {
     fileWatch = Optional.of(watch);
@@ -215,16 +206,12 @@ final class FaultFleet {
     }
   }
 
-  /**
-   * Returns whether the daemon of a node receives events.
-   */
+  /** Returns whether the daemon of a node receives events. */
   boolean isListening(SerfNode node) {
     return program(node).err().contains(LISTENING);
   }
 
-  /**
-   * Waits until the daemon of a node receives events.
-   */
+  /** Waits until the daemon of a node receives events. */
   void awaitListening(SerfNode node) {
     Waiting.until(
         "the program of " + node.name(),
@@ -265,7 +252,7 @@ final class FaultFleet {
       Waiting.until(
           "the files of " + node.name(),
           () -> assertThat(conf(node).texts()).isEqualTo(first.texts()));
-      assertThat(new Remains(temp.resolve(node.name())).damage()).isEmpty();
+      assertThat(new LeftoverFiles(temp.resolve(node.name())).damage()).isEmpty();
       assertThat(program(node).isRunning()).as(node.name()).isTrue();
     }
     // Includes the daemons that have been killed in the meantime.
@@ -297,10 +284,8 @@ final class FaultFleet {
     }
   }
 
-  /**
-   * Returns the files that writers have left behind in the directory of a node.
-   */
-  Remains remains(SerfNode node) {
-    return new Remains(temp.resolve(node.name()));
+  /** Returns the files that writers have left behind in the directory of a node. */
+  LeftoverFiles remains(SerfNode node) {
+    return new LeftoverFiles(temp.resolve(node.name()));
   }
 }

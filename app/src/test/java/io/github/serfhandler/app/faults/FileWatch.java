@@ -60,15 +60,14 @@ final class FileWatch implements AutoCloseable {
     return watch;
   }
 
-  /**
-   * Allows old ports from this call on, because a restarted Serf agent has its original tags.
-   */
+  /** Allows old ports from this call on, because a restarted Serf agent has its original tags. */
   void allowOldPorts() {
     oldPortsAllowed = true;
   }
 
   /**
-   * Declares that the Serf agent of a node may be down. Other nodes' files may then omit the node, and its own files may omit all nodes. Also applies to earlier reads.
+   * Declares that the Serf agent of a node may be down. Other nodes' files may then omit the node,
+   * and its own files may omit all nodes. Also applies to earlier reads.
    */
   void allowMissing(Path folder, String node) {
     boolean ignored = allowedMissing.add(folder);

@@ -21,9 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Fills the disk of a node. The disk is a real file system in a mount namespace.
- */
+/** Fills the disk of a node. The disk is a real file system in a mount namespace. */
 class FullDiskIT {
   private static final String REMEDY = "No space left on device; free some space there (df, df -i)";
 

@@ -50,7 +50,9 @@ final class HangingClients implements AutoCloseable {
   }
 
   /**
-   * Returns an encrypted request for the content of a key, as a node sends it. The request is captured by a listener that stands in for a peer. The peer port responds to any sender that replays it.
+   * Returns an encrypted request for the content of a key, as a node sends it. The request is
+   * captured by a listener that stands in for a peer. The peer port responds to any sender that
+   * replays it.
    */
   static byte[] sealedRequest(PeerSecret secret, Update held) {
     try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -95,9 +97,7 @@ final class HangingClients implements AutoCloseable {
     return all.toByteArray();
   }
 
-  /**
-   * Adds clients, cycling through the kinds. The number of clients that never read is limited.
-   */
+  /** Adds clients, cycling through the kinds. The number of clients that never read is limited. */
   void add(int count) {
     try {
       for (int i = 0; i < count; i++) {
@@ -126,7 +126,9 @@ final class HangingClients implements AutoCloseable {
   }
 
   /**
-   * Returns the number of open connections that have received no response. Excludes the clients that never read, because they cannot be checked without reading. New connections send their request first.
+   * Returns the number of open connections that have received no response. Excludes the clients
+   * that never read, because they cannot be checked without reading. New connections send their
+   * request first.
    */
   int open() {
     return (int) clients.stream().filter(HangingClients::isOpen).count();
@@ -152,7 +154,8 @@ final class HangingClients implements AutoCloseable {
   }
 
   /**
-   * Returns how many of the clients that never read have a response waiting. This consumes the responses, so call it at the end.
+   * Returns how many of the clients that never read have a response waiting. This consumes the
+   * responses, so call it at the end.
    */
   long unread() {
     return clients.stream().filter(Client::neverReads).filter(HangingClients::isAnswered).count();

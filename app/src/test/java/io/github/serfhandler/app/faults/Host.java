@@ -25,7 +25,7 @@ final class Host {
   private String address;
   private String nodeName;
   private String serfSettings = "";
-  private final Enclosure enclosure;
+  private final Namespaces enclosure;
   private final Programs programs;
   private final Path folder;
   private final List<Unit> units = new ArrayList<>();
@@ -38,7 +38,8 @@ final class Host {
    * @param folder an existing folder for its files
    * @param jar the installed program
    */
-  Host(String name, String address, Enclosure enclosure, Programs programs, Path folder, Path jar) {
+  Host(
+      String name, String address, Namespaces enclosure, Programs programs, Path folder, Path jar) {
     this.name = name;
     this.nodeName = name;
     this.address = address;
@@ -87,7 +88,8 @@ final class Host {
   }
 
   /**
-   * Writes new settings for the next start of the Serf agent. Each JSON field in {@code more} must end with a comma.
+   * Writes new settings for the next start of the Serf agent. Each JSON field in {@code more} must
+   * end with a comma.
    */
   void configureSerf(String node, String more) {
     nodeName = node;
@@ -115,7 +117,8 @@ final class Host {
   }
 
   /**
-   * Drops packets from other machines, as a firewall does. {@code packets} is a selector for {@code ip rule}.
+   * Drops packets from other machines, as a firewall does. {@code packets} is a selector for {@code
+   * ip rule}.
    */
   void drop(String packets) {
     String ignored =
@@ -166,9 +169,7 @@ final class Host {
     return agent;
   }
 
-  /**
-   * Replaces {@code FOLDER} in a text with the folder of the machine.
-   */
+  /** Replaces {@code FOLDER} in a text with the folder of the machine. */
   String here(String text) {
     return text.replace("FOLDER", folder.toString());
   }
@@ -182,15 +183,14 @@ final class Host {
     }
   }
 
-  /**
-   * Runs a shell script on the machine and asserts that it succeeds.
-   */
+  /** Runs a shell script on the machine and asserts that it succeeds. */
   String run(String script, String... values) {
     return enclosure.run(script, values);
   }
 
   /**
-   * Runs {@code serf-handler ARGS} with the environment of a systemd unit whose main process is that of {@code unit}.
+   * Runs {@code serf-handler ARGS} with the environment of a systemd unit whose main process is
+   * that of {@code unit}.
    */
   PackagedProgram commandOf(Unit unit, String... args) {
     Consumer<ProcessBuilder> here = enclosure.inside();
@@ -207,9 +207,7 @@ final class Host {
     return program;
   }
 
-  /**
-   * The exit status and output of a command. Immutable.
-   */
+  /** The exit status and output of a command. Immutable. */
   record Output(int status, String out, String err) {
     void assertDone() {
       assertThat(status).as(toString()).isZero();
@@ -236,24 +234,18 @@ final class Host {
     return unit(args[0], "TERM", Optional.empty(), command.toArray(String[]::new));
   }
 
-  /**
-   * Puts a value into this machine's etcd, retrying until etcd responds.
-   */
+  /** Puts a value into this machine's etcd, retrying until etcd responds. */
   void put(String key, String value) {
     enclosure.runUntilDone("ETCDCTL_API=3 exec etcdctl put \"$1\" \"$2\"", key, value);
   }
 
-  /**
-   * Waits until the machine's Serf agent sees {@code count} members with this status.
-   */
+  /** Waits until the machine's Serf agent sees {@code count} members with this status. */
   void awaitMembers(String status, int count) {
     enclosure.runUntilDone(
         "[ \"$(serf members -status=\"$1\" | wc -l)\" = \"$2\" ]", status, "" + count);
   }
 
-  /**
-   * Kills all programs at once with SIGKILL.
-   */
+  /** Kills all programs at once with SIGKILL. */
   void powerOff() {
     units.forEach(Unit::close);
   }

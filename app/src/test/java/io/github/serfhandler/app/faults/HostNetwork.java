@@ -10,13 +10,13 @@ import java.util.List;
  * <p>The bridges are in a namespace, too, so that their names cannot conflict and nothing remains.
  */
 final class HostNetwork implements AutoCloseable {
-  private final Enclosure bridges;
-  private final List<Enclosure> hosts = new ArrayList<>();
+  private final Namespaces bridges;
+  private final List<Namespaces> hosts = new ArrayList<>();
 
   /** Creates bridges that are not connected with each other. */
   HostNetwork(String... names) {
     bridges =
-        Enclosure.ofNetwork()
+        Namespaces.ofNetwork()
             .where(
                 """
                 for bridge; do
@@ -44,8 +44,8 @@ final class HostNetwork implements AutoCloseable {
   }
 
   /** Adds a host, which has the address {@code 10.99.0.NUMBER}; the first one has number 1. */
-  Enclosure add(String bridge) {
-    Enclosure host = Enclosure.ofNetwork();
+  Namespaces add(String bridge) {
+    Namespaces host = Namespaces.ofNetwork();
     hosts.add(host);
     String number = "" + hosts.size();
     String ignored =
@@ -67,16 +67,14 @@ final class HostNetwork implements AutoCloseable {
     String ignored = bridges.run("ip link set \"$1\" down", name);
   }
 
-  /**
-   * Brings an interface of the bridges up again.
-   */
+  /** Brings an interface of the bridges up again. */
   void plug(String name) {
     String ignored = bridges.run("ip link set \"$1\" up", name);
   }
 
   @Override
   public void close() {
-    hosts.forEach(Enclosure::close);
+    hosts.forEach(Namespaces::close);
     bridges.close();
   }
 }

@@ -41,9 +41,7 @@ class HostileIT {
   /** The probability that Serf rejects this many random tags in a row is below one in a million. */
   private static final int MAX_REJECTED = 50;
 
-  /**
-   * The limit on heap growth. It also applies to long runs, which send much more.
-   */
+  /** The limit on heap growth. It also applies to long runs, which send much more. */
   private static final long MAX_HEAP_GROWTH_KIB = 4 * 1024;
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();

@@ -203,9 +203,7 @@ class HostileMemberIT {
     trial.report("the member itself was asked, the other machine was not");
   }
 
-  /**
-   * Returns a digest that announces keys which the other nodes do not have.
-   */
+  /** Returns a digest that announces keys which the other nodes do not have. */
   private static String digest(int round) {
     return "{\"f\":1,\"p\":\"p\",\"n\":\"attacker\",\"i\":[[\"\",\"AAAAAAAAAAA\",%d]]}"
         .formatted(5000 + round);

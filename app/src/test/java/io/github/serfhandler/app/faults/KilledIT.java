@@ -77,7 +77,8 @@ class KilledIT {
   }
 
   /**
-   * Adds temporary files to those that the killed daemons left, ages all of them by more than an hour, and returns a summary with their number.
+   * Adds temporary files to those that the killed daemons left, ages all of them by more than an
+   * hour, and returns a summary with their number.
    */
   private static String sweep(
       FaultFleet fleet, List<SerfNode> victims, Random random, FileWatch watch) {
@@ -177,7 +178,7 @@ class KilledIT {
       }
       assertThat(deliver(conf, runs + 1).status()).isZero();
       assertThat(version(conf)).isEqualTo(runs + 1);
-      Remains remains = new Remains(conf.folder());
+      LeftoverFiles remains = new LeftoverFiles(conf.folder());
       assertThat(remains.damage()).isEmpty();
       int left = remains.temporary().size();
       int planted = remains.plant("p");

@@ -7,7 +7,9 @@ import io.github.serfhandler.app.Waiting;
 import java.util.stream.Stream;
 
 /**
- * A position in the log of a program. Searches start there, so that they do not match messages from an earlier fault. Immutable.
+ * A position in the log of a program. Searches start there, so that they do not match messages from
+ * an earlier fault. Immutable.
+ *
  * @param program the program
  * @param begin the length of the log at this point
  */

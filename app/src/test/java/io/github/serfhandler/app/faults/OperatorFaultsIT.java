@@ -28,7 +28,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Injects one fault at a time on five machines while clients send requests. On each machine, the command line, the dashboard and the metrics must report that fault and nothing else until it is repaired. Each test leaves the cluster as it was and can also run alone: {@code ./faults OperatorFaultsIT#namesAFullDisk}.
+ * Injects one fault at a time on five machines while clients send requests. On each machine, the
+ * command line, the dashboard and the metrics must report that fault and nothing else until it is
+ * repaired. Each test leaves the cluster as it was and can also run alone: {@code ./faults
+ * OperatorFaultsIT#namesAFullDisk}.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OperatorFaultsIT {
@@ -80,9 +83,7 @@ class OperatorFaultsIT {
     }
   }
 
-  /**
-   * The problems that an operator must see on each machine.
-   */
+  /** The problems that an operator must see on each machine. */
   private static final class Reading {
     private final List<Named> everywhere;
     private final Map<Host, List<Named>> others = new HashMap<>();
@@ -94,31 +95,29 @@ class OperatorFaultsIT {
     }
 
     /**
-     * Expects different problems on one machine, such as one on the other side of a network partition.
+     * Expects different problems on one machine, such as one on the other side of a network
+     * partition.
      */
     Reading on(Host host, Named... there) {
       others.put(host, List.of(there));
       return this;
     }
 
-    /**
-     * Skips the dashboard and metrics of a machine on which serf-handler is not running.
-     */
+    /** Skips the dashboard and metrics of a machine on which serf-handler is not running. */
     Reading withoutPage(Host host) {
       withoutPage.add(host);
       return this;
     }
 
-    /**
-     * Adds an assertion about the output of other commands.
-     */
+    /** Adds an assertion about the output of other commands. */
     Reading and(Runnable assertion) {
       more = assertion;
       return this;
     }
 
     /**
-     * Waits until all views show the expected problems. Returns the number of seconds that the dashboards and metrics took.
+     * Waits until all views show the expected problems. Returns the number of seconds that the
+     * dashboards and metrics took.
      */
     long await() {
       long begin = System.nanoTime();
@@ -126,7 +125,8 @@ class OperatorFaultsIT {
       Waiting.until(
           "pages and metrics",
           () -> {
-            // Each poll starts ten programs. Read all dashboards before checking any, because a dashboard that is being read is updated sooner.
+            // Each poll starts ten programs. Read all dashboards before checking any, because a
+            // dashboard that is being read is updated sooner.
             Moment.after(Duration.ofMillis(500));
             Map<Host, List<Problem>> shown = new HashMap<>();
             pages.forEach(host -> Views.page(host).ifPresent(all -> shown.put(host, all)));
@@ -161,7 +161,8 @@ class OperatorFaultsIT {
   }
 
   /**
-   * Injects a fault while clients send requests, waits until it is reported, repairs it, and waits until the report clears.
+   * Injects a fault while clients send requests, waits until it is reported, repairs it, and waits
+   * until the report clears.
    */
   private static void cause(Trial trial, Runnable fault, Reading reading, Runnable repair) {
     try (Requests clients = fleet.requests()) {
@@ -183,9 +184,7 @@ class OperatorFaultsIT {
     }
   }
 
-  /**
-   * Returns what all machines currently show, for failure messages.
-   */
+  /** Returns what all machines currently show, for failure messages. */
   private static String views() {
     List<String> lines = new ArrayList<>();
     for (Host host : fleet.hosts()) {
@@ -473,9 +472,7 @@ class OperatorFaultsIT {
     remove(clone);
   }
 
-  /**
-   * Removes a machine permanently, following the documented procedure.
-   */
+  /** Removes a machine permanently, following the documented procedure. */
   private static void remove(Host host) {
     host.agent().stop();
     shell(host, "serf leave");
@@ -598,7 +595,8 @@ class OperatorFaultsIT {
   }
 
   /**
-   * Runs an operation while clients send requests. No request may fail, and no view may show a problem.
+   * Runs an operation while clients send requests. No request may fail, and no view may show a
+   * problem.
    */
   private static void withoutAlarm(Trial trial, Consumer<Alarms> work) {
     try (Requests clients = fleet.requests();
@@ -646,7 +644,8 @@ class OperatorFaultsIT {
           alarms.ask(admin1);
           Waiting.until("why", () -> assertThat(why()).contains("4 of 4 in use"));
           alarms.during("the removal");
-          // Other nodes can only tell that the former name is gone while a node responds at its address.
+          // Other nodes can only tell that the former name is gone while a node responds at its
+          // address.
           shell(lb1, "serf force-leave web4");
           for (Host other : fleet.hosts()) {
             Waiting.until(
@@ -745,7 +744,8 @@ class OperatorFaultsIT {
   }
 
   /**
-   * Expects a rollback when the application registers an unreachable endpoint at which its local check passes.
+   * Expects a rollback when the application registers an unreachable endpoint at which its local
+   * check passes.
    */
   private static void moves(Trial trial, Place bad) {
     operated.letRegister();

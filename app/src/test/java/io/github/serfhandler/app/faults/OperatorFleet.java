@@ -15,17 +15,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A {@link RoutineFleet} with additional components that can fail in production. admin1 syncs from a git checkout. The web servers get their address from the key {@code shop/web}, and restart when it changes. web2 has a small disk and a schema for {@code shop/limits}. Confined to the test's thread.
+ * A {@link RoutineFleet} with additional components that can fail in production. admin1 syncs from
+ * a git checkout. The web servers get their address from the key {@code shop/web}, and restart when
+ * it changes. web2 has a small disk and a schema for {@code shop/limits}. Confined to the test's
+ * thread.
  */
 final class OperatorFleet implements AutoCloseable {
-  /**
-   * The correct endpoint, which the web servers listen on and register.
-   */
+  /** The correct endpoint, which the web servers listen on and register. */
   static final Place GOOD = new Place("8080", "", 8080);
 
-  /**
-   * A valid template.
-   */
+  /** A valid template. */
   static final String TEMPLATE = "{% for n in nodes() %}{{ n.name }} {% endfor %}\n";
 
   private static final String WEB =
@@ -48,9 +47,7 @@ final class OperatorFleet implements AutoCloseable {
       listen={{ web.listen | shell }} address={{ web.address | shell }} port={{ web.port }}
       """;
 
-  /**
-   * A script equivalent to {@code systemctl restart web} with the documented unit.
-   */
+  /** A script equivalent to {@code systemctl restart web} with the documented unit. */
   private static final String RESTART =
       """
       cd FOLDER
@@ -67,9 +64,7 @@ final class OperatorFleet implements AutoCloseable {
       COMMAND undrain shop/web --wait --timeout=30s --config=serf-handler.yml
       """;
 
-  /**
-   * A script that stops the web server, which is then restarted automatically.
-   */
+  /** A script that stops the web server, which is then restarted automatically. */
   private static final String CRASH =
       """
       pid=$(cat FOLDER/nginx.pid)
@@ -77,9 +72,7 @@ final class OperatorFleet implements AutoCloseable {
       while kill -0 "$pid" 2>/dev/null || [ ! -s FOLDER/nginx.pid ]; do sleep 0.1; done
       """;
 
-  /**
-   * The script of {@code examples/directory/config-pull.service}.
-   */
+  /** The script of {@code examples/directory/config-pull.service}. */
   private static final String PULL =
       """
       cd "$1/config"
@@ -93,12 +86,14 @@ final class OperatorFleet implements AutoCloseable {
   private final Map<WebHost, Unit> servers = new HashMap<>();
 
   /**
-   * A counter that makes each published value unique. Only a new value clears the note about a value that was rolled back.
+   * A counter that makes each published value unique. Only a new value clears the note about a
+   * value that was rolled back.
    */
   private int published;
 
   /**
    * The value of {@code shop/web}. Immutable.
+   *
    * @param listen the argument of nginx's {@code listen} directive
    * @param address the address that an application registers; empty for that of its node
    */
@@ -122,7 +117,8 @@ final class OperatorFleet implements AutoCloseable {
   }
 
   private void prepare() {
-    // The documentation recommends {@code option redispatch}, because HAProxy uses a server at a new endpoint before its first check.
+    // The documentation recommends {@code option redispatch}, because HAProxy uses a server at a
+    // new endpoint before its first check.
     Host balancer = fleet.balancer();
     balancer.write(
         "haproxy.cfg",
@@ -186,9 +182,7 @@ final class OperatorFleet implements AutoCloseable {
     host.agent().start();
   }
 
-  /**
-   * Writes the settings of a web server and appends {@code more}.
-   */
+  /** Writes the settings of a web server and appends {@code more}. */
   void configure(WebHost web, String more) {
     web.configure(WebHost.PORT, settings(web) + more);
   }
@@ -197,15 +191,14 @@ final class OperatorFleet implements AutoCloseable {
     return web.host().here(WEB + (web == web(2) ? SCHEMA : ""));
   }
 
-  /**
-   * Writes the settings of admin1 and appends {@code more}.
-   */
+  /** Writes the settings of admin1 and appends {@code more}. */
   void configureAdmin(String more) {
     fleet.configureStore(fleet.store().here("watch.dir: FOLDER/config\n") + more);
   }
 
   /**
-   * Removes the services from the settings and makes the applications register themselves at each start.
+   * Removes the services from the settings and makes the applications register themselves at each
+   * start.
    */
   void letRegister() {
     for (WebHost web : fleet.webs()) {
@@ -249,9 +242,7 @@ final class OperatorFleet implements AutoCloseable {
     return servers.get(web);
   }
 
-  /**
-   * Restarts a web server with this {@code listen} directive, without draining it.
-   */
+  /** Restarts a web server with this {@code listen} directive, without draining it. */
   void listen(WebHost web, String listen) {
     web.host().write("listen.conf", "listen " + listen + ";\n");
     String ignored = web.host().run("exec sh -e \"$1/crash\"", web.host().folder().toString());
@@ -262,9 +253,7 @@ final class OperatorFleet implements AutoCloseable {
     String ignored = web.host().run("exec sh -e \"$1/restart\"", web.host().folder().toString());
   }
 
-  /**
-   * Returns the {@code listen} value of each restart of a web server.
-   */
+  /** Returns the {@code listen} value of each restart of a web server. */
   List<String> restarts(WebHost web) {
     return web.host().run("cat \"$1/restarts\"", web.host().folder().toString()).lines().toList();
   }
@@ -297,9 +286,7 @@ final class OperatorFleet implements AutoCloseable {
             admin.folder().toString());
   }
 
-  /**
-   * Updates the git checkout on admin1, as its systemd timer would.
-   */
+  /** Updates the git checkout on admin1, as its systemd timer would. */
   void pull() {
     String ignored = fleet.store().run(PULL, fleet.store().folder().toString());
   }

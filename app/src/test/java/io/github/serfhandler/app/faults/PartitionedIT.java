@@ -19,9 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a network partition between two halves of a cluster.
- */
+/** Tests a network partition between two halves of a cluster. */
 class PartitionedIT {
   private static final String[] OPTIONS = {"--config-sync-max=5s", "--poll-members-max=1s"};
 

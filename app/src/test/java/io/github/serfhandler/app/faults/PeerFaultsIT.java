@@ -70,7 +70,8 @@ class PeerFaultsIT {
     for (int i = 0; i < rounds; i++) {
       try (HangingClients clients =
           new HangingClients(new InetSocketAddress(asked.host(), PORT), encrypted)) {
-        // Add fewer clients at once than the listen backlog holds. An excess client would consider itself connected, although the server does not know about it.
+        // Add fewer clients at once than the listen backlog holds. An excess client would consider
+        // itself connected, although the server does not know about it.
         while (clients.count() < hanging) {
           clients.add(2 * MAX);
           Waiting.until("as many as are kept", () -> assertKept(clients));

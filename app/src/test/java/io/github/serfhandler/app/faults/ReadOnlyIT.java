@@ -33,7 +33,7 @@ class ReadOnlyIT {
   @Fault("the file system of the files becomes read-only, and writable again")
   void recoversFromAReadOnlyFileSystem(Trial trial) {
     try (SmallDisk disk = new SmallDisk(temp.resolve("disk"), 4096)) {
-      Enclosure inside = disk.enclosure();
+      Namespaces inside = disk.enclosure();
       String folder = disk.inside("").toString();
       run(
           trial,
@@ -42,7 +42,8 @@ class ReadOnlyIT {
           inside.inside(),
           "Read-only file system",
           () -> {
-            // Use a separate bind mount, because the daemon's open lock file keeps the underlying mount writable.
+            // Use a separate bind mount, because the daemon's open lock file keeps the underlying
+            // mount writable.
             String ignored = inside.run("mount --bind \"$1\" \"$1\"", folder);
             inside.runUntilDone("mount -o remount,bind,ro \"$1\"", folder);
           },
@@ -52,9 +53,10 @@ class ReadOnlyIT {
 
   @Fault("the directories of the files lose their write permission, and get it back")
   void recoversFromMissingPermissions(Trial trial) throws IOException {
-    try (Enclosure inside = Enclosure.ofMounts()) {
+    try (Namespaces inside = Namespaces.ofMounts()) {
       Path conf = Files.createDirectories(temp.resolve("conf"));
-      // Run as root without the capabilities that override permissions. Another user may be unable to read the program.
+      // Run as root without the capabilities that override permissions. Another user may be unable
+      // to read the program.
       List<String> obeying = List.of("setpriv", "--bounding-set=-dac_override,-dac_read_search");
       run(
           trial,
@@ -68,9 +70,10 @@ class ReadOnlyIT {
   }
 
   /**
-   * Changes the mode of the directories and also of the files, because writable files are updated in place.
+   * Changes the mode of the directories and also of the files, because writable files are updated
+   * in place.
    */
-  private static void chmod(Enclosure inside, String mode, Path folder) {
+  private static void chmod(Namespaces inside, String mode, Path folder) {
     String ignored =
         inside.run(
             "find \"$2\" \\( -type d -o -name 'services.*' -o -name '*.txt' \\)"

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Disrupts the direct messages while Serf itself keeps working. The first node has more services than its tags can hold, so the other nodes need its service record.
+ * Disrupts the direct messages while Serf itself keeps working. The first node has more services
+ * than its tags can hold, so the other nodes need its service record.
  */
 class RecordTransportIT {
   private static final String OLD_KEY = "HvY8ubRZMgafUOWvrOadwOckVa1wN3QWAo46FVKbVN8=";
@@ -34,7 +35,7 @@ class RecordTransportIT {
 
   @TempDir Path temp;
 
-  private record Node(Enclosure host, Path folder) {
+  private record Node(Namespaces host, Path folder) {
     ConfDir conf() {
       return new ConfDir(folder.resolve("conf"));
     }
@@ -67,7 +68,7 @@ class RecordTransportIT {
     int number = nodes.size() + 1;
     Node node = new Node(network.add("lan"), Files.createDirectory(temp.resolve("n" + number)));
     nodes.add(node);
-    Enclosure host = node.host().where(fault, "cannot cause this network fault here");
+    Namespaces host = node.host().where(fault, "cannot cause this network fault here");
     JsonObject serf =
         JsonObject.builder()
             .put("node_name", "n" + number)
@@ -161,7 +162,8 @@ class RecordTransportIT {
         """;
     start(OLD_KEY, smallMtu);
     Node reader = start(OLD_KEY, smallMtu);
-    // First the whole service record, and later the change alone, fits into one packet but exceeds the path MTU.
+    // First the whole service record, and later the change alone, fits into one packet but exceeds
+    // the path MTU.
     for (int bytes : List.of(450, 900, 10, 2000)) {
       register(trial.random(), bytes);
     }

@@ -31,7 +31,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that send requests sequentially through HAProxy until they are closed. Half of them use a new connection for each request, and the others keep theirs open as long as HAProxy allows. No request is retried. Thread-safe.
+ * Clients that send requests sequentially through HAProxy until they are closed. Half of them use a
+ * new connection for each request, and the others keep theirs open as long as HAProxy allows. No
+ * request is retried. Thread-safe.
  */
 final class Requests implements AutoCloseable {
   private static final int CLIENTS = 4;
@@ -56,6 +58,7 @@ final class Requests implements AutoCloseable {
 
   /**
    * A request that did not get a successful response.
+   *
    * @param sent when it was sent, relative to the first request
    * @param lasted how long the client took to detect the failure
    * @param reason the status, or what happened to the connection
@@ -135,9 +138,7 @@ final class Requests implements AutoCloseable {
     return slowest.get();
   }
 
-  /**
-   * Returns the number of successful responses for each response body.
-   */
+  /** Returns the number of successful responses for each response body. */
   Map<String, Long> answers() {
     Map<String, Long> numbers = new TreeMap<>();
     answers.forEach((server, number) -> numbers.put(server, number.get()));
@@ -156,9 +157,7 @@ final class Requests implements AutoCloseable {
     return reasons;
   }
 
-  /**
-   * Waits until new responses come from all of these servers and from no other.
-   */
+  /** Waits until new responses come from all of these servers and from no other. */
   void awaitOnly(String... servers) {
     Waiting.until(
         "answers of " + String.join(", ", servers) + " alone",
@@ -179,9 +178,7 @@ final class Requests implements AutoCloseable {
         .isEmpty();
   }
 
-  /**
-   * Stops the clients once their current requests have completed.
-   */
+  /** Stops the clients once their current requests have completed. */
   void finish() {
     closing = true;
     try {
@@ -213,9 +210,7 @@ final class Requests implements AutoCloseable {
       input = new BufferedInputStream(Channels.newInputStream(channel));
     }
 
-    /**
-     * Sends a request and returns the body of the response, which must have status 200.
-     */
+    /** Sends a request and returns the body of the response, which must have status 200. */
     String get() throws IOException {
       ScheduledFuture<?> timeout =
           timeouts.schedule(

@@ -27,24 +27,24 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Injects faults during a rolling update. Afterwards all nodes must have the same version, and none may have a staged version.
- * <p>The clocks of the nodes jump forward, so that the tests need not wait the minutes after which a node rolls back automatically. One node has a small disk.
+ * Injects faults during a rolling update. Afterwards all nodes must have the same version, and none
+ * may have a staged version.
+ *
+ * <p>The clocks of the nodes jump forward, so that the tests need not wait the minutes after which
+ * a node rolls back automatically. One node has a small disk.
  */
 class RolloutFaultsIT {
   private static final int NODES = 3;
 
-  /**
-   * The node in the first batch of p/db, see {@code Window.position}.
-   */
+  /** The node in the first batch of p/db, see {@code Window.position}. */
   private static final String FIRST = "g";
 
-  /**
-   * All nodes provide the same service, so that each node is in its own batch.
-   */
+  /** All nodes provide the same service, so that each node is in its own batch. */
   private static final Map<String, String> TAGS = Map.of("products", "p", "svc", "p/web:80");
 
   /**
-   * Exceeds the time after which a node rolls back automatically: two minutes without messages, plus two for each batch.
+   * Exceeds the time after which a node rolls back automatically: two minutes without messages,
+   * plus two for each batch.
    */
   private static final int SILENCE_MINUTES = 7;
 
@@ -55,17 +55,13 @@ class RolloutFaultsIT {
   private static final Map<String, PackagedProgram> AGENTS = new TreeMap<>();
   private static final Map<String, ShiftedClock> CLOCKS = new TreeMap<>();
 
-  /**
-   * The minutes by which each node's clock is ahead.
-   */
+  /** The minutes by which each node's clock is ahead. */
   private static final Map<String, Integer> MINUTES = new TreeMap<>();
 
   private static List<SerfNode> nodes = List.of();
   private static SmallDisk disk;
 
-  /**
-   * The number in the most recently published content.
-   */
+  /** The number in the most recently published content. */
   private static int last;
 
   @BeforeAll
@@ -148,7 +144,8 @@ class RolloutFaultsIT {
   }
 
   /**
-   * Waits until {@code turn} nodes use the latest content, and returns the node that received it last.
+   * Waits until {@code turn} nodes use the latest content, and returns the node that received it
+   * last.
    */
   private static SerfNode awaitTurn(int turn) {
     Set<SerfNode> using = new LinkedHashSet<>();
@@ -161,9 +158,7 @@ class RolloutFaultsIT {
     return List.copyOf(using).get(turn - 1);
   }
 
-  /**
-   * Advances the clocks of these nodes until they roll back automatically.
-   */
+  /** Advances the clocks of these nodes until they roll back automatically. */
   private static void passSilence(List<SerfNode> some) {
     for (SerfNode node : some) {
       int minutes = MINUTES.merge(node.name(), SILENCE_MINUTES, Integer::sum);
@@ -178,6 +173,7 @@ class RolloutFaultsIT {
 
   /**
    * Waits until the command has exited and all nodes have the same version.
+   *
    * @param before the number in the previous content
    * @return whether the nodes have the new version
    */
@@ -208,7 +204,8 @@ class RolloutFaultsIT {
   }
 
   /**
-   * Injects a fault on the node that received the version last. A full run does so for each batch, a short run for a random one.
+   * Injects a fault on the node that received the version last. A full run does so for each batch,
+   * a short run for a random one.
    */
   private static void assertEqualAfter(Trial trial, Cause fault) throws IOException {
     List<Integer> turns =

@@ -24,7 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small cluster in normal operation: a load balancer with HAProxy, a machine with etcd, and three web servers. Each has a Serf agent and serf-handler. The settings of the web servers define the services and a health check, and serf-handler on the load balancer writes HAProxy's server list. Confined to the test's thread.
+ * A small cluster in normal operation: a load balancer with HAProxy, a machine with etcd, and three
+ * web servers. Each has a Serf agent and serf-handler. The settings of the web servers define the
+ * services and a health check, and serf-handler on the load balancer writes HAProxy's server list.
+ * Confined to the test's thread.
  */
 final class RoutineFleet implements AutoCloseable {
   private static final Path TARGET = Path.of("target").toAbsolutePath();
@@ -131,9 +134,7 @@ final class RoutineFleet implements AutoCloseable {
         endpoints: ["http://127.0.0.1:2379"]
       """;
 
-  /**
-   * Writes the settings of the machine with etcd and appends {@code more}.
-   */
+  /** Writes the settings of the machine with etcd and appends {@code more}. */
   void configureStore(String more) {
     store.write("serf-handler.yml", store.here(STORE) + more);
   }
@@ -153,7 +154,7 @@ final class RoutineFleet implements AutoCloseable {
   private Host machine(String name) {
     try {
       Path folder = Files.createDirectory(temp.resolve(name));
-      Enclosure enclosure = network.add("lan");
+      Namespaces enclosure = network.add("lan");
       String address = "10.99.0." + (hosts.size() + 1);
       return new Host(name, address, enclosure, programs, folder, installed());
     } catch (IOException e) {
@@ -165,9 +166,7 @@ final class RoutineFleet implements AutoCloseable {
     return temp.resolve("installed").resolve("serf-handler.jar");
   }
 
-  /**
-   * Installs the program, which must not be installed already.
-   */
+  /** Installs the program, which must not be installed already. */
   void install() {
     try (Stream<Path> libraries = Files.list(TARGET.resolve("lib"))) {
       Path lib = Files.createDirectories(temp.resolve("installed").resolve("lib"));
@@ -193,7 +192,8 @@ final class RoutineFleet implements AutoCloseable {
   }
 
   /**
-   * Hard-links a file if possible, because Java uses a class data archive only with the exact jars that it was created from.
+   * Hard-links a file if possible, because Java uses a class data archive only with the exact jars
+   * that it was created from.
    */
   private static void put(Path file, Path installed) throws IOException {
     try {
@@ -229,6 +229,7 @@ final class RoutineFleet implements AutoCloseable {
 
   /**
    * Reboots a machine, following the documented procedure.
+   *
    * @param server its web server
    * @param meanwhile runs once the other nodes have noticed that the machine is down
    */
@@ -249,9 +250,7 @@ final class RoutineFleet implements AutoCloseable {
     return Requests.start(balancer.folder().resolve("www.sock"));
   }
 
-  /**
-   * Returns the response bodies of the web servers.
-   */
+  /** Returns the response bodies of the web servers. */
   String[] answers() {
     return webs.stream().map(WebHost::answer).toArray(String[]::new);
   }
@@ -280,9 +279,7 @@ final class RoutineFleet implements AutoCloseable {
     return etcd;
   }
 
-  /**
-   * Runs an action on all elements concurrently, and waits for it to finish.
-   */
+  /** Runs an action on all elements concurrently, and waits for it to finish. */
   static <T> void together(List<T> all, Consumer<T> action) {
     CompletableFuture<?>[] running =
         all.stream()
@@ -292,7 +289,8 @@ final class RoutineFleet implements AutoCloseable {
   }
 
   /**
-   * Waits until all machines see each other, and a new tag change on each web server has reached HAProxy's file. By then, serf-handler has finished processing all earlier events.
+   * Waits until all machines see each other, and a new tag change on each web server has reached
+   * HAProxy's file. By then, serf-handler has finished processing all earlier events.
    */
   void awaitChange() {
     changes++;
@@ -324,15 +322,14 @@ final class RoutineFleet implements AutoCloseable {
                     expected.stream().map(web -> web.host().name()).toList()));
   }
 
-  /**
-   * Waits until serf-handler on the load balancer has exactly these servers in rotation.
-   */
+  /** Waits until serf-handler on the load balancer has exactly these servers in rotation. */
   void awaitInUse(List<WebHost> expected) {
     awaitInUse(WebHost.PORT, expected);
   }
 
   /**
-   * Waits until serf-handler on the load balancer has exactly these servers in rotation, with this port.
+   * Waits until serf-handler on the load balancer has exactly these servers in rotation, with this
+   * port.
    */
   void awaitInUse(int port, List<WebHost> expected) {
     List<String> places = expected.stream().map(web -> web.host().address() + ":" + port).toList();
@@ -342,7 +339,8 @@ final class RoutineFleet implements AutoCloseable {
   }
 
   /**
-   * Returns the addresses of the servers that serf-handler has put in rotation. HAProxy's own checks may have marked some of them as down.
+   * Returns the addresses of the servers that serf-handler has put in rotation. HAProxy's own
+   * checks may have marked some of them as down.
    */
   private List<String> inUse() throws IOException {
     UnixDomainSocketAddress socket =
@@ -363,9 +361,7 @@ final class RoutineFleet implements AutoCloseable {
     }
   }
 
-  /**
-   * Disconnects a machine from the network, so that connection attempts get no response.
-   */
+  /** Disconnects a machine from the network, so that connection attempts get no response. */
   void unplug(Host host) {
     network.unplug("to" + (hosts.indexOf(host) + 1));
   }
@@ -374,16 +370,12 @@ final class RoutineFleet implements AutoCloseable {
     network.plug("to" + (hosts.indexOf(host) + 1));
   }
 
-  /**
-   * Returns the total number of Serf agent crashes, as text for a report.
-   */
+  /** Returns the total number of Serf agent crashes, as text for a report. */
   String crashes() {
     return hosts.stream().mapToInt(host -> host.serf().crashes()).sum() + " crashes of Serf";
   }
 
-  /**
-   * Returns the last lines of all logs, for failure messages.
-   */
+  /** Returns the last lines of all logs, for failure messages. */
   String logs() {
     StringBuilder logs = new StringBuilder();
     for (Host host : hosts) {

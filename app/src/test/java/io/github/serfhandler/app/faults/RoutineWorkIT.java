@@ -24,12 +24,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Performs routine operations while clients continuously send requests through HAProxy. No request may fail. Each test leaves the cluster as it was.
+ * Performs routine operations while clients continuously send requests through HAProxy. No request
+ * may fail. Each test leaves the cluster as it was.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RoutineWorkIT {
   /**
-   * With the documented timeout of one minute, a busy machine would stop a server that is still in rotation.
+   * With the documented timeout of one minute, a busy machine would stop a server that is still in
+   * rotation.
    */
   private static final String PATIENT = "--timeout=5m";
 
@@ -52,7 +54,8 @@ class RoutineWorkIT {
   }
 
   /**
-   * Repeats an action while clients send requests, and checks after each round that changes propagate again.
+   * Repeats an action while clients send requests, and checks after each round that changes
+   * propagate again.
    */
   private static void repeat(Trial trial, int rounds, String what, Runnable action) {
     long requests = 0;
@@ -223,7 +226,8 @@ class RoutineWorkIT {
   }
 
   /**
-   * Deploys a broken version. The deployment stops at the first node, where the old version is then reinstalled.
+   * Deploys a broken version. The deployment stops at the first node, where the old version is then
+   * reinstalled.
    */
   private static void deployBroken(Trial trial, String health, String timeout) {
     repeat(
@@ -428,7 +432,8 @@ class RoutineWorkIT {
   }
 
   /**
-   * {@code -Dfaults.minutes=60} sets the duration of this test. Each kind of operation runs at least once.
+   * {@code -Dfaults.minutes=60} sets the duration of this test. Each kind of operation runs at
+   * least once.
    */
   @Fault("deployments and restarts go on for minutes")
   @Order(19)
@@ -473,9 +478,7 @@ class RoutineWorkIT {
     }
   }
 
-  /**
-   * Returns each kind of operation by name, on randomly chosen machines.
-   */
+  /** Returns each kind of operation by name, on randomly chosen machines. */
   private static Map<String, Runnable> routineWork(Random random) {
     Host host = fleet.hosts().get(random.nextInt(fleet.hosts().size()));
     WebHost web = fleet.webs().get(random.nextInt(fleet.webs().size()));

@@ -66,7 +66,8 @@ class ScriptFaultsIT {
     Waiting.until(
         "the program to receive events",
         () -> {
-          // Checked here rather than right after the previous kill, because Serf takes time to exit.
+          // Checked here rather than right after the previous kill, because Serf takes time to
+          // exit.
           revive();
           assertThat(program.err()).contains("listening to user events and queries");
         });
@@ -94,9 +95,7 @@ class ScriptFaultsIT {
     }
   }
 
-  /**
-   * Sends events whose scripts exit normally.
-   */
+  /** Sends events whose scripts exit normally. */
   private void send(int round, Random random) {
     for (int i = random.nextInt(3); i >= 0; i--) {
       sent.add("go" + round + "-" + i);

@@ -19,7 +19,9 @@ import java.util.function.Consumer;
  */
 final class ShiftedClock {
   /**
-   * The path of libfaketime; the dynamic loader expands {@code $LIB}. The {@code faketime} wrapper is not used because it fails if a killed program with the same process ID has left its semaphore behind.
+   * The path of libfaketime; the dynamic loader expands {@code $LIB}. The {@code faketime} wrapper
+   * is not used because it fails if a killed program with the same process ID has left its
+   * semaphore behind.
    */
   private static final String LIBRARY = "/usr/$LIB/faketime/libfaketimeMT.so.1";
 
@@ -36,9 +38,7 @@ final class ShiftedClock {
     jump("+0");
   }
 
-  /**
-   * Wraps a shell command so that it runs with {@code FAKETIME} set to {@code time}.
-   */
+  /** Wraps a shell command so that it runs with {@code FAKETIME} set to {@code time}. */
   static String at(String time, String command) {
     return "LD_PRELOAD='" + LIBRARY + "' FAKETIME='" + time + "' " + command;
   }
@@ -56,9 +56,7 @@ final class ShiftedClock {
     }
   }
 
-  /**
-   * Returns a modifier that makes a program use this clock as its wall clock.
-   */
+  /** Returns a modifier that makes a program use this clock as its wall clock. */
   Consumer<ProcessBuilder> shown() {
     Map<String, String> variables =
         Map.of(
@@ -72,7 +70,8 @@ final class ShiftedClock {
   }
 
   /**
-   * Returns a modifier that makes a program use this clock for its monotonic clock as well, so that a forward jump acts like elapsed time.
+   * Returns a modifier that makes a program use this clock for its monotonic clock as well, so that
+   * a forward jump acts like elapsed time.
    */
   Consumer<ProcessBuilder> passing() {
     Map<String, String> variables =

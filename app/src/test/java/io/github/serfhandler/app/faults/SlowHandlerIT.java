@@ -24,9 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests handlers that are slow or never return.
- */
+/** Tests handlers that are slow or never return. */
 class SlowHandlerIT {
   private static final int QUEUE = 20;
 
@@ -90,9 +88,7 @@ class SlowHandlerIT {
         text.replace("JAR", jar.toString()).replace("DIR", temp.toString()));
   }
 
-  /**
-   * Returns the entry of a handler in handlers.json.
-   */
+  /** Returns the entry of a handler in handlers.json. */
   private static JsonObject handler(ConfDir conf, String name) {
     JsonObject all =
         JsonValue.parse(conf.text(".serf-handler/handlers.json").getBytes(StandardCharsets.UTF_8))

@@ -13,7 +13,7 @@ import java.util.List;
  * A small file system in memory for programs in separate namespaces. Confined to the test's thread.
  */
 final class SmallDisk implements AutoCloseable {
-  private final Enclosure enclosure;
+  private final Namespaces enclosure;
   private final Path folder;
 
   /** Creates a folder and mounts a file system of this size in KiB on it. */
@@ -22,7 +22,7 @@ final class SmallDisk implements AutoCloseable {
     try {
       Path made = Files.createDirectories(folder);
       this.enclosure =
-          Enclosure.ofMounts()
+          Namespaces.ofMounts()
               .where(
                   "mount -t tmpfs -o \"size=$1k\" none \"$2\"",
                   "may not mount here",
@@ -33,20 +33,16 @@ final class SmallDisk implements AutoCloseable {
     }
   }
 
-  Enclosure enclosure() {
+  Namespaces enclosure() {
     return enclosure;
   }
 
-  /**
-   * Returns a directory on this disk, as seen by the programs.
-   */
+  /** Returns a directory on this disk, as seen by the programs. */
   Path inside(String name) {
     return folder.resolve(name);
   }
 
-  /**
-   * Returns a configuration directory on this disk, as seen by the test.
-   */
+  /** Returns a configuration directory on this disk, as seen by the test. */
   ConfDir conf(String name) {
     return new ConfDir(enclosure.seen(folder.resolve(name)));
   }

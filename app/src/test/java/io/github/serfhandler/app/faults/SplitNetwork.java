@@ -22,7 +22,7 @@ final class SplitNetwork implements AutoCloseable {
   private final Path temp;
   private final Programs programs;
   private final HostNetwork network = new HostNetwork("left", "right");
-  private final Map<String, Enclosure> enclosures = new LinkedHashMap<>();
+  private final Map<String, Namespaces> enclosures = new LinkedHashMap<>();
   private final List<Node> nodes = new ArrayList<>();
 
   SplitNetwork(Path temp, Programs programs) {
@@ -32,31 +32,31 @@ final class SplitNetwork implements AutoCloseable {
   }
 
   /** A node with a Serf agent and serf-handler. */
-  record Node(String name, String side, Enclosure enclosure, ConfDir conf, PackagedProgram agent) {
-    /**
-     * Runs {@code serf ARGS} on this node.
-     */
+  record Node(String name, String side, Namespaces enclosure, ConfDir conf, PackagedProgram agent) {
+    /** Runs {@code serf ARGS} on this node. */
     String serf(String... args) {
       return enclosure.run("exec serf \"$@\"", args);
     }
   }
 
   /**
-   * Starts {@code each} Serf agents on each side, and only then serf-handler on all of them with these options. A node that joined later could be taken for the replacement of a failed one.
+   * Starts {@code each} Serf agents on each side, and only then serf-handler on all of them with
+   * these options. A node that joined later could be taken for the replacement of a failed one.
    */
   void start(int each, String... options) {
     start(each, child -> {}, options);
   }
 
   /**
-   * Starts {@code each} Serf agents on each side, and then serf-handler on all of them with these options and these changes to its environment.
+   * Starts {@code each} Serf agents on each side, and then serf-handler on all of them with these
+   * options and these changes to its environment.
    */
   void start(int each, Consumer<ProcessBuilder> changes, String... options) {
     for (int i = 1; i <= each; i++) {
       startSerf("left" + i, "left");
       startSerf("right" + i, "right");
     }
-    for (Enclosure enclosure : enclosures.values()) {
+    for (Namespaces enclosure : enclosures.values()) {
       enclosure.runUntilDone(
           "[ \"$(serf members -status=alive | wc -l)\" = \"$1\" ]", String.valueOf(2 * each));
     }
@@ -74,7 +74,7 @@ final class SplitNetwork implements AutoCloseable {
 
   private void startSerf(String name, String side) {
     int number = enclosures.size() + 1;
-    Enclosure made = network.add(side);
+    Namespaces made = network.add(side);
     enclosures.put(name, made);
     try {
       Path folder = Files.createDirectory(temp.resolve(name));

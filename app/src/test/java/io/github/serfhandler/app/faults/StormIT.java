@@ -51,7 +51,8 @@ class StormIT {
         publishUntilOneHolds(fleet, nodes, random);
         storm.get();
         join(nodes);
-        // A change made after the restarts shows that each daemon has reconnected to its Serf agent.
+        // A change made after the restarts shows that each daemon has reconnected to its Serf
+        // agent.
         nodes.forEach(fleet::movePort);
         // Twice, so that all agents also learn what the first one received last. A few gossip
         // messages can miss a node, which then waits for the next full exchange.
@@ -86,7 +87,8 @@ class StormIT {
             fleet.kill(node);
           } else {
             PackagedProgram program = fleet.program(node);
-            // A process that is still starting is killed by the signal itself, or the JVM fails to initialize.
+            // A process that is still starting is killed by the signal itself, or the JVM fails to
+            // initialize.
             if (program.terminate() != 1 || !program.out().contains("initialization of VM")) {
               assertThat(program.status()).isIn(0, 143);
             }
@@ -121,7 +123,8 @@ class StormIT {
   }
 
   /**
-   * Republishes an update until one node has applied it. An event that no node receives is lost, but an update that one node has applied must reach all of them.
+   * Republishes an update until one node has applied it. An event that no node receives is lost,
+   * but an update that one node has applied must reach all of them.
    */
   private static void publishUntilOneHolds(FaultFleet fleet, List<SerfNode> nodes, Random random) {
     Update update = fleet.next(random);

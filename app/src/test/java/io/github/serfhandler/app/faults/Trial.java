@@ -28,7 +28,8 @@ final class Trial {
   }
 
   /**
-   * Returns the number of repetitions: {@code inShort} in a short run, {@code inFull} in a full run.
+   * Returns the number of repetitions: {@code inShort} in a short run, {@code inFull} in a full
+   * run.
    */
   int rounds(int inShort, int inFull) {
     return full ? inFull : inShort;
@@ -49,7 +50,8 @@ final class Trial {
   }
 
   /**
-   * Records the result in one line with figures: {@code "30 kills, 412 updates, none lost, no file incomplete"}. Each call replaces the previous result.
+   * Records the result in one line with figures: {@code "30 kills, 412 updates, none lost, no file
+   * incomplete"}. Each call replaces the previous result.
    */
   void report(String format, Object... values) {
     result = String.format(Locale.ROOT, format, values);

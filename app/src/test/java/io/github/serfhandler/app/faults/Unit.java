@@ -18,7 +18,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates a systemd service: {@link #stop} sends the unit's stop signal and waits for the program to exit, and with {@code Restart=always} a program that exits by itself is restarted. Thread-safe.
+ * Simulates a systemd service: {@link #stop} sends the unit's stop signal and waits for the program
+ * to exit, and with {@code Restart=always} a program that exits by itself is restarted.
+ * Thread-safe.
  */
 final class Unit implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(90);
@@ -119,9 +121,7 @@ final class Unit implements AutoCloseable {
     return process.pid();
   }
 
-  /**
-   * Returns whether the service has been started and not stopped since.
-   */
+  /** Returns whether the service has been started and not stopped since. */
   synchronized boolean isStarted() {
     return process != null;
   }
@@ -130,9 +130,7 @@ final class Unit implements AutoCloseable {
     return process != null && process.isRunning();
   }
 
-  /**
-   * Returns how many times the program exited by itself and was restarted.
-   */
+  /** Returns how many times the program exited by itself and was restarted. */
   synchronized int crashes() {
     return crashes;
   }

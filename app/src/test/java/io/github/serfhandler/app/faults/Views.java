@@ -14,7 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the problems on a machine as an operator sees them: from the command line, the dashboard and the metrics. Stateless.
+ * Reads the problems on a machine as an operator sees them: from the command line, the dashboard
+ * and the metrics. Stateless.
  */
 final class Views {
   private static final Pattern METRIC =
@@ -24,7 +25,8 @@ final class Views {
   private Views() {}
 
   /**
-   * Returns the parts of a problem that appear in the metrics, for example {@code warning web1, web2: node failed}.
+   * Returns the parts of a problem that appear in the metrics, for example {@code warning web1,
+   * web2: node failed}.
    */
   static String head(Problem problem) {
     return problem.severity().word()
@@ -41,16 +43,12 @@ final class Views {
     return parse(out);
   }
 
-  /**
-   * Parses the output of {@code status --format=json}.
-   */
+  /** Parses the output of {@code status --format=json}. */
   static List<Problem> parse(String json) {
     return JsonValue.parse(json).asArray().elements().stream().map(Problem::parse).toList();
   }
 
-  /**
-   * Returns the problems on the dashboard, or empty if serf-handler does not respond.
-   */
+  /** Returns the problems on the dashboard, or empty if serf-handler does not respond. */
   static Optional<List<Problem>> page(Host host) {
     return get(host, "/ui/data/state")
         .map(JsonValue::parse)
@@ -59,7 +57,8 @@ final class Views {
   }
 
   /**
-   * Returns the {@link #head heads} of the problems in the metrics, or empty if serf-handler does not respond.
+   * Returns the {@link #head heads} of the problems in the metrics, or empty if serf-handler does
+   * not respond.
    */
   static Optional<List<String>> metrics(Host host) {
     return get(host, "/metrics")
@@ -98,9 +97,7 @@ final class Views {
     return JsonValue.parse(value.group(1)).asText(); // Prometheus escapes as JSON does.
   }
 
-  /**
-   * Sends a GET request to the API, with or without TLS. Accepts any certificate.
-   */
+  /** Sends a GET request to the API, with or without TLS. Accepts any certificate. */
   private static Optional<String> get(Host host, String path) {
     String body =
         host.run(

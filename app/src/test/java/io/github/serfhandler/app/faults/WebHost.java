@@ -19,9 +19,7 @@ import java.util.Optional;
 final class WebHost {
   static final int PORT = 8080;
 
-  /**
-   * A second port on which the web server listens.
-   */
+  /** A second port on which the web server listens. */
   static final int OTHER_PORT = 8081;
 
   private static final String PAGE = page();
@@ -113,17 +111,13 @@ final class WebHost {
     return server;
   }
 
-  /**
-   * Installs the next version, which responds to its health check with this status.
-   */
+  /** Installs the next version, which responds to its health check with this status. */
   void installNext(String health) {
     version++;
     write(health);
   }
 
-  /**
-   * Installs the previous version.
-   */
+  /** Installs the previous version. */
   void installPrevious() {
     version--;
     write("200");
@@ -138,15 +132,14 @@ final class WebHost {
             .replace("HEALTH", health));
   }
 
-  /**
-   * Returns the response body of the web server: its machine and its version.
-   */
+  /** Returns the response body of the web server: its machine and its version. */
   String answer() {
     return host.name() + " " + version;
   }
 
   /**
    * The result of {@code systemctl restart web}.
+   *
    * @param hasFailed whether a command of the unit has failed, or the web server has exited
    */
   record Restart(boolean hasFailed) {
@@ -186,7 +179,8 @@ final class WebHost {
   }
 
   /**
-   * Runs the commands of a unit directive such as {@code ExecStop}, and returns the first one that failed.
+   * Runs the commands of a unit directive such as {@code ExecStop}, and returns the first one that
+   * failed.
    */
   private Optional<PackagedProgram> run(String line, String... options) {
     List<String> lines = PAGE.lines().filter(each -> each.startsWith(line + "=")).toList();

@@ -97,9 +97,7 @@ class HandlersTest {
     return proxy.handlers().stream().map(Handler::name).toList();
   }
 
-  /**
-   * The jar is overwritten in place, as {@code scp} does. A build may also reorder the classes.
-   */
+  /** The jar is overwritten in place, as {@code scp} does. A build may also reorder the classes. */
   @Test
   void goesOnWithTheClassesOfAJarThatIsOverwritten() {
     Handler old = load(changing("old", "")).handlers().get(0);
@@ -169,9 +167,7 @@ class HandlersTest {
         .containsExactly(own.name(), "b", "a", "ConsumerHandler", "ConfigHandler");
   }
 
-  /**
-   * A provider that is on the program's own class path.
-   */
+  /** A provider that is on the program's own class path. */
   public static final class BuiltIn implements HandlerProvider {
     @Override
     public void register(SerfHandlerProxy proxy) {

@@ -26,15 +26,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the table in {@code security.md} lists every command, and that no command works without the rights listed for it.
+ * Checks that the table in {@code security.md} lists every command, and that no command works
+ * without the rights listed for it.
  */
 class CommandRightsTest {
   private static final String HEAD = "| command | needs |";
   private static final Pattern NAME = Pattern.compile("`([^`]+)`");
 
-  /**
-   * Arguments for each command that changes what other nodes see and exits by itself.
-   */
+  /** Arguments for each command that changes what other nodes see and exits by itself. */
   private static final Map<String, String> ARGUMENTS =
       Map.of(
           "tags add",
@@ -59,16 +58,15 @@ class CommandRightsTest {
           "shop/job -- true");
 
   /**
-   * Commands that are not run because they need an editor or a configuration source. They publish in the same way as the others.
+   * Commands that are not run because they need an editor or a configuration source. They publish
+   * in the same way as the others.
    */
   private static final List<String> NOT_RUN =
       List.of("config edit", "etcd", "watch etcd", "watch dir", "watch store");
 
   @TempDir private Path folder;
 
-  /**
-   * Returns the commands whose table rows require this right.
-   */
+  /** Returns the commands whose table rows require this right. */
   private static List<String> needing(String text) throws IOException {
     return Files.readAllLines(Path.of("../docs/reference/security.md")).stream()
         .dropWhile(line -> !line.equals(HEAD))

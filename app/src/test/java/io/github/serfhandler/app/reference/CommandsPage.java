@@ -56,9 +56,7 @@ final class CommandsPage {
     return out.toString();
   }
 
-  /**
-   * Returns the help lines of the options, grouped by the list of commands that accept them.
-   */
+  /** Returns the help lines of the options, grouped by the list of commands that accept them. */
   private static Map<List<String>, List<String>> optionsByCommands(CommandTable table) {
     Map<String, List<String>> commands = new LinkedHashMap<>();
     for (String name : table.names()) {

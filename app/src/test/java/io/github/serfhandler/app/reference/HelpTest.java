@@ -13,7 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the {@code --help} texts are complete. {@code -Dregenerate} updates them, as in {@link ReferenceTest}.
+ * Checks that the {@code --help} texts are complete. {@code -Dregenerate} updates them, as in
+ * {@link ReferenceTest}.
  */
 class HelpTest {
   static List<String> commands() {

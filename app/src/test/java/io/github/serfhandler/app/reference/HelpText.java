@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Generates the files that {@code --help} prints. The description and examples of a command are maintained by hand in its file, and the rest is generated. Stateless.
+ * Generates the files that {@code --help} prints. The description and examples of a command are
+ * maintained by hand in its file, and the rest is generated. Stateless.
  */
 final class HelpText {
   private static final Path FOLDER = Path.of("src/main/resources/io/github/serfhandler/app/help");
@@ -25,9 +26,7 @@ final class HelpText {
     return FOLDER.resolve(name.replace(' ', '-') + ".txt");
   }
 
-  /**
-   * Returns the expected content of the help file for a command, a group or the program.
-   */
+  /** Returns the expected content of the help file for a command, a group or the program. */
   static String of(CommandTable table, String name) {
     if (name.equals("serf-handler")) {
       return ofProgram(table);
@@ -37,9 +36,7 @@ final class HelpText {
         : of(table.find(name).orElseThrow());
   }
 
-  /**
-   * Returns the text of a command's help file that precedes the usage section.
-   */
+  /** Returns the text of a command's help file that precedes the usage section. */
   private static String description(Command command) {
     return part(command, "", "\n\nUsage:\n");
   }

@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the manual's index lists every page, and that the architecture page names only existing classes.
+ * Checks that the manual's index lists every page, and that the architecture page names only
+ * existing classes.
  */
 class ManualTest {
   private static final Path DOCS = Path.of("..", "docs");

@@ -32,9 +32,7 @@ final class SettingsPage {
 
   private SettingsPage() {}
 
-  /**
-   * Generates the page, keeping the hand-written explanations of the committed version.
-   */
+  /** Generates the page, keeping the hand-written explanations of the committed version. */
   static String text() {
     String page;
     try {
@@ -134,9 +132,7 @@ final class SettingsPage {
     return sentences.length == 1 ? "" : " " + sentences[1];
   }
 
-  /**
-   * Returns the start of a setting's table row, including its link anchor.
-   */
+  /** Returns the start of a setting's table row, including its link anchor. */
   private static String anchor(Setting<?> setting) {
     return "| <a id=\"" + setting.key().replace(".", "") + "\"></a>";
   }

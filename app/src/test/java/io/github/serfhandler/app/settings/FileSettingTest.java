@@ -45,7 +45,8 @@ class FileSettingTest {
   }
 
   /**
-   * In a reload command, {@code {}} is replaced with the file, as in a check command. The exceptions are find and xargs, for which it has its own meaning.
+   * In a reload command, {@code {}} is replaced with the file, as in a check command. The
+   * exceptions are find and xargs, for which it has its own meaning.
    */
   @Test
   void tellsTheReloadTheFile() throws IOException {
@@ -62,7 +63,8 @@ class FileSettingTest {
   }
 
   /**
-   * A process that has named its block because another block was in the file finds it again after a restart.
+   * A process that has named its block because another block was in the file finds it again after a
+   * restart.
    */
   @Test
   void findsTheBlockOfItsDirectory() throws IOException {

@@ -127,9 +127,7 @@ class SettingsAsSavedTest {
         .hasMessageContaining("conf.yml:1: is not UTF-8; save the file as UTF-8");
   }
 
-  /**
-   * Docker passes the variables of an environment file verbatim.
-   */
+  /** Docker passes the variables of an environment file verbatim. */
   @ParameterizedTest
   @ValueSource(strings = {"/srv/conf\r", "\"/srv/conf\"", "/srv/conf "})
   void readsVariablesAsSavedOnWindowsAndRejectsQuotes(String text) {

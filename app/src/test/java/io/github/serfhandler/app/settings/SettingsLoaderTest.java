@@ -67,9 +67,7 @@ class SettingsLoaderTest {
     assertThat(settings.origin(SettingsTable.GUARD)).isEqualTo(Origin.DEFAULT);
   }
 
-  /**
-   * Read-only commands use the valid settings of a file that contains a mistake.
-   */
+  /** Read-only commands use the valid settings of a file that contains a mistake. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -116,9 +114,7 @@ class SettingsLoaderTest {
             Map.entry("SERF_HANDLER_CONFIG", file.toAbsolutePath().toString()));
   }
 
-  /**
-   * Loads the file both unchanged and with all commented-out settings enabled.
-   */
+  /** Loads the file both unchanged and with all commented-out settings enabled. */
   @Test
   void readsTheFileOfThePackage() throws IOException {
     Path packaged = Path.of("../packaging/serf-handler.yml");

@@ -36,7 +36,8 @@ class SettingsTableTest {
   @Test
   void usesNoKeyBothAsAValueAndAsAGroup() {
     for (Setting<?> setting : SettingsTable.ALL) {
-      // The setting that names the settings file cannot appear in that file, where config is a group.
+      // The setting that names the settings file cannot appear in that file, where config is a
+      // group.
       assertThat(SettingsTable.ALL)
           .noneMatch(other -> setting.inFile() && other.key().startsWith(setting.key() + "."));
     }
@@ -73,7 +74,8 @@ class SettingsTableTest {
   }
 
   /**
-   * For every setting and any combination of origins, the value with the highest precedence applies.
+   * For every setting and any combination of origins, the value with the highest precedence
+   * applies.
    */
   @Property
   void usesTheSourceWithTheHighestPrecedence(

@@ -31,9 +31,7 @@ final class BackupNode {
   private final SerfNode node;
   private final Path settings;
 
-  /**
-   * Starts the node with {@code more} appended to its settings.
-   */
+  /** Starts the node with {@code more} appended to its settings. */
   BackupNode(SerfCluster serf, Programs programs, Path temp, String name, String more)
       throws IOException {
     settings =
@@ -66,9 +64,7 @@ final class BackupNode {
         Stream.concat(Stream.of(more), Stream.of("--config=" + settings)).toArray(String[]::new));
   }
 
-  /**
-   * Points the commands of a child process at this node.
-   */
+  /** Points the commands of a child process at this node. */
   void select(ProcessBuilder child) {
     try {
       Path file =

@@ -24,6 +24,7 @@ import java.util.List;
 
 /**
  * A headless Chromium, controlled through the WebDriver protocol. Confined to the test's thread.
+ *
  * <p>Close it before the {@link Programs} that it was started with.
  */
 final class Browser implements AutoCloseable {
@@ -169,16 +170,12 @@ final class Browser implements AutoCloseable {
     return lines;
   }
 
-  /**
-   * Returns a screenshot of the page as PNG.
-   */
+  /** Returns a screenshot of the page as PNG. */
   byte[] screenshot() {
     return Base64.getDecoder().decode(send("GET", session + "/screenshot", null).asText());
   }
 
-  /**
-   * Quits the browser, which removes its files.
-   */
+  /** Quits the browser, which removes its files. */
   @Override
   public void close() {
     JsonValue unused = send("DELETE", session, null);

@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Serves the dashboard's files with data supplied by a test, so that a state that a real cluster needs minutes to reach is available immediately. Thread-safe.
+ * Serves the dashboard's files with data supplied by a test, so that a state that a real cluster
+ * needs minutes to reach is available immediately. Thread-safe.
  */
 final class CannedDashboard implements AutoCloseable {
   private static final Map<String, String> TYPES =
@@ -30,9 +31,7 @@ final class CannedDashboard implements AutoCloseable {
     server.start();
   }
 
-  /**
-   * Sets the JSON response to requests for {@code data/NAME}.
-   */
+  /** Sets the JSON response to requests for {@code data/NAME}. */
   void answer(String name, String json) {
     data.put(name, json);
   }

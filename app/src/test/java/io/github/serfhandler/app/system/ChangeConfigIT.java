@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Changes a published value as users do, with {@code config set} and {@code config edit}.
- */
+/** Changes a published value as users do, with {@code config set} and {@code config edit}. */
 @Timeout(600)
 @Tag("smoke")
 class ChangeConfigIT {

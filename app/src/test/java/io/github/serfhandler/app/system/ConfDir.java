@@ -16,15 +16,14 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
  * Reads a configuration directory as applications do, with an independent JSON parser. Immutable.
+ *
  * @param folder the directory; it may not exist yet
  */
 public record ConfDir(Path folder) {
   private static final List<String> FILES =
       List.of("services.json", "services.yml", "fakedhosts.txt");
 
-  /**
-   * Returns the {@code --conf-dir} option for this directory.
-   */
+  /** Returns the {@code --conf-dir} option for this directory. */
   public String option() {
     return "--conf-dir=" + folder;
   }
@@ -42,9 +41,7 @@ public record ConfDir(Path folder) {
     }
   }
 
-  /**
-   * Returns the contents of the three default files, by name.
-   */
+  /** Returns the contents of the three default files, by name. */
   public Map<String, String> texts() {
     Map<String, String> texts = new TreeMap<>();
     for (String name : FILES) {
@@ -72,24 +69,18 @@ public record ConfDir(Path folder) {
         () -> assertThat(nodes(product, service)).containsExactly(nodes));
   }
 
-  /**
-   * Waits until all three default files contain a text.
-   */
+  /** Waits until all three default files contain a text. */
   public void awaitText(String text) {
     Waiting.until(
         text + " in all files", () -> assertThat(texts().values()).allMatch(t -> t.contains(text)));
   }
 
-  /**
-   * Returns the parsed status file of the daemon.
-   */
+  /** Returns the parsed status file of the daemon. */
   public Map<?, ?> status() {
     return parsed(".serf-handler/status.json");
   }
 
-  /**
-   * Waits until a field of the status file has this value.
-   */
+  /** Waits until a field of the status file has this value. */
   public void awaitStatus(String key, Object value) {
     Waiting.until(
         "the status " + key, () -> assertThat(status().get(key)).as(key).isEqualTo(value));

@@ -27,7 +27,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A test cluster of real Serf agents with the same product, each with {@code serf-handler agent}. Confined to the test's thread.
+ * A test cluster of real Serf agents with the same product, each with {@code serf-handler agent}.
+ * Confined to the test's thread.
  */
 public final class ConfigFleet {
   private final SerfCluster serf;
@@ -37,7 +38,8 @@ public final class ConfigFleet {
   private final Map<String, PackagedProgram> running = new TreeMap<>();
 
   /**
-   * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by the node's address.
+   * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by
+   * the node's address.
    */
   public ConfigFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
     this.serf = serf;
@@ -46,9 +48,7 @@ public final class ConfigFleet {
     this.options = List.of(options);
   }
 
-  /**
-   * Starts and joins the Serf agents, and starts their daemons.
-   */
+  /** Starts and joins the Serf agents, and starts their daemons. */
   public List<SerfNode> start(String... names) {
     List<SerfNode> nodes =
         serf.startJoined(
@@ -147,9 +147,7 @@ public final class ConfigFleet {
     return files;
   }
 
-  /**
-   * Returns the content of the file that a node writes for an update.
-   */
+  /** Returns the content of the file that a node writes for an update. */
   public static String file(Update update) {
     return new String(update.fileBytes(), java.nio.charset.StandardCharsets.UTF_8);
   }

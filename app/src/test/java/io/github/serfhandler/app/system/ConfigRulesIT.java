@@ -94,9 +94,7 @@ class ConfigRulesIT {
     assertThat(fleet.program(node).err()).contains("version 1 applied at once, not in turns");
   }
 
-  /**
-   * Other nodes resend a rejected version at increasing intervals.
-   */
+  /** Other nodes resend a rejected version at increasing intervals. */
   @Test
   void getsARejectedValueAfterTheReloadThatAllowsIt() throws IOException {
     Path settings = Files.writeString(temp.resolve("conf.yml"), "products: p\n");

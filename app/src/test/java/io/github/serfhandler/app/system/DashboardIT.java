@@ -38,9 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests the dashboard in a real browser.
- */
+/** Tests the dashboard in a real browser. */
 @Timeout(600)
 class DashboardIT {
   @TempDir static Path temp;
@@ -240,7 +238,8 @@ class DashboardIT {
     browser.awaitText("limits version 0");
     browser.eval("document.querySelector('.config a').click()");
     browser.awaitText("Compare all nodes");
-    // Simulate that 16 s have passed, which a query can take if one node does not respond. The page's own long poll has a timeout of 10 s.
+    // Simulate that 16 s have passed, which a query can take if one node does not respond. The
+    // page's own long poll has a timeout of 10 s.
     browser.eval(
         "AbortSignal.timeout = millis =>"
             + " millis > 16000 || millis === 10000"
@@ -266,7 +265,8 @@ class DashboardIT {
   }
 
   /**
-   * Changes the configuration, and waits until both nodes that run serf-handler have applied the change.
+   * Changes the configuration, and waits until both nodes that run serf-handler have applied the
+   * change.
    */
   private void config(String... arguments) {
     Stream<String> all =
@@ -280,6 +280,7 @@ class DashboardIT {
 
   /**
    * Returns the state of a healthy cluster with a load balancer and three web servers.
+   *
    * @param sections JSON fields that replace those of the healthy state
    */
   private static String state(String... sections) {
@@ -319,9 +320,7 @@ class DashboardIT {
         .formatted(severity, kind, text, about, node);
   }
 
-  /**
-   * Returns a consumer's reachability report for the three instances of shop/web.
-   */
+  /** Returns a consumer's reachability report for the three instances of shop/web. */
   private static String use(String node, String program, String reason, String... unreached) {
     return """
         {"node": "%s", "program": "%s", "service": "shop/web", "instances": 3, "reached": %d, "unreached": [%s]}
@@ -339,9 +338,7 @@ class DashboardIT {
     return "\"%s\": [%s]".formatted(name, String.join(",", items));
   }
 
-  /**
-   * Opens the dashboard with a canned {@link #state}, without running serf-handler.
-   */
+  /** Opens the dashboard with a canned {@link #state}, without running serf-handler. */
   private CannedDashboard show(String... sections) throws IOException {
     CannedDashboard page = new CannedDashboard(state(sections));
     canned.add(page);
@@ -438,7 +435,8 @@ class DashboardIT {
         "[[\"lb1\", 0, \"1\"], [\"web1\", 0, \"0c\"], [\"web2\", 1, \"0a\"], [\"web3\", 0, \"0b\"]]");
     browser.open(page.url());
     browser.awaitText("shop/db version 13 is on its way", "Being tried 1 web2");
-    // The responses showed less progress than the publisher reports, so the page queries again. Most responses are lost.
+    // The responses showed less progress than the publisher reports, so the page queries again.
+    // Most responses are lost.
     page.answer("turns", "[[\"web3\", 2, \"0b\"]]");
     browser.awaitText(
         "2 of 4 nodes, from lb1 Have it 1 web2 Being tried 1 web3 Next, in this order 2 web1 lb1");
@@ -452,9 +450,7 @@ class DashboardIT {
         "is being taken back", "Still have it 1 web2 Gave it back 1 web3 Never had it 2");
   }
 
-  /**
-   * Serf ignores coordinate adjustments that would make the round-trip time negative.
-   */
+  /** Serf ignores coordinate adjustments that would make the round-trip time negative. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -636,7 +632,8 @@ class DashboardIT {
       browser.type("#token", "open sesame\n");
       browser.awaitText("All is well", "fake");
       assertThat(browser.log()).allMatch(line -> line.contains("403"));
-      // Another program that takes the port while serf-handler restarts could read the browser's storage.
+      // Another program that takes the port while serf-handler restarts could read the browser's
+      // storage.
       assertThat(browser.eval("JSON.stringify({...sessionStorage, ...localStorage})"))
           .doesNotContain("sesame");
 
@@ -653,7 +650,8 @@ class DashboardIT {
   }
 
   /**
-   * A script that returns the lowest contrast between any text and its background, as defined by WCAG 2.
+   * A script that returns the lowest contrast between any text and its background, as defined by
+   * WCAG 2.
    */
   private static final String LOWEST_CONTRAST =
       """

@@ -17,7 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Runs nginx and HAProxy as reverse proxies for the dashboard, configured as in the manual, each with a password.
+ * Runs nginx and HAProxy as reverse proxies for the dashboard, configured as in the manual, each
+ * with a password.
  */
 final class DashboardProxies {
   private static final Path PAGE = Path.of("../docs/how-to/dashboard.md");
@@ -63,9 +64,7 @@ final class DashboardProxies {
 
   private DashboardProxies() {}
 
-  /**
-   * Starts both proxies and returns their dashboard URLs, without the trailing slash.
-   */
+  /** Starts both proxies and returns their dashboard URLs, without the trailing slash. */
   static List<String> start(Programs programs, Path folder, int apiPort) throws IOException {
     int nginx = FreePort.find();
     int haproxy = FreePort.find();

@@ -66,7 +66,8 @@ class DevIT {
   }
 
   /**
-   * In both terminals, the environment points to the Serf agent and the files of the installed service.
+   * In both terminals, the environment points to the Serf agent and the files of the installed
+   * service.
    */
   @Test
   void doesNotUseTheAgentAndTheFilesOfTheService() throws IOException {
@@ -121,9 +122,7 @@ class DevIT {
     }
   }
 
-  /**
-   * Otherwise the daemon could connect to another program that opens the port next.
-   */
+  /** Otherwise the daemon could connect to another program that opens the port next. */
   @Test
   void stopsWhenItsFirstAgentEnds() {
     try (FakeAgent address = FakeAgent.start()) {

@@ -33,7 +33,8 @@ class DevLeftoversIT {
 
   @Test
   void removesFilesOfAKilledRun() throws IOException, InterruptedException {
-    // The fake agent reserves an address that is free while it is stopped and that no other program uses.
+    // The fake agent reserves an address that is free while it is stopped and that no other program
+    // uses.
     try (FakeAgent address = FakeAgent.start()) {
       address.stop();
       ConfDir conf = new ConfDir(temp.resolve("conf"));

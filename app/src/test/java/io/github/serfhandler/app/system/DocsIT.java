@@ -120,9 +120,7 @@ class DocsIT {
         && !command.contains("--help");
   }
 
-  /**
-   * Sets up a further terminal of a reader who has typed the documented {@code export} line.
-   */
+  /** Sets up a further terminal of a reader who has typed the documented {@code export} line. */
   private void terminal(ProcessBuilder child) {
     child.directory(temp.toFile());
     if (!addresses.isEmpty()) {
@@ -131,7 +129,8 @@ class DocsIT {
   }
 
   /**
-   * Adapts a documented command to use the addresses that --dev printed, and to give slow machines more time.
+   * Adapts a documented command to use the addresses that --dev printed, and to give slow machines
+   * more time.
    */
   private String asPrinted(String command) {
     String printed =

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs {@code drain} and {@code undrain} on two nodes that provide a service, with a third node as its consumer.
+ * Runs {@code drain} and {@code undrain} on two nodes that provide a service, with a third node as
+ * its consumer.
  */
 @Timeout(600)
 class DrainIT {
@@ -53,7 +54,8 @@ class DrainIT {
               - {format: env, path: FOLDER/env, wait: 0s, reload: [test, "!", -e, FOLDER/broken]}
             """
                 .replace("FOLDER", folder.toString()));
-    // Block the status file, as a full disk would, so that the why command can learn about the files only from the daemon itself.
+    // Block the status file, as a full disk would, so that the why command can learn about the
+    // files only from the daemon itself.
     Files.createDirectories(folder.resolve("user/.serf-handler/files.json/blocked"));
     PackagedProgram unused =
         PROGRAMS.start(
@@ -93,7 +95,8 @@ class DrainIT {
   }
 
   /**
-   * Repeats {@code drain} on the second node until it reports this reason for still being in rotation. A slow node may respond too late for one attempt.
+   * Repeats {@code drain} on the second node until it reports this reason for still being in
+   * rotation. A slow node may respond too late for one attempt.
    */
   private static void awaitUse(String reason, String... drain) {
     List<String> command = new ArrayList<>(List.of(drain));

@@ -38,9 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(600)
 class EscapingIT {
-  /**
-   * Syntax characters. They are all printable, so names and IDs accept them.
-   */
+  /** Syntax characters. They are all printable, so names and IDs accept them. */
   private static final String SYNTAX = "EVIL\"'} $(id) `id`; <b>#\\";
 
   private static final String CONTROLS = "EVIL\nFORGED\r\u001b[2J\u009b\u202e\u2028" + SYNTAX;

@@ -176,7 +176,8 @@ class EtcdKeptAliveIT {
   }
 
   /**
-   * Returns a direct child of supervisord. Other descendants are ignored because, just before the child starts etcdctl, its forked copy has the same name.
+   * Returns a direct child of supervisord. Other descendants are ignored because, just before the
+   * child starts etcdctl, its forked copy has the same name.
    */
   private static ProcessHandle child(PackagedProgram supervisord, String command) {
     List<ProcessHandle> found =

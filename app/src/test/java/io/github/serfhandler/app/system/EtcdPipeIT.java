@@ -65,16 +65,12 @@ class EtcdPipeIT {
     etcd.close();
   }
 
-  /**
-   * Returns the leading arguments of an {@code etcdctl watch} command (API v3).
-   */
+  /** Returns the leading arguments of an {@code etcdctl watch} command (API v3). */
   private List<String> v3() {
     return List.of("etcdctl", "--endpoints=" + etcd.endpoint(), "watch", "--prefix", "/", "--");
   }
 
-  /**
-   * Returns the leading arguments of an {@code etcdctl exec-watch} command (API v2).
-   */
+  /** Returns the leading arguments of an {@code etcdctl exec-watch} command (API v2). */
   private List<String> v2() {
     return List.of(
         "etcdctl", "--endpoints=" + etcd.endpoint(), "exec-watch", "--recursive", "/", "--");
@@ -95,9 +91,7 @@ class EtcdPipeIT {
         all.toArray(new String[0]));
   }
 
-  /**
-   * Starts a pipe with API v3 and waits until it is watching.
-   */
+  /** Starts a pipe with API v3 and waits until it is watching. */
   private PackagedProgram watch(String... args) {
     PackagedProgram pipe = pipe(v3(), "3", args);
     awaitWatchers(WATCHERS, 1);
@@ -106,9 +100,7 @@ class EtcdPipeIT {
     return pipe;
   }
 
-  /**
-   * Starts a pipe with API v2 and waits until it is watching.
-   */
+  /** Starts a pipe with API v2 and waits until it is watching. */
   private PackagedProgram execWatch(String... args) {
     PackagedProgram pipe = pipe(v2(), "2", args);
     awaitWatchers(WATCHERS_OF_V2, 1);

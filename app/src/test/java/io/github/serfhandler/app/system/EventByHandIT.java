@@ -219,9 +219,7 @@ class EventByHandIT {
         .contains("DEBUG event: the provider Sample of ");
   }
 
-  /**
-   * Any member can send such a query, so it must not fill the log.
-   */
+  /** Any member can send such a query, so it must not fill the log. */
   @Test
   void ignoresAnInvalidQueryAboutServices() {
     PackagedProgram program = run(query("service_use"));

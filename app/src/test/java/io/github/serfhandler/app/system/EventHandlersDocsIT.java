@@ -21,16 +21,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every documented line for Serf's {@code event_handlers} in a real Serf agent, with a stand-in for the program. Includes the texts of {@code --help}.
+ * Runs every documented line for Serf's {@code event_handlers} in a real Serf agent, with a
+ * stand-in for the program. Includes the texts of {@code --help}.
  */
 class EventHandlersDocsIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern LIST = Pattern.compile("\"event_handlers\":\\s*\\[([^\\]]*)]");
   private static final Pattern TEXT = Pattern.compile("\"([^\"]*)\"");
 
-  /**
-   * Matches an optional event filter, the program and its arguments.
-   */
+  /** Matches an optional event filter, the program and its arguments. */
   private static final Pattern LINE = Pattern.compile("([^= ]*=)?(\\S+)(.*)");
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();

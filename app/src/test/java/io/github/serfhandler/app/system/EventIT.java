@@ -45,7 +45,8 @@ class EventIT {
   @BeforeAll
   static void startAgent() throws IOException {
     jar = SampleHandlers.build(shared);
-    // The handler's command needs the address of the Serf agent, so it is written later and the first events find no script.
+    // The handler's command needs the address of the Serf agent, so it is written later and the
+    // first events find no script.
     Path handler =
         Files.writeString(
             shared.resolve("handler"), "[ ! -f \"$1\" ] || . \"$1\"\n: >\"$1.called\"\n");
@@ -97,9 +98,7 @@ class EventIT {
     Waiting.until(text + " in the event log", () -> assertThat(log()).contains(text));
   }
 
-  /**
-   * Sends a query that stays open until a response arrives or the test ends.
-   */
+  /** Sends a query that stays open until a response arrives or the test ends. */
   private PackagedProgram ask(String query, String payload) {
     return programs.shell(
         shared,
@@ -243,9 +242,7 @@ class EventIT {
                 .contains("Response from 'node1': {\"failed\":[],\"more\":false}\n"));
   }
 
-  /**
-   * Only the daemon knows why services are down, and the query does not concern user handlers.
-   */
+  /** Only the daemon knows why services are down, and the query does not concern user handlers. */
   @Test
   void ignoresTheQueryForReasons() throws IOException {
     PackagedProgram asking = ask("services_down", "");

@@ -30,9 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Tests {@code agent} and {@code members} with a Serf agent that sends invalid responses.
- */
+/** Tests {@code agent} and {@code members} with a Serf agent that sends invalid responses. */
 @Timeout(600)
 class FaultyAgentIT {
   private static final FakeMember SELF =
@@ -49,9 +47,7 @@ class FaultyAgentIT {
   private static ConfDir conf;
   private static PackagedProgram resident;
 
-  /**
-   * Starts one daemon for all faults, because it must recover from each of them.
-   */
+  /** Starts one daemon for all faults, because it must recover from each of them. */
   @BeforeAll
   static void startFollowing() {
     conf = new ConfDir(shared.resolve("conf"));
@@ -70,7 +66,8 @@ class FaultyAgentIT {
   }
 
   /**
-   * Makes the fake agent send valid responses again. New members in its stats trigger an immediate read.
+   * Makes the fake agent send valid responses again. New members in its stats trigger an immediate
+   * read.
    */
   private static void healthy() {
     for (String command : List.of("handshake", "stats", "members")) {
@@ -84,7 +81,8 @@ class FaultyAgentIT {
   }
 
   /**
-   * Returns one fault of each kind, for cases that are handled in the same way as a response to {@code members}.
+   * Returns one fault of each kind, for cases that are handled in the same way as a response to
+   * {@code members}.
    */
   static Stream<Arguments> someFaults() {
     List<String> names = List.of("half a body", "a member without a name", "nothing, for ever");
@@ -95,9 +93,7 @@ class FaultyAgentIT {
     return Arguments.of(name, answer);
   }
 
-  /**
-   * Returns a modified form of the valid response to {@code members}.
-   */
+  /** Returns a modified form of the valid response to {@code members}. */
   private static Answer modified(Function<byte[], byte[]> modify) {
     return x ->
         x.raw(

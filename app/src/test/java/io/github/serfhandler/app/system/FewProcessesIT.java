@@ -18,7 +18,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the daemon survives a period in which it cannot start processes or threads because its user has reached the process limit.
+ * Tests that the daemon survives a period in which it cannot start processes or threads because its
+ * user has reached the process limit.
  */
 class FewProcessesIT {
   private static final int USER = 54_323;

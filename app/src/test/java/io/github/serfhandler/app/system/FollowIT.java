@@ -81,7 +81,8 @@ class FollowIT {
   }
 
   /**
-   * Makes a node leave, and waits until no member lists it as alive. Gossip can miss a member, which then never lists a short-lived node as left.
+   * Makes a node leave, and waits until no member lists it as alive. Gossip can miss a member,
+   * which then never lists a short-lived node as left.
    */
   private static void leave(SerfNode node) {
     node.leave();

@@ -28,7 +28,8 @@ public record HaproxySocket(Path path) {
   private static final int DRAIN = 0x08;
 
   /**
-   * Returns HAProxy's response to a command. Throws an {@link UncheckedIOException} if HAProxy is not running.
+   * Returns HAProxy's response to a command. Throws an {@link UncheckedIOException} if HAProxy is
+   * not running.
    */
   public String ask(String command) {
     try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
@@ -72,9 +73,7 @@ public record HaproxySocket(Path path) {
         () -> assertThat(servers(backend)).containsEntry(app.place(), state));
   }
 
-  /**
-   * Waits until exactly these servers are in rotation.
-   */
+  /** Waits until exactly these servers are in rotation. */
   void awaitInUse(String backend, WebApp... apps) {
     List<String> places = Arrays.stream(apps).map(WebApp::place).toList();
     Waiting.until(

@@ -36,7 +36,9 @@ class HaproxyTrafficIT {
   private static final int SLOTS = 3;
 
   /**
-   * The reload script. It counts the reload and waits for the old worker to exit, so that only the new worker gets requests. It repeats the signal after about 10 s, because HAProxy can miss a signal soon after its start.
+   * The reload script. It counts the reload and waits for the old worker to exit, so that only the
+   * new worker gets requests. It repeats the signal after about 10 s, because HAProxy can miss a
+   * signal soon after its start.
    */
   private static final String RELOAD =
       """
@@ -150,9 +152,7 @@ class HaproxyTrafficIT {
     Path unused = Files.move(next, folder.resolve("pid"), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /**
-   * Waits until the daemon reports that the file is current and nothing is pending.
-   */
+  /** Waits until the daemon reports that the file is current and nothing is pending. */
   private void awaitRest() {
     Waiting.until(
         "nothing left to do",
@@ -163,7 +163,8 @@ class HaproxyTrafficIT {
   }
 
   /**
-   * Waits until the daemon reports no pending change after this number of reloads, and checks that there were no more. The report can be one second old, while the last reload is still running.
+   * Waits until the daemon reports no pending change after this number of reloads, and checks that
+   * there were no more. The report can be one second old, while the last reload is still running.
    */
   private void awaitReloads(long count) throws IOException {
     Waiting.until(
@@ -222,7 +223,8 @@ class HaproxyTrafficIT {
       nodes.get(3).deleteTag("down");
       awaitAsked(third);
 
-      // One node leaves while it is serving a request. With four nodes, gossip reaches all of them at once.
+      // One node leaves while it is serving a request. With four nodes, gossip reaches all of them
+      // at once.
       Runnable held = first.holdOne();
       nodes.get(1).leave();
       socket.await(WEB, first, "drain");
@@ -315,7 +317,8 @@ class HaproxyTrafficIT {
     }
     assertThat(Files.readAllBytes(file)).isEqualTo(newer);
 
-    // HAProxy is then restarted with the current file, which includes the changes made in the meantime.
+    // HAProxy is then restarted with the current file, which includes the changes made in the
+    // meantime.
     nodes.get(1).setTag("shop.web.weight", "11");
     Waiting.until("the new file", () -> assertThat(file).content().contains("weight 11"));
     haproxy.restart();

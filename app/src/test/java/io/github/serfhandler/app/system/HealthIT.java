@@ -35,9 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that the health check results of one node reach the files of another.
- */
+/** Tests that the health check results of one node reach the files of another. */
 @Timeout(600)
 class HealthIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
@@ -120,9 +118,7 @@ class HealthIT {
         .orElse("");
   }
 
-  /**
-   * Returns the number of tag updates that the second Serf agent has seen.
-   */
+  /** Returns the number of tag updates that the second Serf agent has seen. */
   private long changes() {
     return second.log().lines().filter(line -> line.contains("EventMemberUpdate")).count();
   }

@@ -37,9 +37,7 @@ class KeptFilesIT {
   private final SerfNode node = nodes.get(0);
   private RenderFolder folder = new RenderFolder(Path.of(""));
 
-  /**
-   * Starts a Serf agent whose event handler runs a script that individual tests write.
-   */
+  /** Starts a Serf agent whose event handler runs a script that individual tests write. */
   @BeforeAll
   static void startAgent() {
     String handler = "/bin/sh -c '[ ! -f \"$0\" ] || . \"$0\"' " + shared.resolve("run");
@@ -184,7 +182,8 @@ class KeptFilesIT {
   }
 
   /**
-   * The template may belong to a single application, whereas the whole machine depends on service discovery.
+   * The template may belong to a single application, whereas the whole machine depends on service
+   * discovery.
    */
   @Test
   void theAgentGoesOnWithoutABrokenTemplate() {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests what other commands may do with a configuration directory that a daemon has locked. The
  * tests share that daemon, and none of them may disturb it.
  *
- * @see ResidentLockIT
+ * @see DaemonLockIT
  */
 @Timeout(600)
 class LockedConfDirIT {

@@ -32,13 +32,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a cluster that is too large for the heap. */
 @Timeout(600)
 class MemoryIT {
-  /**
-   * The maximum number of keys with the launcher's default heap.
-   */
+  /** The maximum number of keys with the launcher's default heap. */
   private static final int KEYS = 10_000;
 
   /**
-   * The only way to override the heap size on the command line. Java prints a notice when it uses this variable.
+   * The only way to override the heap size on the command line. Java prints a notice when it uses
+   * this variable.
    */
   private static final Map<String, String> SMALL = Map.of("_JAVA_OPTIONS", "-Xmx10m");
 

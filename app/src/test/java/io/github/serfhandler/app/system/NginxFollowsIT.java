@@ -80,9 +80,7 @@ class NginxFollowsIT {
     return made;
   }
 
-  /**
-   * Starts the daemon, and then nginx as soon as the daemon has written its file.
-   */
+  /** Starts the daemon, and then nginx as soon as the daemon has written its file. */
   private PackagedProgram startBoth(RenderFolder made, String file) {
     PackagedProgram agent =
         programs.start(

@@ -26,9 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests how long-running commands handle SIGHUP.
- */
+/** Tests how long-running commands handle SIGHUP. */
 @Timeout(600)
 class ReloadIT {
   private static final String RELOADED = "settings reloaded (SIGHUP); ";
@@ -175,9 +173,7 @@ class ReloadIT {
     assertThat(program.err()).doesNotContain("second");
   }
 
-  /**
-   * Operators do not reload serf-handler after they change Serf's key and restart Serf.
-   */
+  /** Operators do not reload serf-handler after they change Serf's key and restart Serf. */
   @Test
   void takesTheNewKeyOfTheAgentByItself() throws IOException {
     Path key = Files.writeString(temp.resolve("key"), "first");

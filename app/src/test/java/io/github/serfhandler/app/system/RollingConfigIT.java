@@ -39,7 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RollingConfigIT {
   /**
-   * An application that responds with its own address. It exits at startup unless its configuration has a numeric {@code limit}.
+   * An application that responds with its own address. It exits at startup unless its configuration
+   * has a numeric {@code limit}.
    */
   private static final String APP =
       """
@@ -66,7 +67,8 @@ class RollingConfigIT {
       """;
 
   /**
-   * A script equivalent to restarting a systemd unit with drain and undrain; see deploy-without-downtime.md.
+   * A script equivalent to restarting a systemd unit with drain and undrain; see
+   * deploy-without-downtime.md.
    */
   private static final String RESTART =
       """
@@ -114,7 +116,8 @@ class RollingConfigIT {
                 .mapToObj(
                     i ->
                         SerfOptions.named(i == 0 ? "lb" : "web" + i)
-                            // With the "local" profile, a busy node would soon be treated as unresponsive.
+                            // With the "local" profile, a busy node would soon be treated as
+                            // unresponsive.
                             .withProfile("lan")
                             .withTag("products", "shop"))
                 .toList());

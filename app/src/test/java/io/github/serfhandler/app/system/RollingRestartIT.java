@@ -23,7 +23,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Restarts the instances of a service one at a time behind a real HAProxy, as described in {@code docs/how-to/a-whole-example.md}, while clients continuously send requests.
+ * Restarts the instances of a service one at a time behind a real HAProxy, as described in {@code
+ * docs/how-to/a-whole-example.md}, while clients continuously send requests.
  */
 @Timeout(600)
 class RollingRestartIT {
@@ -45,9 +46,7 @@ class RollingRestartIT {
     return SerfOptions.named(name).withProfile("lan");
   }
 
-  /**
-   * Runs a command of the documented systemd unit on a node.
-   */
+  /** Runs a command of the documented systemd unit on a node. */
   private void run(SerfNode node, String setting) throws IOException {
     String page = Files.readString(PAGE);
     String start = setting + "=+serf-handler ";
@@ -67,7 +66,8 @@ class RollingRestartIT {
   }
 
   /**
-   * Returns a block of the documented settings, without the parts that depend on the machine: ports, /etc and systemd.
+   * Returns a block of the documented settings, without the parts that depend on the machine:
+   * ports, /etc and systemd.
    */
   private String settings(int number) throws IOException {
     return MarkdownBlocks.of(Files.readString(PAGE), "yaml")
@@ -78,7 +78,8 @@ class RollingRestartIT {
   }
 
   /**
-   * Runs serf-handler on a node with the documented settings. The other instances have only a Serf agent.
+   * Runs serf-handler on a node with the documented settings. The other instances have only a Serf
+   * agent.
    */
   private void announceWithCheck(SerfNode node, WebApp app) throws IOException {
     String services =

@@ -24,23 +24,18 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests what users and nodes may do during a rolling update, in a cluster that accepts only signed configuration. Each test uses its own key.
+ * Tests what users and nodes may do during a rolling update, in a cluster that accepts only signed
+ * configuration. Each test uses its own key.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class RolloutIT {
-  /**
-   * A soak time that outlasts the test.
-   */
+  /** A soak time that outlasts the test. */
   private static final String LONG = "--soak=1h";
 
-  /**
-   * A timeout that no node exceeds, however busy the machine is.
-   */
+  /** A timeout that no node exceeds, however busy the machine is. */
   private static final String PATIENT = "--timeout=1h";
 
-  /**
-   * A soak time that leaves room for the test to act during the rolling update.
-   */
+  /** A soak time that leaves room for the test to act during the rolling update. */
   private static final String SHORT = "--soak=5s";
 
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
@@ -105,9 +100,7 @@ class RolloutIT {
     assertThat(run.status()).as(run.toString()).isZero();
   }
 
-  /**
-   * Publishes the first version, and starts a rolling update to the next one.
-   */
+  /** Publishes the first version, and starts a rolling update to the next one. */
   private static PackagedProgram startRollout(String key, String soak) throws IOException {
     publishFirst(key);
     PackagedProgram rollout = publishInTurns(nodes.get(0), key, "new", soak);
@@ -142,9 +135,7 @@ class RolloutIT {
     }
   }
 
-  /**
-   * Waits until all nodes have a published version and none has a staged version.
-   */
+  /** Waits until all nodes have a published version and none has a staged version. */
   private static void awaitEnd(String key, String content) {
     awaitEverywhere(key, content);
     // Retried because gossip can lose the query to a node.

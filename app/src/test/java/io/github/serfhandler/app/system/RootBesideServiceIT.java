@@ -112,7 +112,8 @@ class RootBesideServiceIT {
     Waiting.until("the file of the other node", () -> assertThat(there).exists());
     assertThat(Files.getAttribute(conf(a).resolve("p/db.json"), "unix:uid")).isEqualTo(SERVICE);
 
-    // Recreate the history file as an older release left it: as a new file owned by root, not just with a changed owner.
+    // Recreate the history file as an older release left it: as a new file owned by root, not just
+    // with a changed owner.
     Path record = conf(a).resolve(".serf-handler/config/p/db.record");
     Path ofRoot = Files.copy(record, temp.resolve("record"));
     Files.move(ofRoot, record, StandardCopyOption.REPLACE_EXISTING);

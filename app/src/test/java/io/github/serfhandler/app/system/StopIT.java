@@ -25,9 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Stops {@code agent} while scripts are running, both its own and those of the Serf agent.
- */
+/** Stops {@code agent} while scripts are running, both its own and those of the Serf agent. */
 @Timeout(600)
 class StopIT {
   private static final String WAITING = "waiting up to 60 s for running handlers and reloads";
@@ -62,9 +60,7 @@ class StopIT {
     return programs.start(args);
   }
 
-  /**
-   * Starts a daemon with a script that runs until the file {@code go} exists.
-   */
+  /** Starts a daemon with a script that runs until the file {@code go} exists. */
   private PackagedProgram startBusy(Path go, String... more) {
     String[] args = new String[more.length + 1];
     args[0] = "--script=user:slow=while [ ! -e " + go + " ]; do sleep 0.05; done";
@@ -149,7 +145,9 @@ class StopIT {
   }
 
   /**
-   * Simulates a rule that runs {@code systemctl restart serf-handler} after the service's own settings change. That command waits for the service to stop. If the service also waited for the command, and ran it again at the next start, it would restart forever.
+   * Simulates a rule that runs {@code systemctl restart serf-handler} after the service's own
+   * settings change. That command waits for the service to stop. If the service also waited for the
+   * command, and ran it again at the next start, it would restart forever.
    */
   @Test
   void aCommandThatRestartsTheServiceRunsOnce() throws Exception {
@@ -198,7 +196,8 @@ class StopIT {
   }
 
   /**
-   * The Serf agent writes to the event streams either before or after it runs its scripts, and the order varies between runs.
+   * The Serf agent writes to the event streams either before or after it runs its scripts, and the
+   * order varies between runs.
    */
   @Test
   void theSerfAgentSurvivesWhileItsScriptRuns() {

@@ -33,7 +33,8 @@ public final class StoreFleet {
   private int views;
 
   /**
-   * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by the node's address.
+   * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by
+   * the node's address.
    */
   public StoreFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
     this.serf = serf;

@@ -47,9 +47,7 @@ final class Traffic implements AutoCloseable {
     return traffic;
   }
 
-  /**
-   * Sends one request over a new connection and returns the body of a successful response.
-   */
+  /** Sends one request over a new connection and returns the body of a successful response. */
   static String get(int port, String path) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(READ_MILLIS);
@@ -88,9 +86,7 @@ final class Traffic implements AutoCloseable {
     }
   }
 
-  /**
-   * Waits until {@code count} more responses have arrived.
-   */
+  /** Waits until {@code count} more responses have arrived. */
   void awaitMore(int count) {
     long goal = answered.get() + count;
     Waiting.until(count + " answers", () -> assertThat(answered.get()).isGreaterThan(goal));
@@ -101,9 +97,7 @@ final class Traffic implements AutoCloseable {
     return List.copyOf(failures);
   }
 
-  /**
-   * Stops the clients and waits for the last responses.
-   */
+  /** Stops the clients and waits for the last responses. */
   void stop() throws InterruptedException {
     clients.shutdown();
     assertThat(clients.awaitTermination(2L * READ_MILLIS, TimeUnit.MILLISECONDS)).isTrue();

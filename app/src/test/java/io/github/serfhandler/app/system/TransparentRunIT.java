@@ -34,12 +34,14 @@ class TransparentRunIT {
   private static final String RUN = "install/serf-handler run --conf-dir=conf shop/app ";
 
   /**
-   * Resets the signal dispositions. The process that started the tests may ignore signals, and a shell cannot trap those.
+   * Resets the signal dispositions. The process that started the tests may ignore signals, and a
+   * shell cannot trap those.
    */
   private static final String EXEC = "exec env --default-signal ";
 
   /**
-   * A loop that exits when the test's directory is deleted, even if the test has lost track of the process.
+   * A loop that exits when the test's directory is deleted, even if the test has lost track of the
+   * process.
    */
   private static final String WAIT = "while [ -d conf ]; do sleep 0.05; done";
 

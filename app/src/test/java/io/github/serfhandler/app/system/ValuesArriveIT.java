@@ -28,7 +28,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Publishes random values through every transport and checks that they arrive unchanged, including the digits of numbers.
+ * Publishes random values through every transport and checks that they arrive unchanged, including
+ * the digits of numbers.
  */
 @Timeout(600)
 class ValuesArriveIT {
@@ -72,9 +73,7 @@ class ValuesArriveIT {
   private final Map<String, String> expected = new TreeMap<>();
   private String secretOption = "";
 
-  /**
-   * Creates and records a random value of about {@code bytes} bytes for a key.
-   */
+  /** Creates and records a random value of about {@code bytes} bytes for a key. */
   private String value(String key, int bytes) {
     Map<String, JsonValue> members = new LinkedHashMap<>();
     String value = "{}";
@@ -98,9 +97,7 @@ class ValuesArriveIT {
     return JsonValue.of(TEXTS[random.nextInt(TEXTS.length)]);
   }
 
-  /**
-   * Converts a JSON object to YAML with one field per line.
-   */
+  /** Converts a JSON object to YAML with one field per line. */
   private static String yaml(String json) {
     StringBuilder lines = new StringBuilder();
     ((JsonObject) JsonValue.parse(json))

@@ -30,9 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests nodes that sync from a real etcd.
- */
+/** Tests nodes that sync from a real etcd. */
 @Timeout(600)
 class WatchEtcdIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();

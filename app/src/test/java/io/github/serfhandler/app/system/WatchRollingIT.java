@@ -28,9 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(600)
 class WatchRollingIT {
-  /**
-   * Settings with a rule whose command, run on each node after a change, fails for a bad value.
-   */
+  /** Settings with a rule whose command, run on each node after a change, fails for a bad value. */
   private static final String SETTINGS =
       """
       config:
@@ -42,7 +40,8 @@ class WatchRollingIT {
       """;
 
   /**
-   * Matches any version but the first. If both nodes start a rolling update at once, one of them gives up, which uses up a version number.
+   * Matches any version but the first. If both nodes start a rolling update at once, one of them
+   * gives up, which uses up a version number.
    */
   private static final String NEXT = "shop/db version [2-9]";
 
@@ -107,9 +106,7 @@ class WatchRollingIT {
     }
   }
 
-  /**
-   * Returns how many times the rule's command has run on each node.
-   */
+  /** Returns how many times the rule's command has run on each node. */
   private List<Integer> runs() throws IOException {
     List<Integer> runs = new ArrayList<>();
     for (SerfNode node : nodes) {
@@ -172,7 +169,8 @@ class WatchRollingIT {
   }
 
   /**
-   * Returns the index of the node that coordinates the rolling update, or -1 until the other node has staged the version.
+   * Returns the index of the node that coordinates the rolling update, or -1 until the other node
+   * has staged the version.
    */
   private static int leader(List<PackagedProgram> followers) {
     for (int i = 0; i < 2; i++) {
@@ -191,7 +189,8 @@ class WatchRollingIT {
     awaitEverywhere("\"n\": 1");
 
     write("{\"n\": 2}");
-    // A node whose batch has not started would wait two minutes before taking over, because the coordinator may just be slow.
+    // A node whose batch has not started would wait two minutes before taking over, because the
+    // coordinator may just be slow.
     Waiting.until(
         "the turn of the node that does not lead",
         () -> assertThat(leader(followers)).isNotNegative());

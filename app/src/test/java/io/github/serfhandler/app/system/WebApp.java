@@ -54,7 +54,8 @@ final class WebApp implements AutoCloseable {
   }
 
   /**
-   * Returns {@code ADDR:PORT}, which is both the server's response body and its name in load balancers.
+   * Returns {@code ADDR:PORT}, which is both the server's response body and its name in load
+   * balancers.
    */
   String place() {
     return server.getAddress().getAddress().getHostAddress() + ":" + port();

@@ -20,15 +20,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A node with files written by an earlier release (see {@code compat/make-data}) and a fake Serf agent. The files are adapted to another folder and another loopback address. Confined to the test's thread.
+ * A node with files written by an earlier release (see {@code compat/make-data}) and a fake Serf
+ * agent. The files are adapted to another folder and another loopback address. Confined to the
+ * test's thread.
  */
 final class OldNode implements AutoCloseable {
   private static final Path DATA = Path.of("..", "compat", "data").toAbsolutePath().normalize();
   private static final String OLD_FOLDER = "/tmp/serf-handler-data";
 
-  /**
-   * Matches the timestamps (milliseconds since 1970) in the state of the mass-loss guard.
-   */
+  /** Matches the timestamps (milliseconds since 1970) in the state of the mass-loss guard. */
   private static final String TIMES = "\\b1[0-9]{12}\\b";
 
   private final FakeAgent serf = FakeAgent.start();
@@ -39,8 +39,10 @@ final class OldNode implements AutoCloseable {
 
   /**
    * Unpacks the data of a release.
+   *
    * @param version the name of an archive, without its extension
-   * @param name the node: {@code n1}; {@code s1}, where configuration is signed; or, since {@code fourth}, {@code r1} or {@code r3}, which have the service records of other nodes
+   * @param name the node: {@code n1}; {@code s1}, where configuration is signed; or, since {@code
+   *     fourth}, {@code r1} or {@code r3}, which have the service records of other nodes
    */
   OldNode(Programs programs, Path temp, String version, String name) throws IOException {
     this.programs = programs;
@@ -64,7 +66,7 @@ final class OldNode implements AutoCloseable {
         text = text.replaceAll("127[.]0[.]0[.][0-9]+:", serf.address().getHostString() + ":");
       } else if (file.endsWith("guard")) {
         text = text.replaceAll(TIMES, now); // The guard keeps instances for only a day.
-      // Use the current boot ID, because announced states are discarded after a reboot.
+        // Use the current boot ID, because announced states are discarded after a reboot.
       } else if (file.endsWith("checks.json")) {
         text = text.replaceAll("(?<=\"boot\": \")[^\"]*", boot);
       }
@@ -76,7 +78,8 @@ final class OldNode implements AutoCloseable {
   }
 
   /**
-   * Returns the name of the reload marker in the second format, which depends on the path of the file to reload.
+   * Returns the name of the reload marker in the second format, which depends on the path of the
+   * file to reload.
    */
   private static String reloadMarker(String folder) {
     return "reload-files-" + Integer.toHexString((folder + "/web.txt").hashCode());
@@ -119,9 +122,7 @@ final class OldNode implements AutoCloseable {
     return "--config=" + folder.resolve(name + ".yml");
   }
 
-  /**
-   * Starts the daemon and waits until it receives user events.
-   */
+  /** Starts the daemon and waits until it receives user events. */
   PackagedProgram startAgent() {
     PackagedProgram agent =
         programs.start(child -> child.directory(folder.toFile()), "agent", settings());

@@ -33,7 +33,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs a daemon with all features enabled, and compares what programs and scripts can read with the list of everything that earlier releases offered, see {@link SurfaceList}. Names that users choose are in capital letters.
+ * Runs a daemon with all features enabled, and compares what programs and scripts can read with the
+ * list of everything that earlier releases offered, see {@link SurfaceList}. Names that users
+ * choose are in capital letters.
  */
 @Timeout(600)
 class SurfaceIT {
@@ -96,9 +98,7 @@ class SurfaceIT {
       api: {listen: "HOST:8500", kv: on}
       """;
 
-  /**
-   * A template that prints the fields available to templates.
-   */
+  /** A template that prints the fields available to templates. */
   private static final String TEMPLATE =
       """
       {"service": {{ services()[0] | json }}, "node": {{ nodes()[0] | json }},
@@ -109,9 +109,7 @@ class SurfaceIT {
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path folder;
 
-  /**
-   * Matches names that are derived from the node's tags, and a variable that this test sets.
-   */
+  /** Matches names that are derived from the node's tags, and a variable that this test sets. */
   private static final Pattern OF_TAGS =
       Pattern.compile("(?i).*((tags|meta)[.]|_TAG_).*|.*_CONFIG");
 
@@ -193,9 +191,7 @@ class SurfaceIT {
         .body();
   }
 
-  /**
-   * Adds the path of each field in a JSON text.
-   */
+  /** Adds the path of each field in a JSON text. */
   private void addMembers(String name, String json) {
     try {
       addMembers(name + ": ", JsonValue.parse(json.getBytes(StandardCharsets.UTF_8)));

@@ -10,7 +10,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The list {@code compat/surface.txt}: every name that users may have typed, or that their programs may read, since the first format. Each line has a kind and a name. A name that had to be removed keeps its line, followed by {@code #} and the reason. Stateless.
+ * The list {@code compat/surface.txt}: every name that users may have typed, or that their programs
+ * may read, since the first format. Each line has a kind and a name. A name that had to be removed
+ * keeps its line, followed by {@code #} and the reason. Stateless.
  */
 final class SurfaceList {
   private static final Path FILE = Path.of("..", "compat", "surface.txt");
@@ -19,9 +21,7 @@ final class SurfaceList {
 
   private SurfaceList() {}
 
-  /**
-   * Compares the listed lines of these kinds with those that the current program offers.
-   */
+  /** Compares the listed lines of these kinds with those that the current program offers. */
   static void assertKept(Set<String> kinds, Set<String> today) throws IOException {
     assertThat(today).allMatch(line -> kinds.contains(kind(line)));
     Set<String> all = new TreeSet<>(Files.readAllLines(FILE));

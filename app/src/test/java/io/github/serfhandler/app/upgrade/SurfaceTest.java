@@ -27,7 +27,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares the names that users can type with the list of all names that were ever accepted, see {@link SurfaceList}.
+ * Compares the names that users can type with the list of all names that were ever accepted, see
+ * {@link SurfaceList}.
  */
 class SurfaceTest {
   private final Set<String> today = new TreeSet<>();

@@ -21,12 +21,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Opens the data that earlier releases stored on their nodes. Nothing may be lost, moved aside or reported as damaged. There is data for every release, see {@code compat/make-data}.
+ * Opens the data that earlier releases stored on their nodes. Nothing may be lost, moved aside or
+ * reported as damaged. There is data for every release, see {@code compat/make-data}.
  */
 @Timeout(600)
 class UpgradeIT {
   /**
-   * The expected warnings: about edited or missing files, about a staged version whose publisher has exited and, because the data was moved, about addresses and services that are not running.
+   * The expected warnings: about edited or missing files, about a staged version whose publisher
+   * has exited and, because the data was moved, about addresses and services that are not running.
    */
   private static final String EXPECTED =
       ".*(shop/(edited|broken|missing|unmanaged).json|shop/limits version 2 is not in use|etcd http|other nodes cannot reach the peer port|reaches 0 of).*";
@@ -100,7 +102,8 @@ class UpgradeIT {
   }
 
   /**
-   * The other nodes are not running, so most services are known only from the stored service records.
+   * The other nodes are not running, so most services are known only from the stored service
+   * records.
    */
   @ParameterizedTest
   @ValueSource(strings = "fourth")
@@ -158,7 +161,8 @@ class UpgradeIT {
   }
 
   /**
-   * Starts the daemon and waits until it has replaced the services and checks that the old daemon wrote.
+   * Starts the daemon and waits until it has replaced the services and checks that the old daemon
+   * wrote.
    */
   private static PackagedProgram restart(OldNode node) throws IOException {
     Path checks = node.file(".serf-handler/checks.json");
@@ -200,7 +204,8 @@ class UpgradeIT {
   }
 
   /**
-   * Compares all files with those that the old daemon left. The mass-loss guard keeps the instances of three failed nodes.
+   * Compares all files with those that the old daemon left. The mass-loss guard keeps the instances
+   * of three failed nodes.
    */
   private static void assertFilesAreTheSame(OldNode node) {
     for (Path expected :
@@ -212,7 +217,8 @@ class UpgradeIT {
   }
 
   /**
-   * Checks that all services of the old release are still listed. The node may have announced more of its own services since.
+   * Checks that all services of the old release are still listed. The node may have announced more
+   * of its own services since.
    */
   private static void assertServices(List<JsonValue> now, OldNode node) throws IOException {
     for (JsonValue before : parsed(Files.readString(node.beside("expected/n1-services.json")))) {
@@ -224,9 +230,7 @@ class UpgradeIT {
     }
   }
 
-  /**
-   * Compares JSON output with what the old release printed. Additional fields are allowed.
-   */
+  /** Compares JSON output with what the old release printed. Additional fields are allowed. */
   private static void assertContains(String json, Path expected) throws IOException {
     List<JsonValue> now = parsed(json);
     List<JsonValue> before = parsed(Files.readString(expected));
@@ -250,9 +254,7 @@ class UpgradeIT {
     Waiting.until(file + " with " + text, () -> assertThat(file).content().contains(text));
   }
 
-  /**
-   * Checks that no file was moved aside, and that the daemon exits without unexpected warnings.
-   */
+  /** Checks that no file was moved aside, and that the daemon exits without unexpected warnings. */
   private static void assertNothingWasReported(PackagedProgram agent, OldNode node) {
     assertThat(agent.terminate()).isZero();
     assertThat(agent.logged("ERROR")).isEmpty();

@@ -19,7 +19,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * Measures one configuration update of about 150 bytes: validation, writing the history file, fsync, and the rename of its file.
+ * Measures one configuration update of about 150 bytes: validation, writing the history file,
+ * fsync, and the rename of its file.
  */
 @State(Scope.Thread)
 public class ApplyBenchmark {

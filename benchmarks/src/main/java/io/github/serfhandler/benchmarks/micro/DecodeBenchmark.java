@@ -14,9 +14,7 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 
-/**
- * Decodes a {@code members} response with 10,000 members, and converts members to a catalog.
- */
+/** Decodes a {@code members} response with 10,000 members, and converts members to a catalog. */
 @State(Scope.Thread)
 public class DecodeBenchmark {
   private static final int SIZE = 10_000;
@@ -28,9 +26,7 @@ public class DecodeBenchmark {
               IntStream.range(0, SIZE).mapToObj(i -> LocalFleet.member(i).toMap()).toList()));
   private final List<Member> members;
 
-  /**
-   * Prepares the encoded response and the decoded members.
-   */
+  /** Prepares the encoded response and the decoded members. */
   public DecodeBenchmark() {
     try {
       members = decode();

@@ -35,9 +35,7 @@ public final class HotPaths {
   private final Path folder;
   private final Report report;
 
-  /**
-   * Creates a runner that writes its files to {@code folder}.
-   */
+  /** Creates a runner that writes its files to {@code folder}. */
   public HotPaths(Path folder, Report report) {
     this.folder = folder;
     this.report = report;

@@ -1,6 +1,4 @@
-/**
- * JMH benchmarks of hot paths, in a warm JVM with the daemon's flags.
- */
+/** JMH benchmarks of hot paths, in a warm JVM with the daemon's flags. */
 @NullMarked
 package io.github.serfhandler.benchmarks.micro;
 

@@ -27,7 +27,8 @@ public final class Report {
   }
 
   /**
-   * Returns the number of repetitions: {@code inQuick} in a quick run, {@code inFull} in a full run.
+   * Returns the number of repetitions: {@code inQuick} in a quick run, {@code inFull} in a full
+   * run.
    */
   public int rounds(int inQuick, int inFull) {
     return quick ? inQuick : inFull;
@@ -88,9 +89,7 @@ public final class Report {
     printer.accept("  " + text);
   }
 
-  /**
-   * Returns the whole report as JSON.
-   */
+  /** Returns the whole report as JSON. */
   public JsonObject json(JsonObject machine) {
     return JsonObject.builder()
         .put("machine", machine)

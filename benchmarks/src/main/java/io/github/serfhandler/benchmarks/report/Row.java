@@ -74,7 +74,8 @@ public record Row(
   }
 
   /**
-   * Formats a number without an exponent: with three significant digits, or as an integer from 100 upwards.
+   * Formats a number without an exponent: with three significant digits, or as an integer from 100
+   * upwards.
    */
   static String number(double value) {
     if (Double.isNaN(value) || Double.isInfinite(value)) {

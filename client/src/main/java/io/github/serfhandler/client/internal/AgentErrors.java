@@ -98,9 +98,7 @@ public final class AgentErrors {
         message, known.reason, text, command.repeatable() || known.reason != Reason.OTHER);
   }
 
-  /**
-   * Returns the exception for a key command that failed on some nodes, including their errors.
-   */
+  /** Returns the exception for a key command that failed on some nodes, including their errors. */
   static SerfKeyException ofKeys(SerfCommandException e, KeyResponse response) {
     StringBuilder message = new StringBuilder(String.valueOf(e.getMessage()));
     new TreeMap<>(response.messages())
@@ -115,7 +113,8 @@ public final class AgentErrors {
   }
 
   /**
-   * Returns the exception for a response to a query that arrived on a connection that has since been closed.
+   * Returns the exception for a response to a query that arrived on a connection that has since
+   * been closed.
    */
   public static SerfCommandException lateAnswer(String target) {
     return new SerfCommandException(

@@ -20,9 +20,7 @@ public final class ClientErrors {
 
   private ClientErrors() {}
 
-  /**
-   * Returns the exception for a Serf agent that cannot be reached.
-   */
+  /** Returns the exception for a Serf agent that cannot be reached. */
   static SerfException noConnection(String target, Duration timeout, IOException e) {
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
@@ -39,9 +37,7 @@ public final class ClientErrors {
         e);
   }
 
-  /**
-   * Returns the exception for a failed handshake.
-   */
+  /** Returns the exception for a failed handshake. */
   static SerfException noHandshake(String target, Duration timeout, IOException e) {
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
@@ -59,7 +55,8 @@ public final class ClientErrors {
   }
 
   /**
-   * Returns the exception for a listener that belongs to an untrusted user and therefore does not get the auth key.
+   * Returns the exception for a listener that belongs to an untrusted user and therefore does not
+   * get the auth key.
    */
   static SerfException untrustedListener(String target, int uid) {
     return new SerfConnectionException(
@@ -71,9 +68,7 @@ public final class ClientErrors {
         null);
   }
 
-  /**
-   * Returns the exception for a first reply that is not from a Serf agent.
-   */
+  /** Returns the exception for a first reply that is not from a Serf agent. */
   static SerfException notSerf(String target, byte[] answer, IOException e) {
     return new SerfProtocolException(
         "%s is not a Serf RPC port (its answer begins with %s): %s"
@@ -82,9 +77,7 @@ public final class ClientErrors {
         e);
   }
 
-  /**
-   * Returns the exception for an I/O error during a command.
-   */
+  /** Returns the exception for an I/O error during a command. */
   public static SerfException during(
       RpcCommand command, String target, Duration timeout, boolean retrySafe, IOException e) {
     String advice =
@@ -120,7 +113,8 @@ public final class ClientErrors {
   }
 
   /**
-   * Returns the exception for a command that timed out while other commands occupied the connection.
+   * Returns the exception for a command that timed out while other commands occupied the
+   * connection.
    */
   static SerfException busy(RpcCommand command, String target, Duration timeout) {
     return new SerfTimeoutException(
@@ -141,9 +135,7 @@ public final class ClientErrors {
         null);
   }
 
-  /**
-   * Returns the exception for a closed client or stream.
-   */
+  /** Returns the exception for a closed client or stream. */
   public static SerfClosedException closed(String what) {
     return new SerfClosedException(what + " is closed", true, null);
   }

@@ -14,12 +14,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A persistent connection that executes commands sequentially on the callers' threads. Thread-safe. One deadline covers waiting for other callers, connecting, and the whole reply.
- * <p>If a command fails for any reason other than an error reported by the Serf agent, the connection is closed and the next command opens a new one. An idle connection is checked before its next use, because the Serf agent may have been restarted.
+ * A persistent connection that executes commands sequentially on the callers' threads. Thread-safe.
+ * One deadline covers waiting for other callers, connecting, and the whole reply.
+ *
+ * <p>If a command fails for any reason other than an error reported by the Serf agent, the
+ * connection is closed and the next command opens a new one. An idle connection is checked before
+ * its next use, because the Serf agent may have been restarted.
  */
 public final class CommandConnection implements AutoCloseable {
   /**
-   * Idle time after which the connection is checked before use. The check takes a millisecond, which is too slow to repeat for back-to-back commands.
+   * Idle time after which the connection is checked before use. The check takes a millisecond,
+   * which is too slow to repeat for back-to-back commands.
    */
   private static final long IDLE_NANOS = Duration.ofMillis(20).toNanos();
 

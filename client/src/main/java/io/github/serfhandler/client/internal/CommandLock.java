@@ -3,9 +3,7 @@ package io.github.serfhandler.client.internal;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
-/**
- * A lock with a deadline that serializes commands. Thread-safe.
- */
+/** A lock with a deadline that serializes commands. Thread-safe. */
 public final class CommandLock {
   private final ReentrantLock lock = new ReentrantLock();
   private final String target;
@@ -15,9 +13,7 @@ public final class CommandLock {
     this.target = target;
   }
 
-  /**
-   * Acquires the lock, or fails at the deadline.
-   */
+  /** Acquires the lock, or fails at the deadline. */
   public void lock(RpcCommand command, Deadline deadline) {
     boolean locked;
     try {

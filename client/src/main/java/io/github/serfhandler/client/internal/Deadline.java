@@ -42,9 +42,7 @@ public final class Deadline {
     return timeout;
   }
 
-  /**
-   * Converts a duration to nanoseconds, capped at 100 years so that deadlines do not overflow.
-   */
+  /** Converts a duration to nanoseconds, capped at 100 years so that deadlines do not overflow. */
   public static long nanos(Duration duration) {
     long days = duration.toDays();
     return days >= 36_500 ? Duration.ofDays(36_500).toNanos() : duration.toNanos();

@@ -7,8 +7,11 @@ import java.net.SocketTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A socket input stream with one deadline for all reads, so that a Serf agent that trickles single bytes also times out. Not thread-safe.
- * <p>A socket read does not react to an interrupt. When a deadline is set, the wait is therefore split into slices, and an interrupted thread returns within one slice.
+ * A socket input stream with one deadline for all reads, so that a Serf agent that trickles single
+ * bytes also times out. Not thread-safe.
+ *
+ * <p>A socket read does not react to an interrupt. When a deadline is set, the wait is therefore
+ * split into slices, and an interrupted thread returns within one slice.
  */
 final class DeadlineInput extends InputStream {
   private static final int SLICE_MILLIS = 100;
@@ -34,7 +37,9 @@ final class DeadlineInput extends InputStream {
   }
 
   /**
-   * Reads bytes, throwing {@link SocketTimeoutException} after the deadline and {@link InterruptedReadException} if the thread is interrupted. Data that has already arrived is still returned after the deadline, in case the caller was busy.
+   * Reads bytes, throwing {@link SocketTimeoutException} after the deadline and {@link
+   * InterruptedReadException} if the thread is interrupted. Data that has already arrived is still
+   * returned after the deadline, in case the caller was busy.
    */
   @Override
   public int read(byte[] bytes, int offset, int length) throws IOException {
@@ -60,7 +65,8 @@ final class DeadlineInput extends InputStream {
   }
 
   /**
-   * Returns whether the peer has closed the connection or sent unexpected data. Blocks for up to a millisecond.
+   * Returns whether the peer has closed the connection or sent unexpected data. Blocks for up to a
+   * millisecond.
    */
   boolean ended() {
     try {

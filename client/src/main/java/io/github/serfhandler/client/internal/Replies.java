@@ -27,9 +27,7 @@ import java.util.Optional;
 public final class Replies {
   private Replies() {}
 
-  /**
-   * Reads the reply to {@code members} or {@code members-filtered}.
-   */
+  /** Reads the reply to {@code members} or {@code members-filtered}. */
   public static List<Member> members(MsgpackReader in) throws IOException {
     List<Member> members = List.of();
     int fields = in.map("the members reply");
@@ -78,9 +76,7 @@ public final class Replies {
     return new Member(name, addr, port, tags, status);
   }
 
-  /**
-   * Reads the reply to {@code join}, which is the number of addresses joined.
-   */
+  /** Reads the reply to {@code join}, which is the number of addresses joined. */
   public static int joined(MsgpackReader in) throws IOException {
     int joined = 0;
     int fields = in.map("the join reply");
@@ -94,9 +90,7 @@ public final class Replies {
     return joined;
   }
 
-  /**
-   * Reads the reply to a key command.
-   */
+  /** Reads the reply to a key command. */
   public static KeyResponse keys(MsgpackReader in) throws IOException {
     Map<String, String> messages = Map.of();
     Map<String, Integer> keys = new HashMap<>();
@@ -122,9 +116,7 @@ public final class Replies {
     return new KeyResponse(messages, keys, nodes, responses, errors);
   }
 
-  /**
-   * Reads the reply to {@code stats}.
-   */
+  /** Reads the reply to {@code stats}. */
   public static AgentStats stats(MsgpackReader in) throws IOException {
     Map<String, Map<String, String>> sections = new HashMap<>();
     int count = in.map("the stats reply");
@@ -135,9 +127,7 @@ public final class Replies {
     return new AgentStats(sections);
   }
 
-  /**
-   * Reads the reply to {@code get-coordinate}.
-   */
+  /** Reads the reply to {@code get-coordinate}. */
   public static Optional<Coordinate> coordinate(MsgpackReader in) throws IOException {
     Coordinate coordinate = null;
     boolean known = false;
@@ -236,6 +226,7 @@ public final class Replies {
 
   /**
    * A record of a query's result stream ({@code ipc_query_response_stream.go}). Immutable.
+   *
    * @param type {@code ack}, {@code response}, {@code done}, or a type added by a newer Serf agent
    * @param from the responding node; {@code ""} in the records that follow a query's timeout
    */

@@ -4,7 +4,8 @@ import io.github.serfhandler.client.SerfClientOptions;
 import java.time.Duration;
 
 /**
- * The commands of Serf's RPC protocol ({@code cmd/serf/command/agent/ipc.go}, Serf 0.9.4). Each has a minimum timeout and says whether it can be retried after an unknown outcome.
+ * The commands of Serf's RPC protocol ({@code cmd/serf/command/agent/ipc.go}, Serf 0.9.4). Each has
+ * a minimum timeout and says whether it can be retried after an unknown outcome.
  */
 public enum RpcCommand {
   HANDSHAKE("handshake", true, 0),
@@ -21,7 +22,8 @@ public enum RpcCommand {
   STOP("stop", true, 0),
   // Two broadcasts of up to 5 s, then LeavePropagateDelay (serf/serf.go, Leave).
   LEAVE("leave", false, 20),
-  // Key commands run as Serf queries: 3.2 s for up to 9 nodes, 12.8 s for up to 9,999 (serf/query.go).
+  // Key commands run as Serf queries: 3.2 s for up to 9 nodes, 12.8 s for up to 9,999
+  // (serf/query.go).
   INSTALL_KEY("install-key", true, 30),
   USE_KEY("use-key", true, 30),
   REMOVE_KEY("remove-key", true, 30),
@@ -43,9 +45,7 @@ public enum RpcCommand {
     this.minTimeout = Duration.ofSeconds(minSeconds);
   }
 
-  /**
-   * Returns the command's name on the wire.
-   */
+  /** Returns the command's name on the wire. */
   public String word() {
     return word;
   }
@@ -68,7 +68,8 @@ public enum RpcCommand {
   }
 
   /**
-   * Returns the deadline of a command for which the Serf agent repeats its work {@code times} times, such as a join with several addresses.
+   * Returns the deadline of a command for which the Serf agent repeats its work {@code times}
+   * times, such as a join with several addresses.
    */
   public Deadline deadline(SerfClientOptions options, int times) {
     Duration least = minTimeout.multipliedBy(times);

@@ -11,7 +11,8 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * Finds the user that owns the other end of a local TCP connection. Linux lists all sockets with their user IDs in {@code /proc/net/tcp} and {@code tcp6} (proc(5)).
+ * Finds the user that owns the other end of a local TCP connection. Linux lists all sockets with
+ * their user IDs in {@code /proc/net/tcp} and {@code tcp6} (proc(5)).
  */
 final class SocketOwner {
   private static final int UID = 7;
@@ -19,7 +20,9 @@ final class SocketOwner {
   private SocketOwner() {}
 
   /**
-   * Returns the peer's user ID; empty if the peer is not on this machine or is unknown. The peer must already have sent data, because Linux reports root for a connection that has not been accepted yet.
+   * Returns the peer's user ID; empty if the peer is not on this machine or is unknown. The peer
+   * must already have sent data, because Linux reports root for a connection that has not been
+   * accepted yet.
    */
   static OptionalInt of(Socket socket) {
     InetAddress remote = socket.getInetAddress();
@@ -45,9 +48,7 @@ final class SocketOwner {
     return OptionalInt.empty();
   }
 
-  /**
-   * Returns the user ID of this process; empty if unknown.
-   */
+  /** Returns the user ID of this process; empty if unknown. */
   static OptionalInt self() {
     try {
       return OptionalInt.of((int) Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
@@ -57,7 +58,8 @@ final class SocketOwner {
   }
 
   /**
-   * Formats an address as in the socket tables: hexadecimal 32-bit words in little-endian order, followed by the port.
+   * Formats an address as in the socket tables: hexadecimal 32-bit words in little-endian order,
+   * followed by the port.
    */
   private static String text(InetSocketAddress address) {
     byte[] bytes = address.getAddress().getAddress();

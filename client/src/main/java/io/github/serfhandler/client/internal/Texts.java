@@ -4,16 +4,16 @@ import io.github.serfhandler.client.SafeText;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 
-/**
- * Formats values for one-line messages.
- */
+/** Formats values for one-line messages. */
 public final class Texts {
   private static final int MAX_LENGTH = 2000;
 
   private Texts() {}
 
   /**
-   * Folds a message from the Serf agent into one line of at most 2000 characters. Lines are joined with {@code "; "}, indentation and Go's list markers are removed, and other control characters are escaped.
+   * Folds a message from the Serf agent into one line of at most 2000 characters. Lines are joined
+   * with {@code "; "}, indentation and Go's list markers are removed, and other control characters
+   * are escaped.
    */
   public static String folded(String text) {
     StringBuilder out = new StringBuilder();
@@ -35,9 +35,7 @@ public final class Texts {
     return truncated(out);
   }
 
-  /**
-   * Escapes a text with {@link SafeText#escape} and truncates it to 2000 characters.
-   */
+  /** Escapes a text with {@link SafeText#escape} and truncates it to 2000 characters. */
   public static String escaped(String text) {
     return truncated(new StringBuilder(SafeText.escape(text)));
   }
@@ -52,16 +50,15 @@ public final class Texts {
   }
 
   /**
-   * Formats an address as {@code 127.0.0.1:7373}, {@code [::1]:7373} or {@code host:7373}, without a DNS lookup.
+   * Formats an address as {@code 127.0.0.1:7373}, {@code [::1]:7373} or {@code host:7373}, without
+   * a DNS lookup.
    */
   public static String address(InetSocketAddress address) {
     String host = address.getHostString();
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
   }
 
-  /**
-   * Formats a duration as {@code 3 s} or {@code 250 ms}.
-   */
+  /** Formats a duration as {@code 3 s} or {@code 250 ms}. */
   static String duration(Duration duration) {
     long millis = Deadline.nanos(duration) / 1_000_000;
     return millis % 1000 == 0 ? millis / 1000 + " s" : millis + " ms";

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class Wire implements AutoCloseable {
   /**
    * The header of a reply or stream record.
+   *
    * @param seq the sequence number of the request
    * @param error the Serf agent's error; {@code ""} for none
    */
@@ -96,7 +97,8 @@ public final class Wire implements AutoCloseable {
       }
       next.setTcpNoDelay(true);
       next.setKeepAlive(true);
-      // The buffer is large enough that a write does not block, even if the Serf agent reads nothing.
+      // The buffer is large enough that a write does not block, even if the Serf agent reads
+      // nothing.
       next.setSendBufferSize(2 * MsgpackWriter.MAX_BYTES);
       next.connect(address, timeoutMillis);
       input = new DeadlineInput(next);
@@ -114,7 +116,8 @@ public final class Wire implements AutoCloseable {
       receive(step, deadline);
       if (!options.authKey().isEmpty()) {
         requireTrustedListener();
-        // Authenticate first; otherwise the Serf agent rejects other commands without reading their bodies.
+        // Authenticate first; otherwise the Serf agent rejects other commands without reading their
+        // bodies.
         step = RpcCommand.AUTH;
         unused = send(step, w -> w.map(1).string("AuthKey").string(options.authKey()));
         receive(step, deadline);
@@ -129,7 +132,8 @@ public final class Wire implements AutoCloseable {
   }
 
   /**
-   * Fails if the listener belongs to an untrusted user. While the Serf agent is down, any local user can listen on its port to capture the key.
+   * Fails if the listener belongs to an untrusted user. While the Serf agent is down, any local
+   * user can listen on its port to capture the key.
    */
   private void requireTrustedListener() {
     Socket open = socket;
@@ -142,9 +146,7 @@ public final class Wire implements AutoCloseable {
     }
   }
 
-  /**
-   * Sends a request in one write and returns its sequence number.
-   */
+  /** Sends a request in one write and returns its sequence number. */
   public long send(RpcCommand command, Consumer<MsgpackWriter> body) throws IOException {
     Socket open = socket;
     if (open == null) {
@@ -168,7 +170,9 @@ public final class Wire implements AutoCloseable {
   }
 
   /**
-   * Reads the header of the next reply, which may belong to any of several outstanding requests, and returns its sequence number.
+   * Reads the header of the next reply, which may belong to any of several outstanding requests,
+   * and returns its sequence number.
+   *
    * @param first the sequence number of the oldest of these requests
    */
   public long receive(RpcCommand command, long first, Deadline deadline) throws IOException {
@@ -242,9 +246,7 @@ public final class Wire implements AutoCloseable {
         : ClientErrors.during(command, target, timeout, retrySafe, e);
   }
 
-  /**
-   * Shuts down the output side, which makes the Serf agent close the connection.
-   */
+  /** Shuts down the output side, which makes the Serf agent close the connection. */
   public void endRequests() {
     Socket open = socket;
     try {

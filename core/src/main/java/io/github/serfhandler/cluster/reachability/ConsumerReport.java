@@ -18,14 +18,26 @@ import java.util.stream.Collectors;
 
 /**
  * One consumer's report of how it uses a service and which instances it can reach. Immutable.
- * <p>The severity of unreachable instances depends on the other consumers: <ul> <li>If the consumer reaches no instance, the problem is critical if it is a load balancer or no other consumer reaches an instance, and otherwise a warning. <li>If it reaches some instances, the problem is a warning if one of the remaining instances is reached by no consumer, and otherwise a note. <li>The problem is always a note while the dependency on the service is only inferred. </ul>
+ *
+ * <p>The severity of unreachable instances depends on the other consumers:
+ *
+ * <ul>
+ *   <li>If the consumer reaches no instance, the problem is critical if it is a load balancer or no
+ *       other consumer reaches an instance, and otherwise a warning.
+ *   <li>If it reaches some instances, the problem is a warning if one of the remaining instances is
+ *       reached by no consumer, and otherwise a note.
+ *   <li>The problem is always a note while the dependency on the service is only inferred.
+ * </ul>
+ *
  * @param node the consumer's node
  * @param program the load balancer, such as {@code HAProxy}; empty for other programs
  * @param service the service, such as {@code shop/web}
  * @param instances the number of instances that their own nodes report as healthy
  * @param reached how many of those the consumer reaches, as far as it knows
- * @param unreached the reason for each unreachable instance, by node name; may be incomplete if there are many
- * @param isInferred whether the dependency is only inferred: a program has looked up the service, and no instance was ever reached
+ * @param unreached the reason for each unreachable instance, by node name; may be incomplete if
+ *     there are many
+ * @param isInferred whether the dependency is only inferred: a program has looked up the service,
+ *     and no instance was ever reached
  * @param isInDoubt whether a connection has just failed, which may be transient
  */
 public record ConsumerReport(
@@ -42,23 +54,17 @@ public record ConsumerReport(
     unreached = Collections.unmodifiableSortedMap(new TreeMap<>(unreached));
   }
 
-  /**
-   * Returns whether the consumer is a load balancer.
-   */
+  /** Returns whether the consumer is a load balancer. */
   public boolean isBalancer() {
     return !program.isEmpty();
   }
 
-  /**
-   * Returns whether the consumer reaches all instances.
-   */
+  /** Returns whether the consumer reaches all instances. */
   public boolean reachesAll() {
     return reached >= instances;
   }
 
-  /**
-   * Returns whether the consumer is known to reach the instances on the given node.
-   */
+  /** Returns whether the consumer is known to reach the instances on the given node. */
   private boolean reaches(String name) {
     boolean namesAll = unreached.size() >= instances - reached;
     return reached > 0 && namesAll && !unreached.containsKey(name);
@@ -66,6 +72,7 @@ public record ConsumerReport(
 
   /**
    * Returns the problem to report if {@link #reachesAll} is false.
+   *
    * @param consumers the reports of all known consumers of the service; may include this report
    */
   public Problem problem(Collection<ConsumerReport> consumers) {
@@ -94,9 +101,7 @@ public record ConsumerReport(
     return othersReach ? Severity.NOTE : Severity.WARNING;
   }
 
-  /**
-   * Returns the unreachable nodes, grouped by reason.
-   */
+  /** Returns the unreachable nodes, grouped by reason. */
   Map<Reason, List<String>> byReason() {
     Map<Reason, List<String>> nodes = new LinkedHashMap<>();
     unreached.forEach(
@@ -117,9 +122,7 @@ public record ConsumerReport(
     return remedy(service, unreached.values());
   }
 
-  /**
-   * Returns the remedy to suggest when a service is unreachable for the given reasons.
-   */
+  /** Returns the remedy to suggest when a service is unreachable for the given reasons. */
   static String remedy(String service, Collection<Reason> reasons) {
     if (reasons.stream().anyMatch(reason -> reason.code() == Code.BAD_RESPONSE)) {
       return "see each step there: serf-handler why " + service;

@@ -32,36 +32,38 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The responses to a {@link DependencyQuery}: which services each node consumes, and whether it reaches them. Immutable.
+ * The responses to a {@link DependencyQuery}: which services each node consumes, and whether it
+ * reaches them. Immutable.
+ *
  * <pre>{@code
  * {"uses": [["shop/web", "HAProxy", 3, 2, "", {"no answer": ["web2"]}], …], "more": true}
  * }</pre>
+ *
  * @param uses the reports by name of the responding node
  * @param truncated the nodes whose response was truncated because they consume too many services
- * @param pending the nodes that have not responded or are still running the requested reachability checks
+ * @param pending the nodes that have not responded or are still running the requested reachability
+ *     checks
  */
 public record ConsumerReports(
     Map<String, List<ConsumerReport>> uses, Set<String> truncated, Set<String> pending) {
   /** The name of the query. */
   public static final String QUERY = "service_uses";
 
-  /**
-   * The empty result, used before the first query.
-   */
+  /** The empty result, used before the first query. */
   public static final ConsumerReports NONE = new ConsumerReports(Map.of(), Set.of(), Set.of());
 
   /**
-   * Maximum size of the reports in a response. Serf's limit of 1,024 bytes includes the node name and some header fields.
+   * Maximum size of the reports in a response. Serf's limit of 1,024 bytes includes the node name
+   * and some header fields.
    */
   private static final int MAX_BYTES = 860;
 
-  /**
-   * Maximum size of the node names in one report, and of the service names in a query.
-   */
+  /** Maximum size of the node names in one report, and of the service names in a query. */
   static final int MAX_NAME_BYTES = 300;
 
   /**
-   * Maximum age of a successful connection that is accepted as contradicting another consumer's failure.
+   * Maximum age of a successful connection that is accepted as contradicting another consumer's
+   * failure.
    */
   private static final long DISPUTED_SECONDS = 60;
 
@@ -106,7 +108,9 @@ public record ConsumerReports(
   }
 
   /**
-   * Encodes a node's response. Reports of failures come first, then the requested services, then as many others as fit.
+   * Encodes a node's response. Reports of failures come first, then the requested services, then as
+   * many others as fit.
+   *
    * @param isConnecting whether the requested reachability checks are still in progress
    */
   public static byte[] answer(List<ConsumerReport> own, Set<String> first, boolean isConnecting) {
@@ -153,9 +157,7 @@ public record ConsumerReports(
     return JsonArray.of(values);
   }
 
-  /**
-   * Parses responses. Any member can send one, so invalid responses are skipped.
-   */
+  /** Parses responses. Any member can send one, so invalid responses are skipped. */
   public static ConsumerReports parse(Map<String, Payload> answers) {
     Map<String, List<ConsumerReport>> uses = new HashMap<>();
     Set<String> truncated = new HashSet<>();
@@ -220,15 +222,14 @@ public record ConsumerReports(
         marks.contains(DOUBT));
   }
 
-  /**
-   * Sanitizes and shortens a string from another node for display.
-   */
+  /** Sanitizes and shortens a string from another node for display. */
   static String text(String foreign) {
     return SafeText.shorten(SafeText.replace(foreign, ' '), MAX_TEXT);
   }
 
   /**
-   * Returns a copy with the local node's current reports and without the reports of nodes that are not alive.
+   * Returns a copy with the local node's current reports and without the reports of nodes that are
+   * not alive.
    */
   public ConsumerReports with(String self, List<ConsumerReport> own, Catalog members) {
     Map<String, List<ConsumerReport>> all = new HashMap<>(uses);
@@ -241,9 +242,7 @@ public record ConsumerReports(
     return new ConsumerReports(all, others, pending);
   }
 
-  /**
-   * Returns the reports of all nodes, sorted by service and node.
-   */
+  /** Returns the reports of all nodes, sorted by service and node. */
   public List<ConsumerReport> all() {
     return uses.values().stream()
         .flatMap(List::stream)
@@ -251,22 +250,20 @@ public record ConsumerReports(
         .toList();
   }
 
-  /**
-   * Returns the reports for one service, such as {@code shop/web}, sorted by node.
-   */
+  /** Returns the reports for one service, such as {@code shop/web}, sorted by node. */
   public List<ConsumerReport> of(String service) {
     return all().stream().filter(use -> use.service().equals(service)).toList();
   }
 
-  /**
-   * Returns whether it is known for every queried node whether it consumes the service.
-   */
+  /** Returns whether it is known for every queried node whether it consumes the service. */
   public boolean isComplete(String service) {
     return pending.isEmpty() && truncated.stream().allMatch(node -> covers(node, service));
   }
 
   /**
-   * Returns a query that makes consumers recheck the nodes that one consumer cannot reach, if that failure is rated as a note only because other consumers reach them. Their last connection may predate the fault.
+   * Returns a query that makes consumers recheck the nodes that one consumer cannot reach, if that
+   * failure is rated as a note only because other consumers reach them. Their last connection may
+   * predate the fault.
    */
   public Optional<ReachabilityQuery> disputed() {
     Map<String, Long> seconds = new HashMap<>();
@@ -285,9 +282,7 @@ public record ConsumerReports(
         .collect(Collectors.groupingBy(ConsumerReport::service, TreeMap::new, Collectors.toList()));
   }
 
-  /**
-   * Returns warnings for connections that have just failed but are not yet confirmed failures.
-   */
+  /** Returns warnings for connections that have just failed but are not yet confirmed failures. */
   public List<Problem> doubts() {
     Map<String, List<String>> users = new TreeMap<>();
     for (ConsumerReport use : all()) {
@@ -310,7 +305,9 @@ public record ConsumerReports(
   }
 
   /**
-   * Merges the reachability problems from these reports into the problems that nodes reported themselves. A node does not know what other consumers see, so its own reachability problems are rated again. A problem is kept unchanged if the node's response does not cover the service.
+   * Merges the reachability problems from these reports into the problems that nodes reported
+   * themselves. A node does not know what other consumers see, so its own reachability problems are
+   * rated again. A problem is kept unchanged if the node's response does not cover the service.
    */
   public List<Problem> mergeProblems(List<Problem> told) {
     Map<String, List<ConsumerReport>> users = byService();
@@ -341,6 +338,7 @@ public record ConsumerReports(
   private boolean covers(String node, String service) {
     List<ConsumerReport> own = uses.get(node);
     return own != null
-        && (!truncated.contains(node) || own.stream().anyMatch(use -> use.service().equals(service)));
+        && (!truncated.contains(node)
+            || own.stream().anyMatch(use -> use.service().equals(service)));
   }
 }

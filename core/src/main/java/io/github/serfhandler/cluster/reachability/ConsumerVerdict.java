@@ -11,22 +11,27 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Decides whether an instance is unreachable for all of its consumers, in which case its start counts as failed. Stateless.
- * <p>Every consumer must confirm the failure. If one consumer reaches the instance, the fault lies with the others. If a consumer does not respond, or there are no consumers, the result is inconclusive.
+ * Decides whether an instance is unreachable for all of its consumers, in which case its start
+ * counts as failed. Stateless.
+ *
+ * <p>Every consumer must confirm the failure. If one consumer reaches the instance, the fault lies
+ * with the others. If a consumer does not respond, or there are no consumers, the result is
+ * inconclusive.
  */
 public final class ConsumerVerdict {
   private ConsumerVerdict() {}
 
-  /**
-   * Returns whether a reason from a consumer means that it failed to reach an instance.
-   */
+  /** Returns whether a reason from a consumer means that it failed to reach an instance. */
   public static boolean isUnreached(Reason reason) {
     return reason.code() == Code.UNREACHABLE && reason.cause().code() != Code.CONNECTING;
   }
 
   /**
-   * Returns a message with the consumers that cannot reach an instance, the cause and the remedy. Returns an empty string unless all consumers fail to reach the instance.
-   * @param reasons the reason, by consumer, why it has not yet put the instances of that node into rotation. These include failures that are too recent to appear in {@code uses}
+   * Returns a message with the consumers that cannot reach an instance, the cause and the remedy.
+   * Returns an empty string unless all consumers fail to reach the instance.
+   *
+   * @param reasons the reason, by consumer, why it has not yet put the instances of that node into
+   *     rotation. These include failures that are too recent to appear in {@code uses}
    */
   public static String failure(
       Instance instance, ConsumerReports uses, Map<String, Reason> reasons) {

@@ -13,17 +13,22 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A Serf query that asks nodes which services they consume and reach. {@link ConsumerReports} holds the responses. Immutable.
+ * A Serf query that asks nodes which services they consume and reach. {@link ConsumerReports} holds
+ * the responses. Immutable.
+ *
  * <pre>{@code
  * {"first": ["shop/web"], "asker": "web1", "proof": 2500}
  * }</pre>
+ *
  * @param first the services to list first in a response
  * @param asker the querying node, whose instances are checked first
- * @param proof the maximum age of connection results, if the querying node wants fresh reachability checks
+ * @param proof the maximum age of connection results, if the querying node wants fresh reachability
+ *     checks
  */
 public record DependencyQuery(Set<String> first, String asker, Optional<Duration> proof) {
   /**
-   * Lower bound for the requested maximum age, so that a member can trigger at most one connection per instance per second.
+   * Lower bound for the requested maximum age, so that a member can trigger at most one connection
+   * per instance per second.
    */
   private static final long MIN_MILLIS = 1000;
 
@@ -33,9 +38,7 @@ public record DependencyQuery(Set<String> first, String asker, Optional<Duration
     first = Set.copyOf(first);
   }
 
-  /**
-   * Returns a query that triggers no reachability checks.
-   */
+  /** Returns a query that triggers no reachability checks. */
   public static DependencyQuery about(Set<String> services) {
     return new DependencyQuery(services, "", Optional.empty());
   }
@@ -52,7 +55,8 @@ public record DependencyQuery(Set<String> first, String asker, Optional<Duration
   }
 
   /**
-   * Parses a payload. An invalid payload, such as that of a manual {@code serf query}, yields the default query.
+   * Parses a payload. An invalid payload, such as that of a manual {@code serf query}, yields the
+   * default query.
    */
   public static DependencyQuery parse(byte[] payload) {
     try {

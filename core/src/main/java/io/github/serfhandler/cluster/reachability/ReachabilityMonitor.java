@@ -14,7 +14,7 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.DrainAckQuery;
-import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.util.ConnectProbe;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
@@ -29,24 +29,27 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Checks whether this node can reach the services that it {@link ServiceDependencies depends on}, and responds to queries about the results. Thread-safe. The thread {@code reach} makes the connections that {@link ReachabilityTracker} schedules, at most ten per second. A node without dependencies starts no thread.
+ * Checks whether this node can reach the services that it {@link ServiceDependencies depends on},
+ * and responds to queries about the results. Thread-safe. The thread {@code reach} makes the
+ * connections that {@link ReachabilityTracker} schedules, at most ten per second. A node without
+ * dependencies starts no thread.
  */
 public final class ReachabilityMonitor implements AutoCloseable {
   private static final int AT_ONCE = 10;
   private static final long NANOS_PER_CONNECTION = Duration.ofMillis(100).toNanos();
 
-  /**
-   * The connect timeout, which allows for one retransmission of the first packet.
-   */
+  /** The connect timeout, which allows for one retransmission of the first packet. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * The interval for polling templates and load balancers, which do not signal changes in what they use or reach.
+   * The interval for polling templates and load balancers, which do not signal changes in what they
+   * use or reach.
    */
   private static final long POLL_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
-   * Maximum age of a successful connection that is accepted as evidence that an instance is reachable.
+   * Maximum age of a successful connection that is accepted as evidence that an instance is
+   * reachable.
    */
   private static final long MAX_RESULT_AGE_NANOS = Duration.ofSeconds(10).toNanos();
 
@@ -61,9 +64,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   @GuardedBy("this")
   private final ReachabilityTracker reach = new ReachabilityTracker(new Random());
 
-  /**
-   * The snapshot that was last passed to {@link #reach}.
-   */
+  /** The snapshot that was last passed to {@link #reach}. */
   @GuardedBy("this")
   private Snapshot snapshot = latest;
 
@@ -82,8 +83,11 @@ public final class ReachabilityMonitor implements AutoCloseable {
 
   /**
    * Applies new settings.
-   * @param named the services that this node depends on; empty to infer them from generated files and from lookups
-   * @param unreached supplies the instances that the load balancers of the generated files cannot reach
+   *
+   * @param named the services that this node depends on; empty to infer them from generated files
+   *     and from lookups
+   * @param unreached supplies the instances that the load balancers of the generated files cannot
+   *     reach
    */
   public void configure(
       Optional<List<ServiceName>> named,
@@ -94,18 +98,15 @@ public final class ReachabilityMonitor implements AutoCloseable {
     wake();
   }
 
-  /**
-   * Records that a program has looked up an existing service, such as {@code shop/web}. Fast.
-   */
+  /** Records that a program has looked up an existing service, such as {@code shop/web}. Fast. */
   public void recordLookup(String service) {
-    if (services.recordLookup(service) && uses.stream().noneMatch(use -> use.service().equals(service))) {
+    if (services.recordLookup(service)
+        && uses.stream().noneMatch(use -> use.service().equals(service))) {
       wake();
     }
   }
 
-  /**
-   * Accepts the current snapshot. Does not block.
-   */
+  /** Accepts the current snapshot. Does not block. */
   @SuppressWarnings("ReferenceEquality")
   public // An unchanged snapshot is the same object.
   void read(Snapshot next) {
@@ -146,7 +147,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
       }
     }
     Map<Target, String> failures =
-        due.isEmpty() ? Map.of() : worker.interruptibly(() -> Connections.failures(due, TIMEOUT));
+        due.isEmpty() ? Map.of() : worker.interruptibly(() -> ConnectProbe.failures(due, TIMEOUT));
     if (!due.isEmpty()) {
       nextConnection = begin + due.size() * NANOS_PER_CONNECTION;
     }
@@ -179,15 +180,14 @@ public final class ReachabilityMonitor implements AutoCloseable {
     logged = found;
   }
 
-  /**
-   * Returns this node's report for each service that it consumes.
-   */
+  /** Returns this node's report for each service that it consumes. */
   public List<ConsumerReport> uses() {
     return uses;
   }
 
   /**
-   * Returns this node's reachability problems, rated as if there were no other consumers. Inferred dependencies are excluded.
+   * Returns this node's reachability problems, rated as if there were no other consumers. Inferred
+   * dependencies are excluded.
    */
   public List<Problem> problems() {
     return uses.stream()
@@ -197,7 +197,8 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   /**
-   * Returns the response to a query. Does not wait for the connections that the query triggers; the sender repeats the query.
+   * Returns the response to a query. Does not wait for the connections that the query triggers; the
+   * sender repeats the query.
    */
   public byte[] answer(ReachabilityQuery query) {
     List<UnconfirmedTarget> doubts = new ArrayList<>();
@@ -218,9 +219,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     return ReachabilityQuery.answer(doubts);
   }
 
-  /**
-   * Returns the response to a query. Does not wait for the connections that the query triggers.
-   */
+  /** Returns the response to a query. Does not wait for the connections that the query triggers. */
   public synchronized byte[] answer(DependencyQuery query) {
     boolean isConnecting = false;
     if (query.proof().isPresent()) {
@@ -233,7 +232,8 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   /**
-   * Returns why this node cannot reach the instances that a query expects to be in rotation; empty if it reaches them.
+   * Returns why this node cannot reach the instances that a query expects to be in rotation; empty
+   * if it reaches them.
    */
   public String unreached(DrainAckQuery query) {
     List<UnconfirmedTarget> doubts;

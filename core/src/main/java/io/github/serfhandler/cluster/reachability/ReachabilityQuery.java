@@ -14,11 +14,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A Serf query that asks all nodes whether they can reach the services that they consume on certain nodes, after a change on those nodes. Immutable.
+ * A Serf query that asks all nodes whether they can reach the services that they consume on certain
+ * nodes, after a change on those nodes. Immutable.
+ *
  * <pre>{@code
  * {"web1": 3}
  * [["web1", "shop/web: connection refused", 12, true]]      a response; [] if all are reachable
  * }</pre>
+ *
  * @param seconds the maximum age of a connection result, by name of the node to check
  */
 public record ReachabilityQuery(Map<String, Long> seconds) {
@@ -26,12 +29,14 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
   public static final String NAME = "service_reach";
 
   /**
-   * Maximum payload size of a query or response. Serf's limit of 1,024 bytes includes the node name and some header fields.
+   * Maximum payload size of a query or response. Serf's limit of 1,024 bytes includes the node name
+   * and some header fields.
    */
   private static final int MAX_BYTES = 700;
 
   /**
-   * Lower bound for the requested maximum age, so that a member can trigger at most one connection per instance per second.
+   * Lower bound for the requested maximum age, so that a member can trigger at most one connection
+   * per instance per second.
    */
   private static final long MIN_SECONDS = 1;
 
@@ -39,6 +44,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
 
   /**
    * The reason why a node cannot confirm that it reaches a service on another node. Immutable.
+   *
    * @param node the node on which the service runs
    * @param reason the service and the cause
    * @param seconds how long connections have been failing; 0 if none has failed
@@ -50,9 +56,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
     seconds = Map.copyOf(seconds);
   }
 
-  /**
-   * Returns a query about as many of the given nodes as fit into the payload.
-   */
+  /** Returns a query about as many of the given nodes as fit into the payload. */
   public static ReachabilityQuery of(Map<String, Long> seconds) {
     Map<String, Long> fitting = new HashMap<>();
     int room = MAX_BYTES;
@@ -89,13 +93,12 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
     return new ReachabilityQuery(seconds);
   }
 
-  /**
-   * Encodes a response with as many doubts as fit, most recent first.
-   */
+  /** Encodes a response with as many doubts as fit, most recent first. */
   public static byte[] answer(List<UnconfirmedTarget> doubts) {
     List<UnconfirmedTarget> ordered = new ArrayList<>(doubts);
     ordered.sort(
-        Comparator.comparing((UnconfirmedTarget doubt) -> doubt.seconds == 0).thenComparing(UnconfirmedTarget::seconds));
+        Comparator.comparing((UnconfirmedTarget doubt) -> doubt.seconds == 0)
+            .thenComparing(UnconfirmedTarget::seconds));
     List<JsonValue> entries = new ArrayList<>();
     int room = MAX_BYTES;
     for (UnconfirmedTarget doubt : ordered) {
@@ -115,6 +118,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
 
   /**
    * Parses a response, which any member may have sent.
+   *
    * @throws JsonException if the response is invalid
    */
   public static List<UnconfirmedTarget> doubts(byte[] answer) {

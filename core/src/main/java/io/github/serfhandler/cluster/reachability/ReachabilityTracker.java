@@ -28,13 +28,23 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks whether this node can reach the instances of the services that it consumes. The tracker uses neither clock nor network: the caller passes the time in nanoseconds and makes the connections that are {@link #due}. Not thread-safe.
- * <p>An instance is probed with one connection when it is new, has moved or has returned, and when a caller needs a {@link #doubts fresh result}. A failed connection is retried after 1, 2, 4 and 8 seconds and then every 10 seconds. The instance counts as unreachable once connections have failed for {@link #FAILURE_THRESHOLD}. A stable, healthy cluster therefore makes no connections.
- * <p>If a load balancer reports the results of its own health checks, those take precedence. The load balancer needs a few seconds, and until then a failed connection counts as an unconfirmed failure.
+ * Tracks whether this node can reach the instances of the services that it consumes. The tracker
+ * uses neither clock nor network: the caller passes the time in nanoseconds and makes the
+ * connections that are {@link #due}. Not thread-safe.
+ *
+ * <p>An instance is probed with one connection when it is new, has moved or has returned, and when
+ * a caller needs a {@link #doubts fresh result}. A failed connection is retried after 1, 2, 4 and 8
+ * seconds and then every 10 seconds. The instance counts as unreachable once connections have
+ * failed for {@link #FAILURE_THRESHOLD}. A stable, healthy cluster therefore makes no connections.
+ *
+ * <p>If a load balancer reports the results of its own health checks, those take precedence. The
+ * load balancer needs a few seconds, and until then a failed connection counts as an unconfirmed
+ * failure.
  */
 final class ReachabilityTracker {
   /**
-   * How long connections must fail before an instance counts as unreachable. This gives an application time to start listening, and its node time to notice that it has exited.
+   * How long connections must fail before an instance counts as unreachable. This gives an
+   * application time to start listening, and its node time to notice that it has exited.
    */
   static final Duration FAILURE_THRESHOLD = Duration.ofSeconds(10);
 
@@ -51,57 +61,44 @@ final class ReachabilityTracker {
    */
   private static final long SPREAD_NANOS = 1_000_000;
 
-  /**
-   * How long the failure of an instance is remembered while the instance is out of rotation.
-   */
+  /** How long the failure of an instance is remembered while the instance is out of rotation. */
   private static final long ABSENT_NANOS = Duration.ofMinutes(10).toNanos();
 
   /**
-   * Maximum number of instances that {@link #scheduleRechecks} checks for one querying node. This many take five seconds.
+   * Maximum number of instances that {@link #scheduleRechecks} checks for one querying node. This
+   * many take five seconds.
    */
   static final int MAX_RECHECKS = 50;
 
-  /**
-   * An instance to probe, with the name of its service, such as {@code shop/web}. Immutable.
-   */
+  /** An instance to probe, with the name of its service, such as {@code shop/web}. Immutable. */
   record Target(String service, Instance instance) {}
 
-  /**
-   * The probe state of a target.
-   */
+  /** The probe state of a target. */
   private static final class ProbeState {
     /**
-     * When the last connection attempt started; null if there has been none since the target appeared.
+     * When the last connection attempt started; null if there has been none since the target
+     * appeared.
      */
     @Nullable Long triedAt;
 
-    /**
-     * Why the last attempt failed; empty if it succeeded.
-     */
+    /** Why the last attempt failed; empty if it succeeded. */
     String failure = "";
 
-    /**
-     * When the first failed attempt since the last success started.
-     */
+    /** When the first failed attempt since the last success started. */
     long failingSince;
 
-    /**
-     * When the next attempt is due; null if none is scheduled.
-     */
+    /** When the next attempt is due; null if none is scheduled. */
     @Nullable Long due;
 
-    /**
-     * Whether a query is waiting for the next attempt.
-     */
+    /** Whether a query is waiting for the next attempt. */
     boolean isUrgent;
 
-    /**
-     * When the target went out of rotation; null while it is in rotation.
-     */
+    /** When the target went out of rotation; null while it is in rotation. */
     @Nullable Long absentSince;
 
     /**
-     * Returns the time from the first to the latest failed attempt; -1 if the latest attempt did not fail.
+     * Returns the time from the first to the latest failed attempt; -1 if the latest attempt did
+     * not fail.
      */
     long failing() {
       return triedAt == null || failure.isEmpty() ? -1 : triedAt - failingSince;
@@ -111,9 +108,7 @@ final class ReachabilityTracker {
   private final RandomGenerator random;
   private final Map<Target, ProbeState> probeStates = new HashMap<>();
 
-  /**
-   * The services of which an instance has been reached, which confirms an inferred dependency.
-   */
+  /** The services of which an instance has been reached, which confirms an inferred dependency. */
   private final Set<String> confirmed = new HashSet<>();
 
   private String self = "";
@@ -125,9 +120,7 @@ final class ReachabilityTracker {
     this.random = random;
   }
 
-  /**
-   * Updates the targets from the current instances and the services that this node consumes.
-   */
+  /** Updates the targets from the current instances and the services that this node consumes. */
   void updateTargets(Snapshot snapshot, Map<String, Dependency> services, long now) {
     self = snapshot.self();
     used = services;
@@ -168,12 +161,11 @@ final class ReachabilityTracker {
         .removeIf(
             probeState ->
                 probeState.absentSince != null
-                    && (probeState.failure.isEmpty() || now - probeState.absentSince > ABSENT_NANOS));
+                    && (probeState.failure.isEmpty()
+                        || now - probeState.absentSince > ABSENT_NANOS));
   }
 
-  /**
-   * Returns whether an instance is healthy according to its own node and accepts TCP probes.
-   */
+  /** Returns whether an instance is healthy according to its own node and accepts TCP probes. */
   private static boolean isTarget(Instance instance, Snapshot snapshot) {
     ServiceRegistration source = instance.source();
     Node node = snapshot.catalog().node(instance.node()).orElse(null);
@@ -184,7 +176,8 @@ final class ReachabilityTracker {
   }
 
   /**
-   * Records the instances that load balancers cannot reach. For each new failure, a connection is scheduled to track how long the failure lasts.
+   * Records the instances that load balancers cannot reach. For each new failure, a connection is
+   * scheduled to track how long the failure lasts.
    */
   void balancerFailures(List<Unreached> unreached, long now) {
     Map<String, Unreached> before = balancerFailures;
@@ -211,9 +204,7 @@ final class ReachabilityTracker {
     return one == null ? "" : one.reasons().getOrDefault(target.instance().node(), "");
   }
 
-  /**
-   * Returns up to {@code max} targets for which a connection is due.
-   */
+  /** Returns up to {@code max} targets for which a connection is due. */
   List<Target> due(int max, long now) {
     return probeStates.entrySet().stream()
         .filter(one -> waitOf(one.getValue(), now) <= 0)
@@ -232,11 +223,15 @@ final class ReachabilityTracker {
 
   /** Returns the nanoseconds until a connection is due; {@link Long#MAX_VALUE} if none will be. */
   long remaining(long now) {
-    return probeStates.values().stream().mapToLong(one -> waitOf(one, now)).min().orElse(Long.MAX_VALUE);
+    return probeStates.values().stream()
+        .mapToLong(one -> waitOf(one, now))
+        .min()
+        .orElse(Long.MAX_VALUE);
   }
 
   /**
    * Records the result of a connection attempt.
+   *
    * @param failure the error; empty if the connection succeeded
    */
   void recordResult(Target target, String failure, long begin) {
@@ -266,9 +261,7 @@ final class ReachabilityTracker {
     return use(target).isGuess() && !confirmed.contains(target.service());
   }
 
-  /**
-   * Returns why a target counts as unreachable; empty if it does not.
-   */
+  /** Returns why a target counts as unreachable; empty if it does not. */
   private String failure(Target target) {
     if (use(target).isChecked()) {
       return reason(target, balancerFailures);
@@ -277,9 +270,7 @@ final class ReachabilityTracker {
     return probeState.failing() >= FAILURE_THRESHOLD.toNanos() ? probeState.failure : "";
   }
 
-  /**
-   * Returns whether a connection has failed but the failure is not yet confirmed.
-   */
+  /** Returns whether a connection has failed but the failure is not yet confirmed. */
   private boolean isInDoubt(Target target, long now) {
     ProbeState probeState = probeState(target);
     return probeState.failing() >= 0
@@ -287,9 +278,7 @@ final class ReachabilityTracker {
         && (!use(target).isChecked() || now - probeState.failingSince < BALANCER_DELAY.toNanos());
   }
 
-  /**
-   * Returns a report for each consumed service that has an instance.
-   */
+  /** Returns a report for each consumed service that has an instance. */
   List<ConsumerReport> uses(long now) {
     List<ConsumerReport> uses = new ArrayList<>();
     targets.forEach(
@@ -322,7 +311,10 @@ final class ReachabilityTracker {
   }
 
   /**
-   * Schedules connections to the instances whose last result is too old, and returns whether there are any. If there are many instances, it checks those of {@code asker} and a sample of the others. The sample is stable for one querying node and differs between querying nodes.
+   * Schedules connections to the instances whose last result is too old, and returns whether there
+   * are any. If there are many instances, it checks those of {@code asker} and a sample of the
+   * others. The sample is stable for one querying node and differs between querying nodes.
+   *
    * @param maxAge the maximum age of a result, in nanoseconds
    */
   boolean scheduleRechecks(String asker, long maxAge, long now) {
@@ -338,12 +330,16 @@ final class ReachabilityTracker {
             .map(this::probeState)
             .filter(probeState -> probeState.triedAt == null || now - probeState.triedAt > maxAge)
             .toList();
-    old.forEach(probeState -> probeState.due = waitOf(probeState, now) > 0 ? Long.valueOf(now) : probeState.due);
+    old.forEach(
+        probeState ->
+            probeState.due = waitOf(probeState, now) > 0 ? Long.valueOf(now) : probeState.due);
     return !old.isEmpty();
   }
 
   /**
-   * Returns the reasons why this node cannot confirm that it reaches the given instances, and schedules connections for those without a recent result.
+   * Returns the reasons why this node cannot confirm that it reaches the given instances, and
+   * schedules connections for those without a recent result.
+   *
    * @param maxAge the maximum age of a result, in nanoseconds
    */
   List<UnconfirmedTarget> doubts(Predicate<Instance> instances, long maxAge, long now) {
@@ -371,10 +367,12 @@ final class ReachabilityTracker {
     return doubts;
   }
 
-  private static UnconfirmedTarget doubt(Target target, Reason cause, long seconds, boolean isFailure) {
+  private static UnconfirmedTarget doubt(
+      Target target, Reason cause, long seconds, boolean isFailure) {
     Instance instance = target.instance();
     String address = Addresses.text(instance.addr()) + ":" + instance.port();
     Reason reason = Reason.unreachable(target.service(), address, cause);
-    return new UnconfirmedTarget(instance.node(), LegacyReasons.writeDoubt(reason), seconds, isFailure);
+    return new UnconfirmedTarget(
+        instance.node(), LegacyReasons.writeDoubt(reason), seconds, isFailure);
   }
 }

@@ -8,7 +8,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -72,7 +72,7 @@ public final class RequiredServices implements SnapshotListener {
     }
     List<String> others = List.copyOf(snapshot.catalog().services(name.product()));
     return problem
-        .because("no node has registered it" + Nearest.hint(name.service(), others))
+        .because("no node has registered it" + NameSuggestions.hint(name.service(), others))
         .fix("start an instance, or correct or remove the name in the settings of that node");
   }
 }

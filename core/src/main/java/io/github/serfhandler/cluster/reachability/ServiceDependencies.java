@@ -14,17 +14,24 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Determines which services this node is expected to reach. Thread-safe, but only one thread may call {@link #dependenciesIn}.
- * <p>If the settings list the services, that list applies. Otherwise the dependencies are the services that the node's load balancers and templates use and, as an inference, those that programs have looked up through DNS or the API in the last hour. Files that list all services, such as {@code services.json}, imply no dependency.
+ * Determines which services this node is expected to reach. Thread-safe, but only one thread may
+ * call {@link #dependenciesIn}.
+ *
+ * <p>If the settings list the services, that list applies. Otherwise the dependencies are the
+ * services that the node's load balancers and templates use and, as an inference, those that
+ * programs have looked up through DNS or the API in the last hour. Files that list all services,
+ * such as {@code services.json}, imply no dependency.
  */
 final class ServiceDependencies {
   /**
-   * How long a lookup implies a dependency. Programs that use blocking queries repeat them at least every ten minutes.
+   * How long a lookup implies a dependency. Programs that use blocking queries repeat them at least
+   * every ten minutes.
    */
   private static final long ASKED_NANOS = Duration.ofHours(1).toNanos();
 
   /**
    * How this node consumes a service. Immutable.
+   *
    * @param program the load balancer; empty for other programs
    * @param isChecked whether the load balancer reports the results of its own health checks
    * @param isGuess whether the dependency is only inferred from lookups
@@ -35,9 +42,7 @@ final class ServiceDependencies {
 
   private volatile Settings settings = new Settings(Optional.empty(), List.of());
 
-  /**
-   * The services that were looked up since the last call of {@link #dependenciesIn}.
-   */
+  /** The services that were looked up since the last call of {@link #dependenciesIn}. */
   private final Set<String> recent = ConcurrentHashMap.newKeySet();
 
   private final Map<String, Long> askedAt = new HashMap<>();
@@ -47,7 +52,8 @@ final class ServiceDependencies {
   }
 
   /**
-   * Returns whether the node may have any dependency, that is, whether {@link #dependenciesIn} can return a non-empty result.
+   * Returns whether the node may have any dependency, that is, whether {@link #dependenciesIn} can
+   * return a non-empty result.
    */
   boolean mayHaveDependencies() {
     Settings now = settings;
@@ -56,7 +62,9 @@ final class ServiceDependencies {
 
   /**
    * Records that a program has looked up a service of the view.
-   * @return whether this is the first lookup of the service since the last call of {@link #dependenciesIn}
+   *
+   * @return whether this is the first lookup of the service since the last call of {@link
+   *     #dependenciesIn}
    */
   boolean recordLookup(String service) {
     return recent.add(service);

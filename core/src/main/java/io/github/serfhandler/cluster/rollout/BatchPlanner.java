@@ -11,12 +11,21 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the nodes for the next batch of a rolling update. Immutable.
- * <p>Nodes are updated in the order of their {@link Window#position positions}. A batch has at most one node more than all previous batches together: 1, 2, 4, 8 and so on. It never contains more than a quarter of the instances of any service, except that one node is always allowed. A service with three instances therefore needs three batches, and a service with a hundred never loses more than 25 at a time.
- * <p>Only instances in rotation are counted, because restarting an instance that is down removes no capacity. If a service has one instance in rotation and others that are down, the update {@link #isLastInRotation waits} for one of those to recover. If all instances are down, all are counted.
+ *
+ * <p>Nodes are updated in the order of their {@link Window#position positions}. A batch has at most
+ * one node more than all previous batches together: 1, 2, 4, 8 and so on. It never contains more
+ * than a quarter of the instances of any service, except that one node is always allowed. A service
+ * with three instances therefore needs three batches, and a service with a hundred never loses more
+ * than 25 at a time.
+ *
+ * <p>Only instances in rotation are counted, because restarting an instance that is down removes no
+ * capacity. If a service has one instance in rotation and others that are down, the update {@link
+ * #isLastInRotation waits} for one of those to recover. If all instances are down, all are counted.
  */
 final class BatchPlanner {
   /**
-   * One in this many instances may be out of rotation, either in a batch or because its node is missing.
+   * One in this many instances may be out of rotation, either in a batch or because its node is
+   * missing.
    */
   static final int UNAVAILABLE_DIVISOR = 4;
 
@@ -25,7 +34,9 @@ final class BatchPlanner {
 
   /**
    * A node and its position in the update order. Immutable.
-   * @param services the services of the node's instances that are in rotation, one entry per instance
+   *
+   * @param services the services of the node's instances that are in rotation, one entry per
+   *     instance
    * @param down the services of the node's other instances
    */
   record NodePosition(String node, String position, List<String> services, List<String> down) {
@@ -34,18 +45,14 @@ final class BatchPlanner {
       down = List.copyOf(down);
     }
 
-    /**
-     * Returns a copy in which all instances are in rotation.
-     */
+    /** Returns a copy in which all instances are in rotation. */
     NodePosition inUse() {
       List<String> all = Stream.concat(services.stream(), down.stream()).toList();
       return new NodePosition(node, position, all, List.of());
     }
   }
 
-  /**
-   * Creates a planner for the given participating nodes.
-   */
+  /** Creates a planner for the given participating nodes. */
   BatchPlanner(Collection<NodePosition> all) {
     inUse = count(all.stream().flatMap(place -> place.services().stream()));
     down = count(all.stream().flatMap(place -> place.down().stream()));
@@ -57,9 +64,7 @@ final class BatchPlanner {
     return counts;
   }
 
-  /**
-   * Returns how many instances of each service are unavailable while the node restarts.
-   */
+  /** Returns how many instances of each service are unavailable while the node restarts. */
   private Map<String, Integer> loss(NodePosition place) {
     return count(
         Stream.concat(
@@ -68,7 +73,8 @@ final class BatchPlanner {
   }
 
   /**
-   * Returns whether a node has the only instances of a service that are in rotation, while instances on other nodes are down.
+   * Returns whether a node has the only instances of a service that are in rotation, while
+   * instances on other nodes are down.
    */
   boolean isLastInRotation(NodePosition place, String service) {
     int own = Collections.frequency(place.services(), service);
@@ -78,7 +84,8 @@ final class BatchPlanner {
   }
 
   /**
-   * Returns whether a node has the last instances in rotation of any of its services, while others are down.
+   * Returns whether a node has the last instances in rotation of any of its services, while others
+   * are down.
    */
   boolean isLastInRotation(NodePosition place) {
     return place.services().stream().anyMatch(service -> isLastInRotation(place, service));
@@ -86,6 +93,7 @@ final class BatchPlanner {
 
   /**
    * Returns the nodes of the next batch.
+   *
    * @param waiting the nodes that do not have the new version, in update order
    * @param updated the number of nodes that have the new version
    */
@@ -94,7 +102,8 @@ final class BatchPlanner {
   }
 
   /**
-   * Returns the longest prefix of {@code places}, up to {@code most} nodes, that may restart together.
+   * Returns the longest prefix of {@code places}, up to {@code most} nodes, that may restart
+   * together.
    */
   List<NodePosition> first(List<NodePosition> places, int most) {
     List<NodePosition> batch = new ArrayList<>();
@@ -122,7 +131,9 @@ final class BatchPlanner {
 
   /**
    * Returns how many batches the waiting nodes need if nothing fails.
-   * @param takesPart selects the participating nodes; other nodes never start a batch, but take up room in one that has started
+   *
+   * @param takesPart selects the participating nodes; other nodes never start a batch, but take up
+   *     room in one that has started
    */
   int count(List<NodePosition> waiting, Predicate<NodePosition> takesPart, int updated) {
     int batches = 0;

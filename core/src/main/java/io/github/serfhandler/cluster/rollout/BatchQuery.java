@@ -15,10 +15,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The Serf query {@code config_turn}, which the publisher sends repeatedly to drive a rolling update. Immutable.
- * <p>The payload has the JSON fields of {@code config_updated}, plus {@code t} (the window), {@code n} (the batch), {@code f} and {@code i} (the publisher), {@code w} (the timeout in seconds), and {@code d} and {@code m} (the number of updated nodes and of all nodes). If the message stages the version on no node, or the content is too long, the hash {@code h} replaces the content. Nodes fetch a long content from {@code f}.
- * @param version the version; a deletion matches any content with this number and is used to abort its rolling update
- * @param content the content of the version; empty if the message stages it on no node or nodes must fetch it
+ * The Serf query {@code config_turn}, which the publisher sends repeatedly to drive a rolling
+ * update. Immutable.
+ *
+ * <p>The payload has the JSON fields of {@code config_updated}, plus {@code t} (the window), {@code
+ * n} (the batch), {@code f} and {@code i} (the publisher), {@code w} (the timeout in seconds), and
+ * {@code d} and {@code m} (the number of updated nodes and of all nodes). If the message stages the
+ * version on no node, or the content is too long, the hash {@code h} replaces the content. Nodes
+ * fetch a long content from {@code f}.
+ *
+ * @param version the version; a deletion matches any content with this number and is used to abort
+ *     its rolling update
+ * @param content the content of the version; empty if the message stages it on no node or nodes
+ *     must fetch it
  * @param window which nodes may stage the version, and which keep it
  * @param batch the batch number, starting at 1; 0 for a status request
  * @param from the publishing node, for display and for fetching the content
@@ -45,9 +54,7 @@ public record BatchQuery(
   private static final int MAX_BATCH = 10_000;
   private static final long MAX_TIMEOUT_SECONDS = 24 * 3600;
 
-  /**
-   * Validates the values, which any member may have sent.
-   */
+  /** Validates the values, which any member may have sent. */
   public BatchQuery {
     boolean isValid =
         batch >= 0
@@ -60,37 +67,44 @@ public record BatchQuery(
     }
   }
 
-  /**
-   * Returns the progress of the rolling update.
-   */
+  /** Returns the progress of the rolling update. */
   RolloutProgress progress() {
-    return new RolloutProgress(key, version.number(), updatedNodes, nodes, from, window.isRollback());
+    return new RolloutProgress(
+        key, version.number(), updatedNodes, nodes, from, window.isRollback());
   }
 
   /**
-   * Returns whether this query refers to the given version. A query that aborts a rolling update matches by number alone.
+   * Returns whether this query refers to the given version. A query that aborts a rolling update
+   * matches by number alone.
    */
   boolean isAbout(Version other) {
     return version.equals(other) || (version.deleted() && version.number() == other.number());
   }
 
-  /**
-   * Returns whether a node that needs the content must fetch it from the publisher.
-   */
+  /** Returns whether a node that needs the content must fetch it from the publisher. */
   boolean mustFetchContent() {
     return content.isEmpty() && !version.deleted() && window.needsContent();
   }
 
-  /**
-   * Returns a copy with the content that the node has fetched.
-   */
+  /** Returns a copy with the content that the node has fetched. */
   BatchQuery withContent(JsonObject fetched) {
     return new BatchQuery(
-        key, version, Optional.of(fetched), window, batch, from, publisher, timeout, updatedNodes, nodes);
+        key,
+        version,
+        Optional.of(fetched),
+        window,
+        batch,
+        from,
+        publisher,
+        timeout,
+        updatedNodes,
+        nodes);
   }
 
   /**
-   * Returns one query for each key of the {@link ChangeSet}. A multi-key query names its keys only in its content, so the result is empty if the content is missing.
+   * Returns one query for each key of the {@link ChangeSet}. A multi-key query names its keys only
+   * in its content, so the result is empty if the content is missing.
+   *
    * @throws RejectedException if the change set is invalid
    */
   List<BatchQuery> parts() {
@@ -116,15 +130,14 @@ public record BatchQuery(
         nodes);
   }
 
-  /**
-   * Returns the version as an update. The content must be present.
-   */
+  /** Returns the version as an update. The content must be present. */
   Update update() {
     return Update.of(key, version.number(), content.orElseThrow());
   }
 
   /**
-   * Returns the text that the publisher signs together with the version, so that no other member can widen a batch.
+   * Returns the text that the publisher signs together with the version, so that no other member
+   * can widen a batch.
    */
   public String signedText() {
     return window + ", " + batch;
@@ -156,6 +169,7 @@ public record BatchQuery(
 
   /**
    * A query as it was received, with its signature. Immutable.
+   *
    * @param signature the signature over the version and {@link #signedText}
    */
   record Signed(BatchQuery query, Optional<String> signature) {}

@@ -13,12 +13,19 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A node's response to a {@link BatchQuery}: the state of the staged version on that node. Immutable.
- * @param usesKey whether a file or a rule on the node uses the key and the node's services are healthy
- * @param batch the batch in which the node staged the version; 0 if it has not staged it, or only for some keys of a change set
- * @param seconds how long the node has been healthy with the staged version or, after a rollback, with the old version; -1 if it is not healthy yet
- * @param reason what is unhealthy (even if it was unhealthy before), why the node rejected or rolled back the version, or, if the node is ready, which service is drained; may be empty
- * @param isFaulty whether this content has previously failed on the node or was rolled back manually
+ * A node's response to a {@link BatchQuery}: the state of the staged version on that node.
+ * Immutable.
+ *
+ * @param usesKey whether a file or a rule on the node uses the key and the node's services are
+ *     healthy
+ * @param batch the batch in which the node staged the version; 0 if it has not staged it, or only
+ *     for some keys of a change set
+ * @param seconds how long the node has been healthy with the staged version or, after a rollback,
+ *     with the old version; -1 if it is not healthy yet
+ * @param reason what is unhealthy (even if it was unhealthy before), why the node rejected or
+ *     rolled back the version, or, if the node is ready, which service is drained; may be empty
+ * @param isFaulty whether this content has previously failed on the node or was rolled back
+ *     manually
  * @param isNew whether the node has no published value for the key
  */
 public record BatchResponse(
@@ -29,37 +36,21 @@ public record BatchResponse(
     String reason,
     boolean isFaulty,
     boolean isNew) {
-  /**
-   * The state of the version on the node.
-   */
+  /** The state of the version on the node. */
   public enum State {
-    /**
-     * The node accepts the version but has not staged it.
-     */
+    /** The node accepts the version but has not staged it. */
     READY,
-    /**
-     * The node has staged the version for another publisher, which may have exited.
-     */
+    /** The node has staged the version for another publisher, which may have exited. */
     BUSY,
-    /**
-     * The node is still fetching the content, which is too long for a message.
-     */
+    /** The node is still fetching the content, which is too long for a message. */
     FETCHING,
-    /**
-     * The node rejects the version.
-     */
+    /** The node rejects the version. */
     REJECTED,
-    /**
-     * The node has a newer version, or the rolling update of another version is in progress.
-     */
+    /** The node has a newer version, or the rolling update of another version is in progress. */
     OTHER,
-    /**
-     * The node has staged the version.
-     */
+    /** The node has staged the version. */
     LENT,
-    /**
-     * The node has rolled the version back and will never stage it again.
-     */
+    /** The node has rolled the version back and will never stage it again. */
     RETURNED
   }
 
@@ -78,28 +69,25 @@ public record BatchResponse(
 
   private static final int MAX_REASON = 300;
 
-  /**
-   * The prefix of the generic error response with which a node rejects any message.
-   */
+  /** The prefix of the generic error response with which a node rejects any message. */
   private static final String ERROR = "error: ";
 
-  /**
-   * Shortens the reason so that the response fits Serf's size limit.
-   */
+  /** Shortens the reason so that the response fits Serf's size limit. */
   public BatchResponse {
     reason = SafeText.shorten(SafeText.replace(reason, ' '), MAX_REASON);
   }
 
-  /**
-   * Creates a response for a content with no known fault and a key that already has a value.
-   */
+  /** Creates a response for a content with no known fault and a key that already has a value. */
   public BatchResponse(State state, boolean usesKey, int batch, long seconds, String reason) {
     this(state, usesKey, batch, seconds, reason, false, false);
   }
 
   /**
-   * Combines the responses for the keys of a {@link ChangeSet}. The worst response takes precedence.
-   * @param answers at least one response, by key name. The name is prefixed to the reason; it is empty if the set has only one key
+   * Combines the responses for the keys of a {@link ChangeSet}. The worst response takes
+   * precedence.
+   *
+   * @param answers at least one response, by key name. The name is prefixed to the reason; it is
+   *     empty if the set has only one key
    */
   static BatchResponse join(Map<String, BatchResponse> answers) {
     Map.Entry<String, BatchResponse> worst =
@@ -124,15 +112,14 @@ public record BatchResponse(
         answers.values().stream().allMatch(BatchResponse::isNew));
   }
 
-  /**
-   * Returns whether the node has staged the version for only some keys of a change set.
-   */
+  /** Returns whether the node has staged the version for only some keys of a change set. */
   boolean isPartlyStaged() {
     return state == State.LENT && batch == 0;
   }
 
   /**
-   * Returns a copy with the drained service as its reason, if the state is {@code READY} and there is no other reason.
+   * Returns a copy with the drained service as its reason, if the state is {@code READY} and there
+   * is no other reason.
    */
   BatchResponse withDrained(String service) {
     return state == State.READY && reason.isEmpty()
@@ -141,31 +128,26 @@ public record BatchResponse(
   }
 
   /**
-   * Returns a copy that is marked as not healthy yet, for a reason that the node itself does not know.
+   * Returns a copy that is marked as not healthy yet, for a reason that the node itself does not
+   * know.
    */
   BatchResponse pending(String why) {
     return new BatchResponse(state, usesKey, batch, -1, why, isFaulty, isNew);
   }
 
-  /**
-   * Returns a copy with text appended to the reason. An empty reason stays empty.
-   */
+  /** Returns a copy with text appended to the reason. An empty reason stays empty. */
   BatchResponse adding(String more) {
     return reason.isEmpty()
         ? this
         : new BatchResponse(state, usesKey, batch, seconds, reason + "; " + more, isFaulty, isNew);
   }
 
-  /**
-   * Returns whether the node has been healthy for at least the given number of seconds.
-   */
+  /** Returns whether the node has been healthy for at least the given number of seconds. */
   boolean isHealthyFor(long atLeast) {
     return seconds >= atLeast;
   }
 
-  /**
-   * Returns the payload of the response.
-   */
+  /** Returns the payload of the response. */
   public byte[] payload() {
     return JsonObject.builder()
         .put("turn", state.name().toLowerCase(Locale.ROOT))
@@ -182,6 +164,7 @@ public record BatchResponse(
 
   /**
    * Parses a response.
+   *
    * @throws RejectedException if it is invalid, for example because another program responded
    */
   public static BatchResponse parse(byte[] payload) {

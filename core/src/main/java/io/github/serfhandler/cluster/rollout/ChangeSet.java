@@ -10,33 +10,38 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * New values for one or more keys of a product that are deployed in a single rolling update. Immutable.
- * <p>A message refers to one version of one key, so a set is {@link #asUpdate sent as one update}. A set with one key is sent as that key's update. A larger set is sent as a version of a synthetic key whose content maps key names to values: {@code {"db": {"port": 5433}, "web": {}}}. The synthetic key is never published. The individual keys are, each with the version number of the set.
+ * New values for one or more keys of a product that are deployed in a single rolling update.
+ * Immutable.
+ *
+ * <p>A message refers to one version of one key, so a set is {@link #asUpdate sent as one update}.
+ * A set with one key is sent as that key's update. A larger set is sent as a version of a synthetic
+ * key whose content maps key names to values: {@code {"db": {"port": 5433}, "web": {}}}. The
+ * synthetic key is never published. The individual keys are, each with the version number of the
+ * set.
+ *
  * @param updates the updates, each for a different key
  */
 record ChangeSet(List<Update> updates) {
   /**
-   * Maximum number of keys in a set. Any member can send a set, and a node keeps state for each key.
+   * Maximum number of keys in a set. Any member can send a set, and a node keeps state for each
+   * key.
    */
   static final int MAX_KEYS = 500;
 
   /**
-   * The name of the synthetic key in messages. It is not a legal name, so earlier releases reject it.
+   * The name of the synthetic key in messages. It is not a legal name, so earlier releases reject
+   * it.
    */
   private static final String WIRE_NAME = "+";
 
-  /**
-   * The name of the synthetic key in files.
-   */
+  /** The name of the synthetic key in files. */
   private static final String NAME = "keys.that.change.together";
 
   ChangeSet {
     updates = List.copyOf(updates);
   }
 
-  /**
-   * Returns whether a key is the synthetic key of a multi-key set.
-   */
+  /** Returns whether a key is the synthetic key of a multi-key set. */
   static boolean isMultiKey(Key key) {
     return key.name().equals(NAME);
   }
@@ -53,6 +58,7 @@ record ChangeSet(List<Update> updates) {
 
   /**
    * Returns the single update that represents this set. The set must not be empty.
+   *
    * @throws RejectedException if the combined values are too long
    */
   Update asUpdate(long number) {
@@ -66,6 +72,7 @@ record ChangeSet(List<Update> updates) {
 
   /**
    * Returns the set that an update of the synthetic key represents.
+   *
    * @throws RejectedException if the update is invalid
    */
   static ChangeSet ofMultiKey(Update update) {

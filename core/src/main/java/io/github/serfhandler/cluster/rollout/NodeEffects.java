@@ -13,7 +13,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Observes whether a configuration change succeeds on this node: files are rendered, validated and replaced, reloads and commands succeed, and then every health check passes. Needs no Serf agent. Thread-safe.
+ * Observes whether a configuration change succeeds on this node: files are rendered, validated and
+ * replaced, reloads and commands succeed, and then every health check passes. Needs no Serf agent.
+ * Thread-safe.
  */
 public final class NodeEffects {
   private final ManagedFiles files;
@@ -22,6 +24,7 @@ public final class NodeEffects {
 
   /**
    * Creates an observer for the local files and services.
+   *
    * @param hasRule tests whether a command runs after a key changes
    */
   public NodeEffects(ManagedFiles files, Predicate<Key> hasRule, LocalServices services) {
@@ -31,15 +34,15 @@ public final class NodeEffects {
   }
 
   /**
-   * Returns whether this node can verify a change of the key: a file or a rule uses the key, and all local services are healthy and in rotation.
+   * Returns whether this node can verify a change of the key: a file or a rule uses the key, and
+   * all local services are healthy and in rotation.
    */
   boolean canVerify(Key key) {
-    return (hasRule.test(key) || files.dependsOn(key.toString())) && unverifiableService().isEmpty();
+    return (hasRule.test(key) || files.dependsOn(key.toString()))
+        && unverifiableService().isEmpty();
   }
 
-  /**
-   * Returns a message that names a drained service; empty if there is none.
-   */
+  /** Returns a message that names a drained service; empty if there is none. */
   String drained() {
     return services.services().stream()
         .filter(ServiceState::drained)
@@ -49,7 +52,8 @@ public final class NodeEffects {
   }
 
   /**
-   * Returns a message that names an unhealthy or drained service, which cannot verify a change; empty if there is none.
+   * Returns a message that names an unhealthy or drained service, which cannot verify a change;
+   * empty if there is none.
    */
   private String unverifiableService() {
     for (ServiceState service : services.services()) {
@@ -62,9 +66,7 @@ public final class NodeEffects {
     return "";
   }
 
-  /**
-   * Starts observing a change that is about to be applied.
-   */
+  /** Starts observing a change that is about to be applied. */
   Change before(Key key) {
     HealthGate gate = services.newHealthGate();
     Set<String> broken = new HashSet<>(gate.brokenBefore());
@@ -78,6 +80,7 @@ public final class NodeEffects {
 
   /**
    * Resumes observing a change that an earlier process applied.
+   *
    * @param brokenBefore see {@link Change#brokenBefore}
    */
   Change resume(Key key, Set<String> brokenBefore) {
@@ -86,12 +89,16 @@ public final class NodeEffects {
 
   /**
    * The observed outcome of a change. Immutable.
-   * @param reason a one-line description of what is unhealthy, without configuration values; empty if all is healthy. With {@link Effects#WORK}, it describes what was already unhealthy before the change
+   *
+   * @param reason a one-line description of what is unhealthy, without configuration values; empty
+   *     if all is healthy. With {@link Effects#WORK}, it describes what was already unhealthy
+   *     before the change
    */
   record Observation(Effects effects, String reason) {}
 
   /**
-   * Tracks the effects of one change. Failures that existed before the change are ignored. Not thread-safe.
+   * Tracks the effects of one change. Failures that existed before the change are ignored. Not
+   * thread-safe.
    */
   final class Change {
     private final String key;
@@ -107,28 +114,29 @@ public final class NodeEffects {
     }
 
     /**
-     * Returns the pre-existing failures that are ignored: failing checks, and the reason why files could not be generated.
+     * Returns the pre-existing failures that are ignored: failing checks, and the reason why files
+     * could not be generated.
      */
     Set<String> brokenBefore() {
       return brokenBefore;
     }
 
     /**
-     * Records that the change was rolled back. Whatever it broke still counts as a failure until it recovers, because it is out of rotation until then.
+     * Records that the change was rolled back. Whatever it broke still counts as a failure until it
+     * recovers, because it is out of rotation until then.
      */
     void undone() {
       isDone = false;
     }
 
-    /**
-     * Stops observing the change.
-     */
+    /** Stops observing the change. */
     void end() {
       files.takesTurns(key, false);
     }
 
     /**
-     * Returns the output of a check that started failing with the change. It is reported instead of a reload's output, which may contain secrets.
+     * Returns the output of a check that started failing with the change. It is reported instead of
+     * a reload's output, which may contain secrets.
      */
     private String brokenSince() {
       return services.checks().stream()
@@ -144,7 +152,8 @@ public final class NodeEffects {
       if (progress.hasFailed() && !brokenBefore.contains(progress.reason())) {
         return new Observation(Effects.FAILED, progress.reason() + brokenSince());
       }
-      // File progress only matters until the change is done. Later, the same files may be updated for other changes in the cluster.
+      // File progress only matters until the change is done. Later, the same files may be updated
+      // for other changes in the cluster.
       if (!isDone && !progress.isDone() && !progress.hasFailed()) {
         return new Observation(Effects.PENDING, progress.reason());
       }

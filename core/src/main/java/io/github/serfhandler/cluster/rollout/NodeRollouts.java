@@ -36,47 +36,48 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The participant side of all rolling updates on this node: responds to batch queries, stages versions and rolls them back. Thread-safe. The thread {@code config-turns} checks every second whether each staged version is healthy and whether its publisher is still sending queries. That check needs neither the Serf agent nor other nodes.
+ * The participant side of all rolling updates on this node: responds to batch queries, stages
+ * versions and rolls them back. Thread-safe. The thread {@code config-turns} checks every second
+ * whether each staged version is healthy and whether its publisher is still sending queries. That
+ * check needs neither the Serf agent nor other nodes.
  */
 public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private static final long STEP_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
-   * Maximum number of tracked keys, since a member can name any key. Keys without a staged version are evicted first.
+   * Maximum number of tracked keys, since a member can name any key. Keys without a staged version
+   * are evicted first.
    */
   private static final int MAX_KEYS = 1000;
 
-  /**
-   * How long a problem is shown after this node has rolled a version back.
-   */
+  /** How long a problem is shown after this node has rolled a version back. */
   private static final long FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
 
   private static final long SILENCE_NANOS = RolloutParticipant.TAKEOVER_DELAY.toNanos();
 
   /**
-   * How long a rollback is shown as in progress after the last query. The publisher does not announce the end of a rollback; it just stops querying.
+   * How long a rollback is shown as in progress after the last query. The publisher does not
+   * announce the end of a rollback; it just stops querying.
    */
   private static final long ROLLBACK_NANOS = Rollout.ROUND.multipliedBy(2).toNanos();
 
   /**
-   * A publisher that repeats its initial query within this time has not yet been accepted by all nodes.
+   * A publisher that repeats its initial query within this time has not yet been accepted by all
+   * nodes.
    */
   private static final long ASKED_AGAIN_NANOS =
       Rollout.ROUND.multipliedBy(3).dividedBy(4).toNanos();
 
-  /**
-   * The time within which a version that all nodes accept reaches its first batch.
-   */
+  /** The time within which a version that all nodes accept reaches its first batch. */
   private static final long FIRST_BATCH_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
 
   /**
-   * How long after startup a node stages no version, because it may not yet know which versions were rolled back; see {@link RolloutEnd}.
+   * How long after startup a node stages no version, because it may not yet know which versions
+   * were rolled back; see {@link RollbackMarker}.
    */
   private static final long START_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /**
-   * How long fetched content is kept after the last message about it.
-   */
+  /** How long fetched content is kept after the last message about it. */
   private static final long KEEP_NANOS = RolloutParticipant.PUBLISHER_TIMEOUT.toNanos();
 
   private final Replica replica;
@@ -96,19 +97,19 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private volatile List<RolloutProgress> progress = List.of();
   private volatile List<Problem> problems = List.of();
 
-  /**
-   * The state of one key's rolling update on this node.
-   */
+  /** The state of one key's rolling update on this node. */
   private static final class KeyRollout {
     final RolloutParticipant participant;
 
     /**
-     * The last change of the key; null before the first change, and once the node is healthy again after a rollback.
+     * The last change of the key; null before the first change, and once the node is healthy again
+     * after a rollback.
      */
     NodeEffects.@Nullable Change change;
 
     /**
-     * The last version that was validated. The next fields hold its publisher and the reason for its rejection, which is empty if it was accepted.
+     * The last version that was validated. The next fields hold its publisher and the reason for
+     * its rejection, which is empty if it was accepted.
      */
     @Nullable Version checked;
 
@@ -116,9 +117,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
 
     String rejection = "";
 
-    /**
-     * The progress according to the last message; null if the rolling update has ended.
-     */
+    /** The progress according to the last message; null if the rolling update has ended. */
     @Nullable RolloutProgress progress;
 
     /**
@@ -128,28 +127,20 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
 
     long acceptedAt;
 
-    /**
-     * When the last message arrived.
-     */
+    /** When the last message arrived. */
     long heardAt;
 
-    /**
-     * Why this node rolled the last version back; empty if it was told to.
-     */
+    /** Why this node rolled the last version back; empty if it was told to. */
     String failure = "";
 
     long failedAt;
 
-    /**
-     * The published version at the last check; only valid if {@code isKnown}.
-     */
+    /** The published version at the last check; only valid if {@code isKnown}. */
     @Nullable Version lastPublished;
 
     boolean isKnown;
 
-    /**
-     * Why the last attempt to restore the published version failed; empty if it succeeded.
-     */
+    /** Why the last attempt to restore the published version failed; empty if it succeeded. */
     String storeProblem = "";
 
     /**
@@ -157,9 +148,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
      */
     @Nullable Long offeredAt;
 
-    /**
-     * Why the last attempt to fetch the content failed; empty if none has failed.
-     */
+    /** Why the last attempt to fetch the content failed; empty if none has failed. */
     volatile String fetchProblem = "";
 
     KeyRollout(RolloutParticipant participant) {
@@ -174,11 +163,14 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     }
 
     /**
-     * Returns the rolling update of this key for which another key must wait; null if there is none. If two rolling updates start at the same time, nodes hear of them in different orders. Both publishers then retry, and the key whose name sorts first proceeds.
+     * Returns the rolling update of this key for which another key must wait; null if there is
+     * none. If two rolling updates start at the same time, nodes hear of them in different orders.
+     * Both publishers then retry, and the key whose name sorts first proceeds.
      */
     @Nullable RolloutProgress waitsFor(Key key, Key other, long now) {
       LentVersion staged = participant.stagedVersion();
-      if (staged != null && participant.isStaged()) { // The rolling update may have lost its coordinator.
+      if (staged != null
+          && participant.isStaged()) { // The rolling update may have lost its coordinator.
         return new RolloutProgress(key, staged.version().number(), 1, 0, staged.from(), false);
       } else if (progress != null || accepted == null) {
         return progress == null || progress.isReturn() ? null : progress;
@@ -189,9 +181,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
           : null;
     }
 
-    /**
-     * Discards state that has become obsolete.
-     */
+    /** Discards state that has become obsolete. */
     void forget(@Nullable Version published, long now) {
       participant.published(published);
       boolean isOver =
@@ -200,9 +190,13 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       if (isOver || now - heardAt >= (isReturn ? ROLLBACK_NANOS : SILENCE_NANOS)) {
         progress = null;
       }
-      // A version published without a rolling update can have a lower number than the rolled-back one.
+      // A version published without a rolling update can have a lower number than the rolled-back
+      // one.
       boolean isReplaced = isKnown && !Objects.equals(published, lastPublished);
-      if (participant.stagedVersion() == null || participant.isStaged() || isReplaced || now - failedAt >= FAILURE_NANOS) {
+      if (participant.stagedVersion() == null
+          || participant.isStaged()
+          || isReplaced
+          || now - failedAt >= FAILURE_NANOS) {
         failure = "";
       }
       isKnown = true;
@@ -232,7 +226,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
                         .formatted(key.product(), key.name()))
                 .naming(key.toString()));
       } else if (!failure.isEmpty()) {
-        // A completed rollback is only a note. Anything that is still unhealthy is reported separately.
+        // A completed rollback is only a note. Anything that is still unhealthy is reported
+        // separately.
         Severity severity = participant.isRollingBack(now) ? Severity.WARNING : Severity.NOTE;
         problems.add(
             Problem.of(severity, ProblemCode.ROLLOUT_ROLLED_BACK, name + "was taken back")
@@ -246,6 +241,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
 
   /**
    * Restores the staged versions that an earlier process left behind, and starts the thread.
+   *
    * @param nanoTime a time source like {@link System#nanoTime}
    */
   public NodeRollouts(
@@ -322,7 +318,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Adds the content to a multi-key query if this node has it. Only some messages carry the content, so the node keeps it until the publisher goes silent.
+   * Adds the content to a multi-key query if this node has it. Only some messages carry the
+   * content, so the node keeps it until the publisher goes silent.
    */
   @GuardedBy("this")
   private BatchQuery withKeptContent(BatchQuery query) throws InterruptedException {
@@ -342,7 +339,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Handles a query for each key of its {@link ChangeSet} and combines the responses; returns null if no response is needed.
+   * Handles a query for each key of its {@link ChangeSet} and combines the responses; returns null
+   * if no response is needed.
    */
   @GuardedBy("this")
   private @Nullable BatchResponse answer(BatchQuery query, String self)
@@ -350,13 +348,14 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     List<BatchQuery> parts = query.parts();
     Set<Key> together = parts.stream().map(BatchQuery::key).collect(Collectors.toSet());
     // The node comes earlier in the update order if it can verify a change of one of the keys.
-    String place = Window.position(self, query.key(), together.stream().anyMatch(effects::canVerify));
+    String place =
+        Window.position(self, query.key(), together.stream().anyMatch(effects::canVerify));
     if (parts.isEmpty()) { // This node has none of the versions.
       return query.mustFetchContent()
           ? fetch(rollout(query.key()), query, place)
           : new BatchResponse(State.READY, place.startsWith(Window.FIRST), 0, -1, "");
     }
-    long ended = RolloutEnd.last(replica.store(), query.key(), query.version());
+    long ended = RollbackMarker.last(replica.store(), query.key(), query.version());
     Map<String, BatchResponse> answers = new TreeMap<>();
     for (BatchQuery part : parts) {
       BatchResponse answer = answer(part, place, together, ended);
@@ -369,6 +368,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
 
   /**
    * Handles a query for a single key.
+   *
    * @param together all keys of the change set
    * @param ended the last version number with which the set was rolled back; -1 if it never was
    */
@@ -377,7 +377,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       BatchQuery query, String place, Set<Key> together, long ended) throws InterruptedException {
     KeyRollout known = rollout(query.key());
     known.participant.ended(
-        Math.max(ended, RolloutEnd.last(replica.store(), query.key(), query.version())));
+        Math.max(ended, RollbackMarker.last(replica.store(), query.key(), query.version())));
     Version published = published(query.key());
     boolean isKnown = known.participant.isStaged() || known.participant.hasFailed(query.version());
     String other = isKnown ? "" : other(query, together);
@@ -402,14 +402,19 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       answer = handle(known, query, published, place, together);
     }
     // New keys from a source may be published in quick succession, so they do not block other keys.
-    if (isInitialQuery(query) && answer != null && answer.state() == State.READY && !answer.isNew()) {
+    if (isInitialQuery(query)
+        && answer != null
+        && answer.state() == State.READY
+        && !answer.isNew()) {
       known.accept(query.progress(), nanoTime.getAsLong());
     }
     return answer == null ? null : answer.withDrained(effects.drained());
   }
 
   /**
-   * Returns why a rolling update must not start now; empty if it may. Concurrent updates or rollbacks of two keys of one product could restart more instances of a service than one batch allows.
+   * Returns why a rolling update must not start now; empty if it may. Concurrent updates or
+   * rollbacks of two keys of one product could restart more instances of a service than one batch
+   * allows.
    */
   @GuardedBy("this")
   private String other(BatchQuery query, Set<Key> together) throws InterruptedException {
@@ -452,7 +457,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       Set<Key> together)
       throws InterruptedException {
     Action action =
-        known.participant.onQuery(query, published, place, rejection(known, query), nanoTime.getAsLong());
+        known.participant.onQuery(
+            query, published, place, rejection(known, query), nanoTime.getAsLong());
     if (action == Action.TAKE
         && replica.requiresSignature()
         && nanoTime.getAsLong() - startedAt < START_NANOS) {
@@ -469,9 +475,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return known.participant.answer(query, published, nanoTime.getAsLong());
   }
 
-  /**
-   * Starts fetching the content. The publisher repeats its query until the content has arrived.
-   */
+  /** Starts fetching the content. The publisher repeats its query until the content has arrived. */
   private @Nullable BatchResponse fetch(KeyRollout known, BatchQuery query, String place) {
     replica.fetchOffered(
         query.key(), query.version(), query.from(), problem -> known.fetchProblem = problem);
@@ -491,7 +495,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Returns why this node rejects a version; empty if it accepts it. The version is validated once per publisher.
+   * Returns why this node rejects a version; empty if it accepts it. The version is validated once
+   * per publisher.
    */
   private String rejection(KeyRollout known, BatchQuery query) throws InterruptedException {
     boolean isChecked =
@@ -553,9 +558,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     }
   }
 
-  /**
-   * Checks all staged versions, and returns the nanoseconds until the next call.
-   */
+  /** Checks all staged versions, and returns the nanoseconds until the next call. */
   synchronized long step() throws InterruptedException {
     boolean isBusy = false;
     List<RolloutProgress> heard = new ArrayList<>();
@@ -618,7 +621,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   }
 
   /**
-   * Returns problems for stalled rolling updates and for those that failed on this node in the last ten minutes.
+   * Returns problems for stalled rolling updates and for those that failed on this node in the last
+   * ten minutes.
    */
   public List<Problem> problems() {
     return problems;
@@ -638,9 +642,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
         failures.get());
   }
 
-  /**
-   * Returns the versions that are currently staged on this node.
-   */
+  /** Returns the versions that are currently staged on this node. */
   public synchronized Map<Key, LentVersion> staged() {
     Map<Key, LentVersion> staged = new HashMap<>();
     keys.forEach(
@@ -652,9 +654,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     return staged;
   }
 
-  /**
-   * Stops the thread. Staged versions stay in effect, and the next process resumes them.
-   */
+  /** Stops the thread. Staged versions stay in effect, and the next process resumes them. */
   @Override
   public void close() {
     worker.close();

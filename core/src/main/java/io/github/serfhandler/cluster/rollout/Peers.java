@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of a product during a {@link Rollout}: their last responses, the candidates for the next batch, and anything that blocks it. Not thread-safe.
+ * The nodes of a product during a {@link Rollout}: their last responses, the candidates for the
+ * next batch, and anything that blocks it. Not thread-safe.
  */
 final class Peers {
   static final Comparator<NodePosition> ORDER = Comparator.comparing(NodePosition::position);
@@ -32,24 +33,18 @@ final class Peers {
     List<String> services = List.of();
     List<String> down = List.of();
 
-    /**
-     * Whether the node has never responded.
-     */
+    /** Whether the node has never responded. */
     boolean isNew = true;
 
     boolean hasOnlySerf;
 
-    /**
-     * The number of queries sent to the node since its last response.
-     */
+    /** The number of queries sent to the node since its last response. */
     int unansweredQueries;
 
     @Nullable BatchResponse answer;
     String position = Window.LAST;
 
-    /**
-     * Whether the node may have staged the version.
-     */
+    /** Whether the node may have staged the version. */
     boolean isOffered;
 
     /**
@@ -65,16 +60,12 @@ final class Peers {
       return answer != null;
     }
 
-    /**
-     * Returns whether the node may run serf-handler but has not responded.
-     */
+    /** Returns whether the node may run serf-handler but has not responded. */
     boolean isSilent() {
       return isAlive && !takesPart() && !hasOnlySerf;
     }
 
-    /**
-     * Returns whether another query may yield a better response.
-     */
+    /** Returns whether another query may yield a better response. */
     boolean needsQuery() {
       return answer == null
           ? isSilent()
@@ -101,9 +92,7 @@ final class Peers {
     this.key = key;
   }
 
-  /**
-   * Updates the list of the product's members, including failed ones.
-   */
+  /** Updates the list of the product's members, including failed ones. */
   void update(Collection<Member> members, long now) {
     Set<String> names = new HashSet<>();
     for (Member member : members) {
@@ -130,9 +119,7 @@ final class Peers {
     return Stream.concat(some.stream(), others.stream()).toList();
   }
 
-  /**
-   * Returns all nodes, sorted by name.
-   */
+  /** Returns all nodes, sorted by name. */
   Collection<Peer> all() {
     return all.values();
   }
@@ -142,18 +129,16 @@ final class Peers {
     return all.get(name);
   }
 
-  /**
-   * Returns the nodes for places that this object returned earlier.
-   */
+  /** Returns the nodes for places that this object returned earlier. */
   List<Peer> at(List<NodePosition> places) {
     return places.stream().map(place -> Objects.requireNonNull(all.get(place.node()))).toList();
   }
 
-  /**
-   * Returns the silent nodes that have been queried fewer than {@code most} times.
-   */
+  /** Returns the silent nodes that have been queried fewer than {@code most} times. */
   List<Peer> silent(int most) {
-    return all.values().stream().filter(peer -> peer.isSilent() && peer.unansweredQueries < most).toList();
+    return all.values().stream()
+        .filter(peer -> peer.isSilent() && peer.unansweredQueries < most)
+        .toList();
   }
 
   List<Peer> participants() {
@@ -168,9 +153,7 @@ final class Peers {
     return new BatchPlanner(all.values().stream().map(Peer::place).toList());
   }
 
-  /**
-   * Returns the nodes that would receive the version only when it is published.
-   */
+  /** Returns the nodes that would receive the version only when it is published. */
   private List<Peer> missing() {
     return all.values().stream().filter(peer -> !peer.isAlive || !peer.takesPart()).toList();
   }
@@ -186,6 +169,7 @@ final class Peers {
 
   /**
    * Returns why no further node may stage the version now; empty if nothing blocks the update.
+   *
    * @param isFinal whether to consider only obstacles that will not resolve by themselves
    */
   Optional<String> obstacle(boolean isFinal) {
@@ -204,9 +188,11 @@ final class Peers {
   }
 
   /**
-   * Returns a message if a node has the last instance of a service in rotation; otherwise an empty stream.
+   * Returns a message if a node has the last instance of a service in rotation; otherwise an empty
+   * stream.
    */
-  private Stream<String> last(BatchPlanner planner, NodePosition place, String service, boolean isFinal) {
+  private Stream<String> last(
+      BatchPlanner planner, NodePosition place, String service, boolean isFinal) {
     List<Peer> others =
         all.values().stream()
             .filter(peer -> peer.down.contains(service) && !peer.name.equals(place.node()))
@@ -238,7 +224,9 @@ final class Peers {
   }
 
   /**
-   * Returns the nodes of the next batch. Silent nodes between them count toward the batch size, because they stage the version if they receive the query. A node with the last instance of a service in rotation waits for the others.
+   * Returns the nodes of the next batch. Silent nodes between them count toward the batch size,
+   * because they stage the version if they receive the query. A node with the last instance of a
+   * service in rotation waits for the others.
    */
   List<NodePosition> choose() {
     List<NodePosition> waiting = new ArrayList<>(places(peer -> peer.isAlive && !peer.isOffered));
@@ -252,11 +240,14 @@ final class Peers {
             .takeWhile(place -> !planner.isLastInRotation(place))
             .toList();
     int having = places(peer -> peer.isOffered).size();
-    return planner.next(free, having).stream().filter(place -> known.contains(place.node())).toList();
+    return planner.next(free, having).stream()
+        .filter(place -> known.contains(place.node()))
+        .toList();
   }
 
   /**
-   * Returns the number of batches that {@link #choose} will still yield, assuming that nothing fails and silent nodes stay silent.
+   * Returns the number of batches that {@link #choose} will still yield, assuming that nothing
+   * fails and silent nodes stay silent.
    */
   int batchesLeft() {
     List<NodePosition> waiting = new ArrayList<>(places(peer -> !peer.isOffered));
@@ -266,9 +257,7 @@ final class Peers {
     return planner().count(waiting, known::contains, places(peer -> peer.isOffered).size());
   }
 
-  /**
-   * Returns the possible positions of the nodes that have not responded.
-   */
+  /** Returns the possible positions of the nodes that have not responded. */
   List<NodePosition> silentPlaces() {
     List<NodePosition> places = new ArrayList<>();
     for (Peer peer : all.values()) {
@@ -281,9 +270,7 @@ final class Peers {
     return places;
   }
 
-  /**
-   * Returns the position of the node that precedes the given one.
-   */
+  /** Returns the position of the node that precedes the given one. */
   String before(NodePosition place) {
     List<NodePosition> all = silentPlaces();
     all.addAll(places(peer -> true));
@@ -295,7 +282,8 @@ final class Peers {
   }
 
   /**
-   * Returns a planner that counts all instances on updated nodes as in rotation, since the new version may be what took them out.
+   * Returns a planner that counts all instances on updated nodes as in rotation, since the new
+   * version may be what took them out.
    */
   BatchPlanner allInUse() {
     return new BatchPlanner(

@@ -22,37 +22,42 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies during a rolling update that consumers can still reach the services of a node that has staged the version. Not thread-safe.
- * <p>A node only knows the results of its own health checks. When nodes report that they are healthy, the coordinator therefore queries all consumers about them, once for the whole batch. While a consumer cannot confirm reachability, the node's response is passed on as "not healthy yet". The rolling update fails if a consumer cannot reach a node, unless that failure predates the batch. If a consumer does not respond, its last response still applies. A consumer that has never responded may not run serf-handler, so it is waited for only three times, and not at all if it is known to run only Serf.
- * <p>A reload that restarts a service also waits for the consumers and fails if they cannot reach it. The reload's output may contain secrets and stays on its node. The consumers are therefore also queried about a node that has been unhealthy for ten seconds, and their responses are added to the reason if the node rolls back.
+ * Verifies during a rolling update that consumers can still reach the services of a node that has
+ * staged the version. Not thread-safe.
+ *
+ * <p>A node only knows the results of its own health checks. When nodes report that they are
+ * healthy, the coordinator therefore queries all consumers about them, once for the whole batch.
+ * While a consumer cannot confirm reachability, the node's response is passed on as "not healthy
+ * yet". The rolling update fails if a consumer cannot reach a node, unless that failure predates
+ * the batch. If a consumer does not respond, its last response still applies. A consumer that has
+ * never responded may not run serf-handler, so it is waited for only three times, and not at all if
+ * it is known to run only Serf.
+ *
+ * <p>A reload that restarts a service also waits for the consumers and fails if they cannot reach
+ * it. The reload's output may contain secrets and stays on its node. The consumers are therefore
+ * also queried about a node that has been unhealthy for ten seconds, and their responses are added
+ * to the reason if the node rolls back.
  */
 final class ReachabilityGate {
   private static final int QUESTIONS = 3;
   private static final long SLOW_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /**
-   * The maximum result age for a query that should trigger no new connection.
-   */
+  /** The maximum result age for a query that should trigger no new connection. */
   private static final long ANY_AGE = Duration.ofDays(1).toSeconds();
 
-  /**
-   * What a consumer reported about a node that was not healthy yet, and when.
-   */
+  /** What a consumer reported about a node that was not healthy yet, and when. */
   private record Hint(String text, long time) {}
 
-  /**
-   * A node that has reported that it staged the version.
-   */
+  /** A node that has reported that it staged the version. */
   private static final class StagedNode {
     final String node;
 
-    /**
-     * When the query was sent to which the node first reported the version as staged.
-     */
+    /** When the query was sent to which the node first reported the version as staged. */
     final long stagedAt;
 
     /**
-     * The node's healthy response from this round, held back until the consumers confirm it; otherwise null.
+     * The node's healthy response from this round, held back until the consumers confirm it;
+     * otherwise null.
      */
     @Nullable BatchResponse held;
 
@@ -62,7 +67,8 @@ final class ReachabilityGate {
     boolean isSlow;
 
     /**
-     * Since when consumers have failed to confirm the node although it reports itself healthy; null if they confirm it.
+     * Since when consumers have failed to confirm the node although it reports itself healthy; null
+     * if they confirm it.
      */
     @Nullable Long doubtedAt;
 
@@ -73,16 +79,15 @@ final class ReachabilityGate {
       this.stagedAt = stagedAt;
     }
 
-    /**
-     * Returns whether a doubt concerns this node and began after the node staged the version.
-     */
+    /** Returns whether a doubt concerns this node and began after the node staged the version. */
     boolean isAbout(UnconfirmedTarget doubt, long now) {
       return doubt.node().equals(node)
           && doubt.seconds() <= Duration.ofNanos(now - stagedAt).toSeconds();
     }
 
     /**
-     * Adds a consumer's recent report to the response if the node has rolled the version back because of a failure.
+     * Adds a consumer's recent report to the response if the node has rolled the version back
+     * because of a failure.
      */
     BatchResponse explain(BatchResponse answer, long now) {
       boolean hasFailed = answer.state() == State.RETURNED && answer.isFaulty();
@@ -92,18 +97,15 @@ final class ReachabilityGate {
     }
   }
 
-  /**
-   * A node that may consume services.
-   */
+  /** A node that may consume services. */
   private static final class User {
     /**
-     * The consumer's last response; null before the first, and after the consumer has failed or left.
+     * The consumer's last response; null before the first, and after the consumer has failed or
+     * left.
      */
     @Nullable List<UnconfirmedTarget> doubts;
 
-    /**
-     * The number of queries sent to the consumer since its last response.
-     */
+    /** The number of queries sent to the consumer since its last response. */
     int silences;
   }
 
@@ -114,6 +116,7 @@ final class ReachabilityGate {
 
   /**
    * Creates a gate for one rolling update.
+   *
    * @param timeout how long consumers may take to confirm reachability
    */
   ReachabilityGate(Host host, Duration timeout) {
@@ -123,12 +126,15 @@ final class ReachabilityGate {
 
   /**
    * Accepts a node's response and passes it to the rollout, either now or in {@link #verify}.
+   *
    * @param askedAt when the query was sent
    */
   void answered(String node, BatchResponse answer, long askedAt, Rollout rollout) {
     boolean isLent = answer.state() == State.LENT && rollout.failure().isEmpty();
     StagedNode trial =
-        isLent ? trials.computeIfAbsent(node, name -> new StagedNode(name, askedAt)) : trials.get(node);
+        isLent
+            ? trials.computeIfAbsent(node, name -> new StagedNode(name, askedAt))
+            : trials.get(node);
     long now = host.nanoTime();
     if (trial == null) {
       rollout.answered(node, answer, now);
@@ -143,8 +149,11 @@ final class ReachabilityGate {
   }
 
   /**
-   * Queries the consumers about the nodes that reported themselves healthy, and passes those nodes' responses to the rollout.
-   * @param serfOnly the members that run only Serf, which are not treated as consumers unless they have responded
+   * Queries the consumers about the nodes that reported themselves healthy, and passes those nodes'
+   * responses to the rollout.
+   *
+   * @param serfOnly the members that run only Serf, which are not treated as consumers unless they
+   *     have responded
    */
   void verify(Catalog members, Set<String> serfOnly, Rollout rollout) {
     Map<StagedNode, BatchResponse> held = new LinkedHashMap<>();
@@ -193,7 +202,8 @@ final class ReachabilityGate {
     List<Map.Entry<UnconfirmedTarget, String>> found = new ArrayList<>();
     consumers.forEach(
         (name, consumer) -> {
-          for (UnconfirmedTarget doubt : consumer.doubts == null ? List.<UnconfirmedTarget>of() : consumer.doubts) {
+          for (UnconfirmedTarget doubt :
+              consumer.doubts == null ? List.<UnconfirmedTarget>of() : consumer.doubts) {
             if (trial.isAbout(doubt, now)) {
               found.add(Map.entry(doubt, name + " does not reach " + doubt.reason()));
             }
@@ -248,12 +258,11 @@ final class ReachabilityGate {
           consumer.doubts = doubts == null ? consumer.doubts : doubts;
           consumer.silences = doubts == null ? QUESTIONS : 0;
         });
-    consumers.forEach((name, consumer) -> consumer.doubts = isAlive(members, name) ? consumer.doubts : null);
+    consumers.forEach(
+        (name, consumer) -> consumer.doubts = isAlive(members, name) ? consumer.doubts : null);
   }
 
-  /**
-   * Returns why the consumers do not confirm that a node is reachable; empty if they do.
-   */
+  /** Returns why the consumers do not confirm that a node is reachable; empty if they do. */
   private String doubt(StagedNode trial, Set<String> alive, long now, Rollout rollout) {
     List<Map.Entry<UnconfirmedTarget, String>> doubts = doubts(trial, now);
     for (Map.Entry<UnconfirmedTarget, String> doubt : doubts) {

@@ -17,32 +17,36 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinator's state machine for the rolling update of one version. It asks all nodes whether they accept the version, stages it on one node and then on growing batches, and decides when to publish it. It uses neither clock nor network: every {@link #ROUND}, the caller supplies the {@link #members}, performs the next {@link #step} and reports the {@link #answered responses}. Not thread-safe.
- * <p>The next batch starts only when every node with the staged version is alive and has been healthy for the soak time. If a node rejects the version, rolls it back or does not respond in time, all nodes roll back, last batch first. The rollback is also gated: the next batch starts when all other nodes are healthy or known to be broken. The last instance of a service in rotation is not restarted while others are drained; see {@link Peers#obstacle}.
- * <p>No state needs to be persisted. If the coordinator stops midway, the nodes roll back by themselves (see {@link RolloutParticipant}), and a new coordinator resumes where this one stopped.
+ * The coordinator's state machine for the rolling update of one version. It asks all nodes whether
+ * they accept the version, stages it on one node and then on growing batches, and decides when to
+ * publish it. It uses neither clock nor network: every {@link #ROUND}, the caller supplies the
+ * {@link #members}, performs the next {@link #step} and reports the {@link #answered responses}.
+ * Not thread-safe.
+ *
+ * <p>The next batch starts only when every node with the staged version is alive and has been
+ * healthy for the soak time. If a node rejects the version, rolls it back or does not respond in
+ * time, all nodes roll back, last batch first. The rollback is also gated: the next batch starts
+ * when all other nodes are healthy or known to be broken. The last instance of a service in
+ * rotation is not restarted while others are drained; see {@link Peers#obstacle}.
+ *
+ * <p>No state needs to be persisted. If the coordinator stops midway, the nodes roll back by
+ * themselves (see {@link RolloutParticipant}), and a new coordinator resumes where this one
+ * stopped.
  */
 public final class Rollout {
   /** The time between two steps. */
   public static final Duration ROUND = Duration.ofSeconds(2);
 
-  /**
-   * The default time for which each batch must be healthy before the next one starts.
-   */
+  /** The default time for which each batch must be healthy before the next one starts. */
   public static final Duration SOAK = Duration.ofSeconds(10);
 
-  /**
-   * The default time that a node may take to become healthy.
-   */
+  /** The default time that a node may take to become healthy. */
   public static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /**
-   * How often silent nodes are queried, since a single query may not reach all nodes.
-   */
+  /** How often silent nodes are queried, since a single query may not reach all nodes. */
   private static final int QUESTIONS = 5;
 
-  /**
-   * A node that has ignored this many queries runs an older release or no serf-handler.
-   */
+  /** A node that has ignored this many queries runs an older release or no serf-handler. */
   private static final int MAX_QUESTIONS = 10;
 
   /**
@@ -51,29 +55,22 @@ public final class Rollout {
   private static final int TAKEOVER_QUERIES =
       (int) (RolloutParticipant.TAKEOVER_DELAY.toSeconds() / ROUND.toSeconds()) + 2;
 
-  /**
-   * The states that a node reports if it has never staged the version.
-   */
+  /** The states that a node reports if it has never staged the version. */
   private static final Set<State> WITHOUT_IT =
       EnumSet.of(State.READY, State.FETCHING, State.REJECTED, State.OTHER);
 
-  /**
-   * How many takeover messages are sent to abort a rolling update before the rollback starts.
-   */
+  /** How many takeover messages are sent to abort a rolling update before the rollback starts. */
   private static final int TAKEOVERS = 3;
 
-  /**
-   * How long a node may be silent beyond the timeout for becoming healthy.
-   */
+  /** How long a node may be silent beyond the timeout for becoming healthy. */
   private static final long SILENCE_NANOS = Duration.ofSeconds(20).toNanos();
 
-  /**
-   * How long a response counts as evidence that a node is still running.
-   */
+  /** How long a response counts as evidence that a node is still running. */
   private static final long RECENT_NANOS = ROUND.multipliedBy(2).toNanos();
 
   /**
    * A member of the cluster. Immutable.
+   *
    * @param isAlive whether Serf lists the member as alive
    * @param services the services of its instances that are in rotation, one entry per instance
    * @param down the services of its instances that are drained or unhealthy
@@ -87,58 +84,49 @@ public final class Rollout {
 
   /**
    * A completed batch, for display. Immutable.
+   *
    * @param number the batch number, starting at 1
    * @param nodes the nodes in update order
    * @param took the nanoseconds until all nodes had been healthy for the soak time
-   * @param doubt what could not be verified on one of the nodes because it was already unhealthy; otherwise empty
+   * @param doubt what could not be verified on one of the nodes because it was already unhealthy;
+   *     otherwise empty
    */
   public record Batch(int number, List<String> nodes, long took, String doubt) {}
 
   /**
    * A node on which the version failed, for display. Immutable.
+   *
    * @param batch the number of the node's batch
    * @param reason the reason that the node reported
    */
   public record FailedBatch(int batch, String node, String reason) {}
 
-  /**
-   * Why a version was not published. Callers use this to decide whether to retry.
-   */
+  /** Why a version was not published. Callers use this to decide whether to retry. */
   public enum FailureKind {
     /**
-     * Another coordinator has taken over, or another version has been published or is being rolled out.
+     * Another coordinator has taken over, or another version has been published or is being rolled
+     * out.
      */
     BUSY,
-    /**
-     * Some nodes are missing or do not accept the version.
-     */
+    /** Some nodes are missing or do not accept the version. */
     NOT_NOW,
-    /**
-     * The version failed on a node or was rolled back manually.
-     */
+    /** The version failed on a node or was rolled back manually. */
     FAILED
   }
 
-  /**
-   * The action that the caller must perform.
-   */
+  /** The action that the caller must perform. */
   public enum Kind {
-    /**
-     * Send a {@link BatchQuery} with the step's window and batch number.
-     */
+    /** Send a {@link BatchQuery} with the step's window and batch number. */
     ASK,
-    /**
-     * Publish the version to all nodes and stop.
-     */
+    /** Publish the version to all nodes and stop. */
     PUBLISH,
-    /**
-     * Stop; {@link #failure} gives the reason.
-     */
+    /** Stop; {@link #failure} gives the reason. */
     END
   }
 
   /**
    * The next action for the caller. Immutable.
+   *
    * @param expected the nodes that must respond; a status request may omit all other nodes
    */
   public record Step(Kind kind, Window window, int batch, Set<String> expected) {
@@ -150,43 +138,33 @@ public final class Rollout {
   private enum Phase {
     ASKING,
     LENDING,
-    /**
-     * The rollback starts with the next step.
-     */
+    /** The rollback starts with the next step. */
     FAILED,
     RETURNING,
-    /**
-     * The rolling update has ended, and all nodes have rolled back.
-     */
+    /** The rolling update has ended, and all nodes have rolled back. */
     RETURNED,
     ENDED
   }
 
-  /**
-   * What triggered the rollout.
-   */
+  /** What triggered the rollout. */
   private enum Purpose {
     COMMAND,
-    /**
-     * A change in a source; see {@link #ofSource}.
-     */
+    /** A change in a source; see {@link #ofSource}. */
     STORE,
-    /**
-     * A change in a source that is being synced for the first time.
-     */
+    /** A change in a source that is being synced for the first time. */
     NEW_STORE,
-    /**
-     * A request to abort a rolling update; see {@link #ofRollback}.
-     */
+    /** A request to abort a rolling update; see {@link #ofRollback}. */
     RETURN
   }
 
   /**
    * Why the version will not be published. Immutable.
+   *
    * @param batch the node on which the version failed; null if it did not fail on a node
    * @param isNumberUsed see {@link Rollout#isNumberUsed}
    */
-  private record Failure(FailureKind end, String reason, @Nullable FailedBatch batch, boolean isNumberUsed) {
+  private record Failure(
+      FailureKind end, String reason, @Nullable FailedBatch batch, boolean isNumberUsed) {
     Failure(FailureKind end, String reason) {
       this(end, reason, null, false);
     }
@@ -204,49 +182,39 @@ public final class Rollout {
   private Window window = Window.STATUS_REQUEST;
   private int batch;
 
-  /**
-   * The nodes of the batch that is being updated or rolled back, in order.
-   */
+  /** The nodes of the batch that is being updated or rolled back, in order. */
   private List<Peer> current = List.of();
 
   private long startedAt;
 
   /**
-   * Since when the next batch has been allowed to start; null while the current batch is in progress.
+   * Since when the next batch has been allowed to start; null while the current batch is in
+   * progress.
    */
   private @Nullable Long soakedAt;
 
   private int planned;
 
-  /**
-   * Whether the last message was a status request in the middle of a batch.
-   */
+  /** Whether the last message was a status request in the middle of a batch. */
   private boolean wasQuestion;
 
-  /**
-   * The nodes of the next batch that were asked whether they are still running.
-   */
+  /** The nodes of the next batch that were asked whether they are still running. */
   private List<Peer> quiet = List.of();
 
-  /**
-   * The first failure; null while the version may still be published.
-   */
+  /** The first failure; null while the version may still be published. */
   private @Nullable Failure failure;
 
-  /**
-   * The nodes that have reported being healthy with the old version again.
-   */
+  /** The nodes that have reported being healthy with the old version again. */
   private final List<String> returned = new ArrayList<>();
 
   private int takeovers;
 
-  /**
-   * Since when an {@link Peers#obstacle} has existed; null if there is none.
-   */
+  /** Since when an {@link Peers#obstacle} has existed; null if there is none. */
   private @Nullable Long blockedSince;
 
   /**
    * Creates a rolling update, which starts with the first call of {@link #step}.
+   *
    * @param soak how long each batch must be healthy before the next one starts
    * @param timeout how long a node may take to become healthy
    */
@@ -263,15 +231,20 @@ public final class Rollout {
   }
 
   /**
-   * Returns a rollout that only aborts the rolling update of a version, whoever coordinates it. All nodes roll back in batches.
+   * Returns a rollout that only aborts the rolling update of a version, whoever coordinates it. All
+   * nodes roll back in batches.
    */
   public static Rollout ofRollback(Key key) {
     return new Rollout(key, Purpose.RETURN, Duration.ZERO, RolloutParticipant.PUBLISHER_TIMEOUT);
   }
 
   /**
-   * Returns a rollout for a change in a source rather than for an explicit command. It does not retry content that has already failed. A key that no node has yet is published without batches if no file or rule uses it.
-   * @param isFirst whether the source is being synced for the first time, in which case new keys are always published without batches
+   * Returns a rollout for a change in a source rather than for an explicit command. It does not
+   * retry content that has already failed. A key that no node has yet is published without batches
+   * if no file or rule uses it.
+   *
+   * @param isFirst whether the source is being synced for the first time, in which case new keys
+   *     are always published without batches
    */
   public static Rollout ofSource(Key key, Duration soak, Duration timeout, boolean isFirst) {
     return new Rollout(key, isFirst ? Purpose.NEW_STORE : Purpose.STORE, soak, timeout);
@@ -285,24 +258,18 @@ public final class Rollout {
     return purpose == Purpose.STORE || purpose == Purpose.NEW_STORE;
   }
 
-  /**
-   * Updates the list of the product's members, including failed ones.
-   */
+  /** Updates the list of the product's members, including failed ones. */
   public void members(Collection<Member> members, long now) {
     peers.update(members, now);
     current = current.stream().filter(peer -> peers.get(peer.name) != null).toList();
   }
 
-  /**
-   * Sets the members that run only Serf. They are not queried and get no place in a batch.
-   */
+  /** Sets the members that run only Serf. They are not queried and get no place in a batch. */
   void serfOnly(Set<String> names) {
     peers.all().forEach(peer -> peer.hasOnlySerf = peer.isNew && names.contains(peer.name));
   }
 
-  /**
-   * Processes a node's response.
-   */
+  /** Processes a node's response. */
   public void answered(String node, BatchResponse answer, long now) {
     Peer peer = peers.get(node);
     if (peer == null) {
@@ -354,9 +321,7 @@ public final class Rollout {
     }
   }
 
-  /**
-   * Fails the rolling update because consumers cannot reach a service on the node.
-   */
+  /** Fails the rolling update because consumers cannot reach a service on the node. */
   void unreached(String node, String reason) {
     failed(FailureKind.FAILED, node, reason, "it failed on %s: %s".formatted(node, reason));
   }
@@ -389,17 +354,13 @@ public final class Rollout {
     return "%s does not get its content: %s".formatted(node, answer.reason());
   }
 
-  /**
-   * Ends the rollout without further messages, because the nodes obey another coordinator.
-   */
+  /** Ends the rollout without further messages, because the nodes obey another coordinator. */
   private void end(FailureKind how, String reason) {
     failure = new Failure(how, reason);
     phase = Phase.ENDED;
   }
 
-  /**
-   * Aborts the rolling update and makes the nodes roll back.
-   */
+  /** Aborts the rolling update and makes the nodes roll back. */
   public void fail(String reason) {
     fail(FailureKind.NOT_NOW, reason);
   }
@@ -420,50 +381,42 @@ public final class Rollout {
     return Optional.ofNullable(failure).map(Failure::reason);
   }
 
-  /**
-   * Returns the kind of failure; empty while the version may still be published.
-   */
+  /** Returns the kind of failure; empty while the version may still be published. */
   public Optional<FailureKind> end() {
     return Optional.ofNullable(failure).map(Failure::end);
   }
 
-  /**
-   * Returns the node on which the version failed; empty if it did not fail on a node.
-   */
+  /** Returns the node on which the version failed; empty if it did not fail on a node. */
   public Optional<FailedBatch> failedBatch() {
     return Optional.ofNullable(failure).map(Failure::batch);
   }
 
-  /**
-   * Returns the nodes that have rolled back and are healthy with the old version.
-   */
+  /** Returns the nodes that have rolled back and are healthy with the old version. */
   public List<String> returned() {
     return Collections.unmodifiableList(returned);
   }
 
-  /**
-   * Returns whether a rollback has completed for a version that some nodes may have staged.
-   */
+  /** Returns whether a rollback has completed for a version that some nodes may have staged. */
   boolean isRolledBack() {
     return phase == Phase.RETURNED && (isRollback() || batch > 0);
   }
 
   /**
-   * Returns whether the rollout ended because nodes have already seen this version number, so that the content needs a higher one.
+   * Returns whether the rollout ended because nodes have already seen this version number, so that
+   * the content needs a higher one.
    */
   public boolean isNumberUsed() {
     return failure != null && failure.isNumberUsed;
   }
 
-  /**
-   * Returns the batches that have succeeded.
-   */
+  /** Returns the batches that have succeeded. */
   public List<Batch> batches() {
     return Collections.unmodifiableList(batches);
   }
 
   /**
-   * Returns which node is waiting for the content or for another node, and why; empty if no node is waiting.
+   * Returns which node is waiting for the content or for another node, and why; empty if no node is
+   * waiting.
    */
   public Optional<String> fetching() {
     return peers.all().stream()
@@ -473,25 +426,19 @@ public final class Rollout {
         .or(() -> isBlocked() ? peers.obstacle(/* isFinal= */ false) : Optional.empty());
   }
 
-  /**
-   * Returns whether all updated nodes are healthy but an obstacle blocks the next batch.
-   */
+  /** Returns whether all updated nodes are healthy but an obstacle blocks the next batch. */
   private boolean isBlocked() {
     return phase == Phase.LENDING
         && blockedSince != null
         && peers.all().stream().filter(peer -> peer.isOffered).allMatch(this::hasSoaked);
   }
 
-  /**
-   * Returns the nodes of the batch in progress.
-   */
+  /** Returns the nodes of the batch in progress. */
   public List<String> current() {
     return current.stream().map(peer -> peer.name).toList();
   }
 
-  /**
-   * Returns the number of batches if nothing fails. Known once the first batch has started.
-   */
+  /** Returns the number of batches if nothing fails. Known once the first batch has started. */
   public int planned() {
     return planned;
   }
@@ -506,16 +453,12 @@ public final class Rollout {
     return peers.all().size();
   }
 
-  /**
-   * Returns the nodes on which the version may still be staged.
-   */
+  /** Returns the nodes on which the version may still be staged. */
   public List<String> stagedNodes() {
     return peers.places(peer -> peer.isOffered).stream().map(NodePosition::node).toList();
   }
 
-  /**
-   * Advances the state machine and returns the caller's next action.
-   */
+  /** Advances the state machine and returns the caller's next action. */
   public Step step(long now) {
     quiet = List.of();
     if (isRollback() && takeovers < TAKEOVERS) {
@@ -588,7 +531,8 @@ public final class Rollout {
   }
 
   /**
-   * Returns whether all nodes have responded to the last query before a batch, so that the batch can start without delay.
+   * Returns whether all nodes have responded to the last query before a batch, so that the batch
+   * can start without delay.
    */
   boolean isAnswered() {
     return phase == Phase.ASKING
@@ -610,7 +554,8 @@ public final class Rollout {
   }
 
   /**
-   * Returns the nodes to query while a batch is in progress: those that have not responded yet, and those of earlier batches that were not healthy in their last response.
+   * Returns the nodes to query while a batch is in progress: those that have not responded yet, and
+   * those of earlier batches that were not healthy in their last response.
    */
   private List<Peer> unheard() {
     List<Peer> open = new ArrayList<>(peers.silent(MAX_QUESTIONS));
@@ -623,7 +568,9 @@ public final class Rollout {
   }
 
   /**
-   * Returns, in order, the nodes of the next batch that have not responded since the given time and may have stopped. Once a node has the version, its silence counts as a failure, so a node that keeps ignoring queries now is dropped from the rolling update.
+   * Returns, in order, the nodes of the next batch that have not responded since the given time and
+   * may have stopped. Once a node has the version, its silence counts as a failure, so a node that
+   * keeps ignoring queries now is dropped from the rolling update.
    */
   private List<Peer> quiet(long since) {
     List<Peer> quiet = new ArrayList<>();
@@ -641,9 +588,7 @@ public final class Rollout {
     return isChanged ? quiet(since) : quiet;
   }
 
-  /**
-   * Evaluates the responses to the initial query.
-   */
+  /** Evaluates the responses to the initial query. */
   private void begin() {
     if (isRollback()) {
       phase = Phase.FAILED;
@@ -660,12 +605,14 @@ public final class Rollout {
     }
     failure = refusal();
     if (failure != null) {
-      // No rollback: either the coordinator that staged the version continues, or the nodes roll back by themselves.
+      // No rollback: either the coordinator that staged the version continues, or the nodes roll
+      // back by themselves.
       phase = Phase.ENDED;
       return;
     }
     List<NodePosition> stagedNodes = peers.places(peer -> peer.isOffered);
-    String last = stagedNodes.isEmpty() ? Window.FIRST : stagedNodes.get(stagedNodes.size() - 1).position();
+    String last =
+        stagedNodes.isEmpty() ? Window.FIRST : stagedNodes.get(stagedNodes.size() - 1).position();
     window = new Window(last, last, last);
     planned = batch + peers.batchesLeft();
     if (peers.participants().stream().anyMatch(Rollout::hasPart)) {
@@ -674,9 +621,7 @@ public final class Rollout {
     }
   }
 
-  /**
-   * Returns why the initial responses forbid starting a batch; null if a batch may start.
-   */
+  /** Returns why the initial responses forbid starting a batch; null if a batch may start. */
   private @Nullable Failure refusal() {
     String reason = null;
     FailureKind end = FailureKind.NOT_NOW;
@@ -730,14 +675,16 @@ public final class Rollout {
   }
 
   /**
-   * Returns whether the timeout since the given time has expired, so that a node which is still not healthy counts as broken or unresponsive.
+   * Returns whether the timeout since the given time has expired, so that a node which is still not
+   * healthy counts as broken or unresponsive.
    */
   private boolean isLate(long since, long now) {
     return now - since > timeoutNanos + SILENCE_NANOS;
   }
 
   /**
-   * Returns whether all nodes with the staged version have been healthy for the soak time. Fails the rollout if a node has timed out.
+   * Returns whether all nodes with the staged version have been healthy for the soak time. Fails
+   * the rollout if a node has timed out.
    */
   private boolean hasSoaked(long now) {
     boolean hasSoaked = blockedSince == null;
@@ -762,9 +709,7 @@ public final class Rollout {
     return hasSoaked && phase == Phase.LENDING;
   }
 
-  /**
-   * Starts the next batch; returns false if all nodes have the version.
-   */
+  /** Starts the next batch; returns false if all nodes have the version. */
   private boolean next(long now) {
     if (!current.isEmpty()) {
       batches.add(new Batch(batch, current(), now - startedAt, doubt()));
@@ -801,7 +746,9 @@ public final class Rollout {
   }
 
   /**
-   * Advances the rollback, in reverse update order. As during the update, a batch waits until all other nodes are healthy or known to be broken.
+   * Advances the rollback, in reverse update order. As during the update, a batch waits until all
+   * other nodes are healthy or known to be broken.
+   *
    * @return the other nodes that are not healthy yet
    */
   private List<Peer> rollBack(long now) {
@@ -831,10 +778,13 @@ public final class Rollout {
     }
     stagedNodes.sort(Peers.ORDER.reversed());
     // Nodes on which the version is unhealthy roll back together, since that removes no capacity.
-    List<NodePosition> broken = stagedNodes.stream().takeWhile(place -> isBroken(place.node())).toList();
+    List<NodePosition> broken =
+        stagedNodes.stream().takeWhile(place -> isBroken(place.node())).toList();
     List<NodePosition> chosen =
         broken.isEmpty()
-            ? peers.allInUse().first(stagedNodes.stream().map(NodePosition::inUse).toList(), stagedNodes.size())
+            ? peers
+                .allInUse()
+                .first(stagedNodes.stream().map(NodePosition::inUse).toList(), stagedNodes.size())
             : broken;
     Set<String> next = chosen.stream().map(NodePosition::node).collect(Collectors.toSet());
     List<Peer> others =
@@ -842,38 +792,35 @@ public final class Rollout {
             .filter(peer -> peer.isAlive && isBroken(peer.name) && !next.contains(peer.name))
             .toList();
     boolean isLast =
-        peers.places(peer -> next.contains(peer.name)).stream().anyMatch(peers.planner()::isLastInRotation);
+        peers.places(peer -> next.contains(peer.name)).stream()
+            .anyMatch(peers.planner()::isLastInRotation);
     if (!isLate && (isLast || !others.isEmpty())) {
       return others;
     }
     // These nodes are broken, so stop waiting for them.
     others.forEach(peer -> peer.isOffered = false);
     String keep =
-        stagedNodes.size() == chosen.size() ? Window.FIRST : stagedNodes.get(chosen.size()).position();
+        stagedNodes.size() == chosen.size()
+            ? Window.FIRST
+            : stagedNodes.get(chosen.size()).position();
     window = new Window(keep, chosen.get(0).position(), keep);
     current = peers.at(chosen);
     startedAt = now;
     return List.of();
   }
 
-  /**
-   * Returns whether a node that was offered the version was unhealthy in its last response.
-   */
+  /** Returns whether a node that was offered the version was unhealthy in its last response. */
   private boolean isBroken(String node) {
     Peer peer = peers.get(node);
     return peer != null && peer.isOffered && peer.answer != null && !peer.answer.isHealthyFor(0);
   }
 
-  /**
-   * Returns whether a node has rolled back but is not healthy yet.
-   */
+  /** Returns whether a node has rolled back but is not healthy yet. */
   private static boolean isRollingBack(BatchResponse answer) {
     return answer.state() == State.RETURNED && !answer.isHealthyFor(0);
   }
 
-  /**
-   * Returns whether a node is healthy with the old version, or never staged the new one.
-   */
+  /** Returns whether a node is healthy with the old version, or never staged the new one. */
   private static boolean isBack(@Nullable BatchResponse answer) {
     return answer != null
         && answer.state() != State.LENT

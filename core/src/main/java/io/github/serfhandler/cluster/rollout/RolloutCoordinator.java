@@ -36,7 +36,10 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Runs the rolling update of one version through a Serf agent, for a command or the daemon. It sends the queries that a {@link Rollout} calls for and passes the responses back. Not thread-safe.
+ * Runs the rolling update of one version through a Serf agent, for a command or the daemon. It
+ * sends the queries that a {@link Rollout} calls for and passes the responses back. Not
+ * thread-safe.
+ *
  * <pre>{@code
  * for (Optional<Duration> pause = lead.step(); pause.isPresent(); pause = lead.step()) {
  *   sleep(pause.get()); // Or abort with lead.fail("it was interrupted").
@@ -47,35 +50,27 @@ import java.util.function.UnaryOperator;
  * }</pre>
  */
 public final class RolloutCoordinator {
-  /**
-   * Bytes reserved for the node filter, which counts toward the size of a query.
-   */
+  /** Bytes reserved for the node filter, which counts toward the size of a query. */
   private static final int MAX_NAMES = 200;
 
-  /**
-   * The number of bytes by which later messages for a version can exceed the initial query.
-   */
+  /** The number of bytes by which later messages for a version can exceed the initial query. */
   private static final int MAX_GROWTH = 40;
 
   private static final int MAX_ATTEMPTS = 50;
 
   /**
-   * Upper bound for the query timeout. The nodes must receive the next query before they would let another publisher take over.
+   * Upper bound for the query timeout. The nodes must receive the next query before they would let
+   * another publisher take over.
    */
-  private static final Duration MAX_QUERY_TIMEOUT = RolloutParticipant.TAKEOVER_DELAY.minus(Rollout.ROUND);
+  private static final Duration MAX_QUERY_TIMEOUT =
+      RolloutParticipant.TAKEOVER_DELAY.minus(Rollout.ROUND);
 
-  /**
-   * The coordinating node and its access to the cluster.
-   */
+  /** The coordinating node and its access to the cluster. */
   public interface Host {
-    /**
-     * Returns the state of the local Serf agent.
-     */
+    /** Returns the state of the local Serf agent. */
     AgentStats stats();
 
-    /**
-     * Returns the current members of the cluster.
-     */
+    /** Returns the current members of the cluster. */
     List<io.github.serfhandler.client.Member> members();
 
     /** Returns the members with their services. */
@@ -83,15 +78,14 @@ public final class RolloutCoordinator {
       return Catalog.of(members());
     }
 
-    /**
-     * Returns the members that run only Serf; see {@link SerfOnlyNodes}.
-     */
+    /** Returns the members that run only Serf; see {@link SerfOnlyNodes}. */
     default Set<String> serfOnly(Catalog members) {
       return Set.of();
     }
 
     /**
      * Sends a query and passes each response to {@code answers}; see {@link ClusterQuery#all}.
+     *
      * @param members the nodes whose responses are accepted
      * @param expected the nodes to wait for
      */
@@ -102,14 +96,14 @@ public final class RolloutCoordinator {
         BiConsumer<String, Payload> answers);
 
     /**
-     * Stores an update on this node so that other nodes can fetch content that is too long for a message. May be called repeatedly for the same update.
+     * Stores an update on this node so that other nodes can fetch content that is too long for a
+     * message. May be called repeatedly for the same update.
+     *
      * @throws RejectedException if this node cannot store the update
      */
     void offer(Update update) throws InterruptedException;
 
-    /**
-     * Publishes an update that fits into a message.
-     */
+    /** Publishes an update that fits into a message. */
     void publish(Update update);
 
     /** Returns the time as {@link System#nanoTime}. */
@@ -119,6 +113,7 @@ public final class RolloutCoordinator {
 
     /**
      * Returns a host that uses the given Serf agent.
+     *
      * @param services adds the services that the tags do not list
      * @param serfOnly see {@link #serfOnly}
      * @param offers see {@link #offer}
@@ -172,19 +167,16 @@ public final class RolloutCoordinator {
     }
   }
 
-  /**
-   * Stores updates for other nodes to fetch; see {@link Host#offer}.
-   */
+  /** Stores updates for other nodes to fetch; see {@link Host#offer}. */
   @FunctionalInterface
   public interface Offers {
-    /**
-     * Stores an update.
-     */
+    /** Stores an update. */
     void offer(Update update) throws InterruptedException;
   }
 
   /**
    * The options of a rolling update. Immutable.
+   *
    * @param soak how long each batch must be healthy before the next one starts
    * @param timeout how long a node may take to become healthy
    * @param signer the key that signs the messages; empty for unsigned messages
@@ -192,23 +184,15 @@ public final class RolloutCoordinator {
   public record Options(
       Duration soak, Duration timeout, Publisher.Limits limits, Optional<SigningKey> signer) {}
 
-  /**
-   * Receives progress events on the thread that calls {@link #step}.
-   */
+  /** Receives progress events on the thread that calls {@link #step}. */
   public interface Observer {
-    /**
-     * Called when the state of the rolling update may have changed.
-     */
+    /** Called when the state of the rolling update may have changed. */
     default void changed(RolloutCoordinator lead) {}
 
-    /**
-     * Called when the Serf agent does not respond. The next step retries.
-     */
+    /** Called when the Serf agent does not respond. The next step retries. */
     default void unreachable(String reason) {}
 
-    /**
-     * Called when a node sends a response that is not from serf-handler.
-     */
+    /** Called when a node sends a response that is not from serf-handler. */
     default void foreign(String node, Payload answer) {}
   }
 
@@ -218,14 +202,10 @@ public final class RolloutCoordinator {
   private final AgentStats agent;
   private final String publisher = Integer.toString(new Random().nextInt(36 * 36 * 36), 36);
 
-  /**
-   * Creates a new rollout for a retry with the next version number.
-   */
+  /** Creates a new rollout for a retry with the next version number. */
   private final Supplier<Rollout> next;
 
-  /**
-   * The product's nodes that have not left, by name.
-   */
+  /** The product's nodes that have not left, by name. */
   private final Map<String, Member> members = new TreeMap<>();
 
   private final ReachabilityGate reachabilityGate;
@@ -234,18 +214,15 @@ public final class RolloutCoordinator {
   private int attempts = 1;
 
   /**
-   * The query timeout. The first query uses the Serf agent's default (zero here), and later queries use twice the slowest response time.
+   * The query timeout. The first query uses the Serf agent's default (zero here), and later queries
+   * use twice the slowest response time.
    */
   private Duration queryTimeout = Duration.ZERO;
 
-  /**
-   * When the Serf agent last responded.
-   */
+  /** When the Serf agent last responded. */
   private long reachedAt;
 
-  /**
-   * Whether nodes fetch the content from this node because it does not fit into a message.
-   */
+  /** Whether nodes fetch the content from this node because it does not fit into a message. */
   private boolean isOffered;
 
   private RolloutCoordinator(
@@ -262,7 +239,8 @@ public final class RolloutCoordinator {
   }
 
   /**
-   * Creates a coordinator for an update. If nodes have already staged the version, their rolling update is resumed.
+   * Creates a coordinator for an update. If nodes have already staged the version, their rolling
+   * update is resumed.
    */
   public static RolloutCoordinator of(
       Host host, Options options, Observer observer, Update update) {
@@ -274,9 +252,7 @@ public final class RolloutCoordinator {
         () -> new Rollout(update.key(), options.soak(), options.timeout()));
   }
 
-  /**
-   * Creates a coordinator for a change in a source; see {@link Rollout#ofSource}.
-   */
+  /** Creates a coordinator for a change in a source; see {@link Rollout#ofSource}. */
   static RolloutCoordinator ofSource(Host host, Options options, Update update, boolean isFirst) {
     return new RolloutCoordinator(
         host,
@@ -286,9 +262,7 @@ public final class RolloutCoordinator {
         () -> Rollout.ofSource(update.key(), options.soak(), options.timeout(), isFirst));
   }
 
-  /**
-   * Creates a coordinator that aborts the rolling update of a version, whoever started it.
-   */
+  /** Creates a coordinator that aborts the rolling update of a version, whoever started it. */
   public static RolloutCoordinator ofRollback(
       Host host, Options options, Observer observer, Key key, long number) {
     Update any = Update.ofDeletion(key, number); // A deletion matches any content with this number.
@@ -296,15 +270,14 @@ public final class RolloutCoordinator {
   }
 
   /**
-   * Returns the update with the version number that the nodes have seen. The number may have been increased, because no node stages a number twice.
+   * Returns the update with the version number that the nodes have seen. The number may have been
+   * increased, because no node stages a number twice.
    */
   public Update update() {
     return update;
   }
 
-  /**
-   * Returns the state of the rolling update.
-   */
+  /** Returns the state of the rolling update. */
   public Rollout rollout() {
     return rollout;
   }
@@ -314,18 +287,19 @@ public final class RolloutCoordinator {
     return isOffered;
   }
 
-  /**
-   * Aborts the rolling update. The nodes roll back to the published version.
-   */
+  /** Aborts the rolling update. The nodes roll back to the published version. */
   public void fail(String reason) {
     rollout.fail(reason);
   }
 
   /**
    * Sends the next query and waits for the responses.
+   *
    * @return the delay until the next call; empty if the rolling update has ended
-   * @throws TooLongException if the content does not fit into a message and nodes cannot fetch it from this node
-   * @throws io.github.serfhandler.client.SerfException if the Serf agent has been unavailable for so long that the nodes roll back
+   * @throws TooLongException if the content does not fit into a message and nodes cannot fetch it
+   *     from this node
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent has been unavailable for
+   *     so long that the nodes roll back
    */
   public Optional<Duration> step() throws InterruptedException {
     long begin = host.nanoTime();
@@ -371,15 +345,17 @@ public final class RolloutCoordinator {
   }
 
   /**
-   * Publishes a marker that prevents any node from staging the version again; see {@link RolloutEnd}.
+   * Publishes a marker that prevents any node from staging the version again; see {@link
+   * RollbackMarker}.
    */
   public void publishEnd() {
-    Update end = RolloutEnd.of(update.key(), update.version());
+    Update end = RollbackMarker.of(update.key(), update.version());
     options.signer().ifPresent(signer -> host.publish(signer.sign(end)));
   }
 
   /**
-   * Returns the product's nodes as Serf currently sees them. A restarted Serf agent does not know the other nodes for a few seconds, so unknown nodes are treated as failed, not as left.
+   * Returns the product's nodes as Serf currently sees them. A restarted Serf agent does not know
+   * the other nodes for a few seconds, so unknown nodes are treated as failed, not as left.
    */
   private Collection<Member> members(Catalog catalog) {
     members.replaceAll((name, last) -> new Member(name, false, last.services(), last.down()));
@@ -398,7 +374,8 @@ public final class RolloutCoordinator {
   }
 
   /**
-   * Returns a node's available or unavailable services. A standby counts as available, because it can take over and the active instance need not wait for it.
+   * Returns a node's available or unavailable services. A standby counts as available, because it
+   * can take over and the active instance need not wait for it.
    */
   private static List<String> services(Node node, boolean down) {
     return node.services().stream()
@@ -454,7 +431,10 @@ public final class RolloutCoordinator {
             .filterNodes(isForFew ? step.expected() : List.of());
     long begin = host.nanoTime();
     host.query(
-        question, members.keySet(), step.expected(), (node, text) -> handleResponse(node, text, begin));
+        question,
+        members.keySet(),
+        step.expected(),
+        (node, text) -> handleResponse(node, text, begin));
     if (!step.expected().isEmpty()) {
       queryTimeout = Collections.max(List.of(queryTimeout, Rollout.ROUND));
     }
@@ -462,7 +442,8 @@ public final class RolloutCoordinator {
 
   private void handleResponse(String node, Payload answer, long begin) {
     Duration twice = Duration.ofNanos(2 * (host.nanoTime() - begin));
-    queryTimeout = Collections.max(List.of(queryTimeout, Collections.min(List.of(twice, MAX_QUERY_TIMEOUT))));
+    queryTimeout =
+        Collections.max(List.of(queryTimeout, Collections.min(List.of(twice, MAX_QUERY_TIMEOUT))));
     if (answer.text().startsWith(ConfigMessage.BUSY)) {
       return; // The node is busy, and the next query asks it again.
     }

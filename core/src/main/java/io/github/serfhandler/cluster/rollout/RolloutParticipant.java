@@ -8,128 +8,106 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's state machine for the rolling updates of one key: whether it has a staged version, and until when. It uses neither clock nor files: the caller passes the time in nanoseconds and performs the returned {@link Action}. Not thread-safe.
- * <p>The node stages a version when a {@link Window} covers its position. It rolls the version back: <ul> <li>when a window tells it to; <li>immediately if something that was healthy before fails with the version, or is not healthy within the publisher's timeout; <li>after two minutes without a message from the publisher, one batch after another (see {@link #ROLLBACK_INTERVAL}). An unhealthy node does not wait for its slot. </ul>
- * <p>The node never stages a version number that it has rolled back, so old messages have no effect. The publication of a newer version ends the rolling update.
+ * A node's state machine for the rolling updates of one key: whether it has a staged version, and
+ * until when. It uses neither clock nor files: the caller passes the time in nanoseconds and
+ * performs the returned {@link Action}. Not thread-safe.
+ *
+ * <p>The node stages a version when a {@link Window} covers its position. It rolls the version
+ * back:
+ *
+ * <ul>
+ *   <li>when a window tells it to;
+ *   <li>immediately if something that was healthy before fails with the version, or is not healthy
+ *       within the publisher's timeout;
+ *   <li>after two minutes without a message from the publisher, one batch after another (see {@link
+ *       #ROLLBACK_INTERVAL}). An unhealthy node does not wait for its slot.
+ * </ul>
+ *
+ * <p>The node never stages a version number that it has rolled back, so old messages have no
+ * effect. The publication of a newer version ends the rolling update.
  */
 public final class RolloutParticipant {
-  /**
-   * How long a publisher may be silent before nodes start to roll back.
-   */
+  /** How long a publisher may be silent before nodes start to roll back. */
   public static final Duration PUBLISHER_TIMEOUT = Duration.ofMinutes(2);
 
   /**
-   * The interval between the rollbacks of successive batches when the publisher is silent. Nothing then checks whether the previous batch has recovered, so this is the longest time that a node may take.
+   * The interval between the rollbacks of successive batches when the publisher is silent. Nothing
+   * then checks whether the previous batch has recovered, so this is the longest time that a node
+   * may take.
    */
   public static final Duration ROLLBACK_INTERVAL = Duration.ofMinutes(2);
 
-  /**
-   * How long a publisher must be silent before another publisher may take over.
-   */
+  /** How long a publisher must be silent before another publisher may take over. */
   static final Duration TAKEOVER_DELAY = Duration.ofSeconds(10);
 
   private static final long SECOND = 1_000_000_000L;
 
-  /**
-   * The action that the caller must perform.
-   */
+  /** The action that the caller must perform. */
   public enum Action {
-    /**
-     * Do nothing.
-     */
+    /** Do nothing. */
     NONE,
-    /**
-     * Stage the version from the message, then call {@link #onStaged} or {@link #rejected}.
-     */
+    /** Stage the version from the message, then call {@link #onStaged} or {@link #rejected}. */
     TAKE,
-    /**
-     * Roll back to the published version, then call {@link #onRolledBack}.
-     */
+    /** Roll back to the published version, then call {@link #onRolledBack}. */
     GIVE_BACK
   }
 
-  /**
-   * The outcome of the last change; see {@link #observe}.
-   */
+  /** The outcome of the last change; see {@link #observe}. */
   public enum Effects {
-    /**
-     * Files, programs and services are healthy, and each has been checked since the change.
-     */
+    /** Files, programs and services are healthy, and each has been checked since the change. */
     WORK,
-    /**
-     * The change is still being applied or checked.
-     */
+    /** The change is still being applied or checked. */
     PENDING,
-    /**
-     * Something that was healthy before the change has failed.
-     */
+    /** Something that was healthy before the change has failed. */
     FAILED
   }
 
-  /**
-   * The current or most recent staged version; null before the first.
-   */
+  /** The current or most recent staged version; null before the first. */
   private @Nullable LentVersion stagedVersion;
 
-  /**
-   * The highest version number that was rolled back on all nodes; see {@link #ended}.
-   */
+  /** The highest version number that was rolled back on all nodes; see {@link #ended}. */
   private long ended = -1;
 
-  /**
-   * The version in the most recent query; null before the first.
-   */
+  /** The version in the most recent query; null before the first. */
   private @Nullable Version asked;
 
-  /**
-   * The publisher that sent the most recent query.
-   */
+  /** The publisher that sent the most recent query. */
   private String askedBy = "";
 
-  /**
-   * This node's position in the update order for {@link #asked}.
-   */
+  /** This node's position in the update order for {@link #asked}. */
   private String position = Window.LAST;
 
-  /**
-   * Why the node rejects {@link #asked}; empty if it accepts the version.
-   */
+  /** Why the node rejects {@link #asked}; empty if it accepts the version. */
   private String rejection = "";
 
   /**
-   * Why the staged version is not healthy yet or was rolled back; empty if the rollback was requested.
+   * Why the staged version is not healthy yet or was rolled back; empty if the rollback was
+   * requested.
    */
   private String reason = "";
 
   /** See {@link LentVersion#fault}. */
   private String fault = "";
 
-  /**
-   * Whether other keys were staged at the same time, so that any of them may be the faulty one.
-   */
+  /** Whether other keys were staged at the same time, so that any of them may be the faulty one. */
   private boolean isJoint;
 
   private String publisher = "";
   private long heardAt;
   private long timeout = PUBLISHER_TIMEOUT.toNanos();
 
-  /**
-   * Since when the node has been waiting to become healthy; meaningless while it is healthy.
-   */
+  /** Since when the node has been waiting to become healthy; meaningless while it is healthy. */
   private long pendingSince;
 
-  /**
-   * Since when the node has been healthy; null if it is not.
-   */
+  /** Since when the node has been healthy; null if it is not. */
   private @Nullable Long healthySince;
 
-  /**
-   * Creates the state of a node that has never staged a version.
-   */
+  /** Creates the state of a node that has never staged a version. */
   public RolloutParticipant() {}
 
   /**
    * Restores the state that an earlier process left behind.
+   *
    * @param heardAt when that process received its last message, converted to this process's clock
    */
   public void restore(LentVersion left, long heardAt, long now) {
@@ -139,22 +117,26 @@ public final class RolloutParticipant {
     pendingSince = left.isReturned() ? heardAt : now;
   }
 
-  /**
-   * Returns the current or most recent staged version; null before the first.
-   */
+  /** Returns the current or most recent staged version; null before the first. */
   public @Nullable LentVersion stagedVersion() {
     return stagedVersion;
   }
 
   /**
-   * Returns whether the node has rolled back and is not yet healthy with the published version. No other rolling update may start until then. After the timeout, the node counts as broken and this returns false.
+   * Returns whether the node has rolled back and is not yet healthy with the published version. No
+   * other rolling update may start until then. After the timeout, the node counts as broken and
+   * this returns false.
    */
   boolean isRollingBack(long now) {
-    return stagedVersion != null && stagedVersion.isReturned() && healthySince == null && now - pendingSince <= timeout;
+    return stagedVersion != null
+        && stagedVersion.isReturned()
+        && healthySince == null
+        && now - pendingSince <= timeout;
   }
 
   /**
-   * Returns whether this content has already failed on this node, so that the outcome is known without waiting.
+   * Returns whether this content has already failed on this node, so that the outcome is known
+   * without waiting.
    */
   boolean hasFailed(Version version) {
     return stagedVersion != null
@@ -164,25 +146,28 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns this node's position and state in the rolling update of the given version number, for display.
+   * Returns this node's position and state in the rolling update of the given version number, for
+   * display.
    */
   Place place(long number) {
     return stagedVersion == null || stagedVersion.version().number() != number
         ? new Place(position, Place.WAITS)
-        : new Place(stagedVersion.position(), stagedVersion.isReturned() ? Place.RETURNED : stagedVersion.turn());
+        : new Place(
+            stagedVersion.position(),
+            stagedVersion.isReturned() ? Place.RETURNED : stagedVersion.turn());
   }
 
-  /**
-   * Returns whether a version is currently staged.
-   */
+  /** Returns whether a version is currently staged. */
   public boolean isStaged() {
     return stagedVersion != null && !stagedVersion.isReturned();
   }
 
   /**
    * Processes a query from a publisher.
+   *
    * @param published the newest published version on this node; null if there is none
-   * @param place this node's {@link Window#position}; only the first value for a version is used, so that the order is stable
+   * @param place this node's {@link Window#position}; only the first value for a version is used,
+   *     so that the order is stable
    * @param rejected why this node rejects the version; empty if it accepts it
    */
   public Action onQuery(
@@ -226,7 +211,8 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns whether {@link #onQuery} needs the content, either to validate an unknown version or to stage it.
+   * Returns whether {@link #onQuery} needs the content, either to validate an unknown version or to
+   * stage it.
    */
   boolean needsContent(BatchQuery query, @Nullable Version published) {
     Version next = query.version();
@@ -249,7 +235,8 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns whether a message is neither from the publisher that staged the version nor from a legitimate successor.
+   * Returns whether a message is neither from the publisher that staged the version nor from a
+   * legitimate successor.
    */
   private boolean isForeign(BatchQuery query, LentVersion last, long now) {
     boolean isFree = publisher.isEmpty() || now - heardAt >= TAKEOVER_DELAY.toNanos();
@@ -258,23 +245,26 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns whether a message predates this node's batch and must therefore be a replay. Status requests and manual aborts belong to no batch.
+   * Returns whether a message predates this node's batch and must therefore be a replay. Status
+   * requests and manual aborts belong to no batch.
    */
   private static boolean isOfEarlierBatch(BatchQuery query, LentVersion last) {
     return !query.version().deleted() && query.batch() > 0 && query.batch() < last.turn();
   }
 
-  /**
-   * Clears the staged version if that version or a newer one has been published.
-   */
+  /** Clears the staged version if that version or a newer one has been published. */
   public void published(@Nullable Version published) {
-    if (stagedVersion != null && published != null && published.number() >= stagedVersion.version().number()) {
+    if (stagedVersion != null
+        && published != null
+        && published.number() >= stagedVersion.version().number()) {
       stagedVersion = null;
     }
   }
 
   /**
-   * Records the highest version number that was rolled back on all nodes; see {@link RolloutEnd}. A message about that number or a lower one is a replay, and can only make this node roll back.
+   * Records the highest version number that was rolled back on all nodes; see {@link
+   * RollbackMarker}. A message about that number or a lower one is a replay, and can only make this
+   * node roll back.
    */
   void ended(long number) {
     ended = Math.max(ended, number);
@@ -286,16 +276,16 @@ public final class RolloutParticipant {
         && query.window().needsContent();
   }
 
-  /**
-   * Returns the staged version that results from a query.
-   */
+  /** Returns the staged version that results from a query. */
   public LentVersion next(BatchQuery query) {
     return new LentVersion(query.version(), query.batch(), position, query.from());
   }
 
   /**
    * Records that the version from a query has been staged.
-   * @param joint whether the same message staged other keys too. A failure is then not attributed to this content, which may be retried on its own
+   *
+   * @param joint whether the same message staged other keys too. A failure is then not attributed
+   *     to this content, which may be retried on its own
    */
   void onStaged(BatchQuery query, boolean joint, long now) {
     isJoint = joint;
@@ -305,15 +295,14 @@ public final class RolloutParticipant {
     reason = "";
   }
 
-  /**
-   * Records why the node rejects the version from the last query.
-   */
+  /** Records why the node rejects the version from the last query. */
   public void rejected(String why) {
     rejection = why;
   }
 
   /**
    * Processes the observed outcome of the last change.
+   *
    * @param what a description of what is unhealthy
    */
   public Action observe(Effects effects, String what, long now) {
@@ -336,7 +325,8 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns {@code GIVE_BACK} if the publisher has been silent for too long, otherwise {@code NONE}.
+   * Returns {@code GIVE_BACK} if the publisher has been silent for too long, otherwise {@code
+   * NONE}.
    */
   public Action due(long now) {
     if (!isStaged() || remaining(now) > 0) {
@@ -351,13 +341,15 @@ public final class RolloutParticipant {
    * Returns the nanoseconds until the staged version must be rolled back unless a message arrives.
    */
   public long remaining(long now) {
-    int turn = stagedVersion == null || healthySince == null ? 1 : Math.max(1, stagedVersion.turn());
-    return heardAt + PUBLISHER_TIMEOUT.toNanos() + (turn - 1) * Math.max(timeout, ROLLBACK_INTERVAL.toNanos()) - now;
+    int turn =
+        stagedVersion == null || healthySince == null ? 1 : Math.max(1, stagedVersion.turn());
+    return heardAt
+        + PUBLISHER_TIMEOUT.toNanos()
+        + (turn - 1) * Math.max(timeout, ROLLBACK_INTERVAL.toNanos())
+        - now;
   }
 
-  /**
-   * Records that the node has rolled back to the published version.
-   */
+  /** Records that the node has rolled back to the published version. */
   public void onRolledBack(long now) {
     stagedVersion = stagedVersion == null ? null : stagedVersion.returned(fault);
     healthySince = null;
@@ -365,7 +357,8 @@ public final class RolloutParticipant {
   }
 
   /**
-   * Returns why the staged version is not healthy or was rolled back; empty if the rollback was requested.
+   * Returns why the staged version is not healthy or was rolled back; empty if the rollback was
+   * requested.
    */
   String reason() {
     return reason;
@@ -376,9 +369,7 @@ public final class RolloutParticipant {
     return fault;
   }
 
-  /**
-   * Returns the response to a query; null if the publisher does not need one.
-   */
+  /** Returns the response to a query; null if the publisher does not need one. */
   public @Nullable BatchResponse answer(BatchQuery query, @Nullable Version published, long now) {
     BatchResponse answer = answer(query, published, query.version(), now);
     if (answer == null) {

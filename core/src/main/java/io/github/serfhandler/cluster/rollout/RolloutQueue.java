@@ -30,62 +30,52 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the rolling updates for changes in configuration sources one at a time, because two concurrent updates could restart more instances of a service than a batch allows. Thread-safe; its thread is {@code rollouts}.
- * <p>Only the latest update of a key is kept. If a new update arrives during a rolling update of that key, the nodes roll back, and then the new update is rolled out.
- * <p>Changes to one product that arrive together are rolled out as one {@link ChangeSet}, so that 50 keys cause one restart of each program rather than 50. If the set fails, each half is retried separately, so that one bad value does not block the others.
+ * Runs the rolling updates for changes in configuration sources one at a time, because two
+ * concurrent updates could restart more instances of a service than a batch allows. Thread-safe;
+ * its thread is {@code rollouts}.
+ *
+ * <p>Only the latest update of a key is kept. If a new update arrives during a rolling update of
+ * that key, the nodes roll back, and then the new update is rolled out.
+ *
+ * <p>Changes to one product that arrive together are rolled out as one {@link ChangeSet}, so that
+ * 50 keys cause one restart of each program rather than 50. If the set fails, each half is retried
+ * separately, so that one bad value does not block the others.
  */
 public final class RolloutQueue implements AutoCloseable {
-  /**
-   * Receives the outcome of an update's rollout, on the queue's thread.
-   */
+  /** Receives the outcome of an update's rollout, on the queue's thread. */
   public interface Owner {
     /**
-     * Called when the update is healthy on all nodes or needs no batches. The owner must sign and publish it.
+     * Called when the update is healthy on all nodes or needs no batches. The owner must sign and
+     * publish it.
      */
     void works(Update update) throws InterruptedException;
 
-    /**
-     * Called when the update cannot be published.
-     */
+    /** Called when the update cannot be published. */
     void ended(Update update, FailureKind how, String reason) throws InterruptedException;
   }
 
-  /**
-   * A content that has failed and is not retried.
-   */
+  /** A content that has failed and is not retried. */
   private record Failed(Update update, String reason) {}
 
-  /**
-   * An update that is queued or being rolled out.
-   */
+  /** An update that is queued or being rolled out. */
   private record QueuedUpdate(Update update, boolean isFirst, Owner owner) {
-    /**
-     * Returns whether both updates can be in the same change set.
-     */
+    /** Returns whether both updates can be in the same change set. */
     boolean fits(QueuedUpdate other) {
       return update.key().product().equals(other.update.key().product())
           && isFirst == other.isFirst;
     }
   }
 
-  /**
-   * A rolling update in progress, for one or more updates.
-   */
+  /** A rolling update in progress, for one or more updates. */
   private record Running(List<QueuedUpdate> wanted, RolloutCoordinator coordinator) {}
 
-  /**
-   * How long the first change waits for further changes, which a source may report one by one.
-   */
+  /** How long the first change waits for further changes, which a source may report one by one. */
   private static final long GATHER_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /**
-   * Maximum total content size of a change set if nodes can fetch it from this node.
-   */
+  /** Maximum total content size of a change set if nodes can fetch it from this node. */
   private static final int MAX_BYTES = 256 * 1024;
 
-  /**
-   * Maximum total content size of a change set if it must fit into a message.
-   */
+  /** Maximum total content size of a change set if it must fit into a message. */
   private static final int MAX_MESSAGE_BYTES = 350;
 
   private final RolloutCoordinator.Host host;
@@ -99,29 +89,24 @@ public final class RolloutQueue implements AutoCloseable {
   @GuardedBy("this")
   private final Map<Key, Failed> failed = new HashMap<>();
 
-  /**
-   * When the oldest queued update arrived.
-   */
+  /** When the oldest queued update arrived. */
   @GuardedBy("this")
   private long waitingSince;
 
   /**
-   * The halves of failed change sets, in the order of their retry. They take precedence over all other updates.
+   * The halves of failed change sets, in the order of their retry. They take precedence over all
+   * other updates.
    */
   @GuardedBy("this")
   private final Deque<List<QueuedUpdate>> halves = new ArrayDeque<>();
 
-  /**
-   * Confined to the queue's thread.
-   */
+  /** Confined to the queue's thread. */
   private @Nullable Running running;
 
   /** When the next message is due. */
   private long due;
 
-  /**
-   * Creates an empty queue. The thread is not started.
-   */
+  /** Creates an empty queue. The thread is not started. */
   public RolloutQueue(
       RolloutCoordinator.Host host, RolloutCoordinator.Options options, Replica replica) {
     this.host = host;
@@ -136,6 +121,7 @@ public final class RolloutQueue implements AutoCloseable {
 
   /**
    * Queues an update for a rolling update, replacing any earlier update of the same key.
+   *
    * @param isFirst see {@link Rollout#ofSource}
    */
   public void add(Update update, boolean isFirst, Owner owner) {
@@ -151,9 +137,7 @@ public final class RolloutQueue implements AutoCloseable {
     worker.signal();
   }
 
-  /**
-   * Returns why the content of an update is not retried; empty if it has not failed.
-   */
+  /** Returns why the content of an update is not retried; empty if it has not failed. */
   public synchronized Optional<String> failure(Update update) {
     return Optional.ofNullable(failed.get(update.key()))
         .filter(last -> isSame(last.update, update))
@@ -174,9 +158,7 @@ public final class RolloutQueue implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether two updates have the same content, regardless of their version numbers.
-   */
+  /** Returns whether two updates have the same content, regardless of their version numbers. */
   private static boolean isSame(Update one, Update other) {
     return one.version().hasContentOf(other.version()) && one.order().equals(other.order());
   }
@@ -203,7 +185,8 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   /**
-   * Returns the remaining updates of the next half of a failed set, or all queued updates if there is no such half.
+   * Returns the remaining updates of the next half of a failed set, or all queued updates if there
+   * is no such half.
    */
   @GuardedBy("this")
   // Compared by identity, so that an update which was added again waits behind the others.
@@ -224,9 +207,7 @@ public final class RolloutQueue implements AutoCloseable {
     return waiting.values();
   }
 
-  /**
-   * Returns the first update and those that can share a change set with it.
-   */
+  /** Returns the first update and those that can share a change set with it. */
   private synchronized List<QueuedUpdate> next(int maxBytes) throws InterruptedException {
     List<QueuedUpdate> next = new ArrayList<>();
     int bytes = 0;
@@ -244,7 +225,9 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   /**
-   * Sends the next message if it is due. Only the queue's thread may call this, or a test that has not started the thread.
+   * Sends the next message if it is due. Only the queue's thread may call this, or a test that has
+   * not started the thread.
+   *
    * @return the nanoseconds until the next call
    */
   public long step() throws InterruptedException {
@@ -288,7 +271,8 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   /**
-   * Starts the next rolling update. Returns null if another node is coordinating or has already published each of its keys.
+   * Starts the next rolling update. Returns null if another node is coordinating or has already
+   * published each of its keys.
    */
   private @Nullable Running begin() throws InterruptedException {
     AgentStats agent = host.stats();
@@ -316,11 +300,12 @@ public final class RolloutQueue implements AutoCloseable {
     if (free.isEmpty()) {
       return null;
     }
-    Update update = new ChangeSet(free.stream().map(QueuedUpdate::update).toList()).asUpdate(number);
+    Update update =
+        new ChangeSet(free.stream().map(QueuedUpdate::update).toList()).asUpdate(number);
     return new Running(
         free,
         RolloutCoordinator.ofSource(
-            host, options, RolloutEnd.above(replica.store(), update), free.get(0).isFirst));
+            host, options, RollbackMarker.above(replica.store(), update), free.get(0).isFirst));
   }
 
   private synchronized boolean remove(QueuedUpdate wanted) {
@@ -343,9 +328,7 @@ public final class RolloutQueue implements AutoCloseable {
     withdraw(now.coordinator);
   }
 
-  /**
-   * Stops offering the content, which the nodes either have by now or do not need.
-   */
+  /** Stops offering the content, which the nodes either have by now or do not need. */
   private void withdraw(RolloutCoordinator coordinator) throws InterruptedException {
     if (coordinator.isOffered()) {
       try {
@@ -390,7 +373,8 @@ public final class RolloutQueue implements AutoCloseable {
   }
 
   /**
-   * Stops the thread. The nodes keep a staged version for two minutes, during which the next process, or another node that syncs from the source, can resume the rolling update.
+   * Stops the thread. The nodes keep a staged version for two minutes, during which the next
+   * process, or another node that syncs from the source, can resume the rolling update.
    */
   @Override
   public void close() {

@@ -20,19 +20,21 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Identifies failed or silent members whose absence is expected: renamed nodes and drained nodes. Stateless.
- * <p>Serf lists the former name of a renamed machine for a day, for a few seconds as alive and then as failed. A machine that was drained before a reboot is listed as failed like any other.
+ * Identifies failed or silent members whose absence is expected: renamed nodes and drained nodes.
+ * Stateless.
+ *
+ * <p>Serf lists the former name of a renamed machine for a day, for a few seconds as alive and then
+ * as failed. A machine that was drained before a reboot is listed as failed like any other.
  */
 public final class AbsentNodes {
-  /**
-   * How long a drained machine may stay down before a warning is reported.
-   */
+  /** How long a drained machine may stay down before a warning is reported. */
   private static final Duration MAX_REBOOT = Duration.ofMinutes(15);
 
   private AbsentNodes() {}
 
   /**
-   * Returns the failed members whose address is used by exactly one alive member. An address that several alive nodes share is no evidence of a rename.
+   * Returns the failed members whose address is used by exactly one alive member. An address that
+   * several alive nodes share is no evidence of a rename.
    */
   public static Set<String> renamed(Catalog catalog) {
     Map<String, List<String>> places = alive(catalog);
@@ -47,7 +49,8 @@ public final class AbsentNodes {
   }
 
   /**
-   * Returns the silent nodes that have been renamed but that Serf still lists as alive under the old name.
+   * Returns the silent nodes that have been renamed but that Serf still lists as alive under the
+   * old name.
    */
   static Set<String> justRenamed(Catalog catalog, Set<String> silent) {
     Set<String> names = new HashSet<>();
@@ -59,9 +62,7 @@ public final class AbsentNodes {
     return names;
   }
 
-  /**
-   * Returns the names of the alive members, grouped by the address of their Serf agent.
-   */
+  /** Returns the names of the alive members, grouped by the address of their Serf agent. */
   private static Map<String, List<String>> alive(Catalog catalog) {
     Map<String, List<String>> places = new HashMap<>();
     for (Node node : catalog.nodes()) {
@@ -84,7 +85,9 @@ public final class AbsentNodes {
   }
 
   /**
-   * Returns a warning for the drained nodes that failed more than 15 minutes ago, and a note for the other drained nodes.
+   * Returns a warning for the drained nodes that failed more than 15 minutes ago, and a note for
+   * the other drained nodes.
+   *
    * @param now the current time in epoch milliseconds
    */
   static List<Problem> ofDrained(Set<String> drained, KnownNodes known, long now) {

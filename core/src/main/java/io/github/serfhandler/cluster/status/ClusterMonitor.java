@@ -24,9 +24,9 @@ import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.problem.LastingProblems;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.WorkerThread;
@@ -46,12 +46,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The daemon's view of the other nodes. It remembers them, responds to their status queries, and queries them while someone is watching the status. Thread-safe.
- * <p>The monitor sends one query at a random time after startup, so that other nodes learn that serf-handler runs here. Apart from {@link SerfOnlyDetector}, it then sends nothing until {@link #requestStatus} is called. While a person is watching, it queries every five seconds. For monitoring programs, which poll every node, the whole cluster sends about one query per second. A node that does not respond or has different configuration is queried again and is only reported if that persists, so a restart of serf-handler is not reported as a problem.
+ * The daemon's view of the other nodes. It remembers them, responds to their status queries, and
+ * queries them while someone is watching the status. Thread-safe.
+ *
+ * <p>The monitor sends one query at a random time after startup, so that other nodes learn that
+ * serf-handler runs here. Apart from {@link SerfOnlyDetector}, it then sends nothing until {@link
+ * #requestStatus} is called. While a person is watching, it queries every five seconds. For
+ * monitoring programs, which poll every node, the whole cluster sends about one query per second. A
+ * node that does not respond or has different configuration is queried again and is only reported
+ * if that persists, so a restart of serf-handler is not reported as a problem.
  */
 public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   /**
-   * How long a cluster problem must last before it is reported, since Serf may be restarting on a node.
+   * How long a cluster problem must last before it is reported, since Serf may be restarting on a
+   * node.
    */
   private static final Duration MIN_PROBLEM_DURATION = Duration.ofSeconds(2);
 
@@ -62,29 +70,19 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
 
   private static final long PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /**
-   * The average cluster-wide interval between queries on behalf of monitoring programs.
-   */
+  /** The average cluster-wide interval between queries on behalf of monitoring programs. */
   private static final long SHARE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /**
-   * How long a person is assumed to keep watching a page after its last request.
-   */
+  /** How long a person is assumed to keep watching a page after its last request. */
   private static final long WATCH_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /**
-   * Minimum time for which responses stay valid.
-   */
+  /** Minimum time for which responses stay valid. */
   private static final long VALID_NANOS = Duration.ofMinutes(2).toNanos();
 
-  /**
-   * How long a query takes to produce results if a node is silent.
-   */
+  /** How long a query takes to produce results if a node is silent. */
   private static final long ANSWERS_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /**
-   * How long responses stay valid as a source of rolling update progress.
-   */
+  /** How long responses stay valid as a source of rolling update progress. */
   private static final long ROLLOUT_NANOS = Duration.ofSeconds(30).toNanos();
 
   private static final long WRITE_NANOS = Duration.ofSeconds(2).toNanos();
@@ -117,24 +115,22 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private KnownNodes known = KnownNodes.NONE;
 
   /**
-   * Whether a query has shown on which nodes serf-handler runs. Until then, the state file would be wrong.
+   * Whether a query has shown on which nodes serf-handler runs. Until then, the state file would be
+   * wrong.
    */
   private volatile boolean hasAnswers;
 
-  /**
-   * The {@code nanoTime} of the next query; null if none is scheduled.
-   */
+  /** The {@code nanoTime} of the next query; null if none is scheduled. */
   @GuardedBy("this")
   private @Nullable Long due;
 
-  /**
-   * When the last query of all nodes started.
-   */
+  /** When the last query of all nodes started. */
   @GuardedBy("this")
   private long askedAt;
 
   /**
-   * When anyone last requested the status; null if never. {@code watchedAt} counts only requests by a person.
+   * When anyone last requested the status; null if never. {@code watchedAt} counts only requests by
+   * a person.
    */
   @GuardedBy("this")
   private @Nullable Long requestedAt;
@@ -148,14 +144,13 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private ConsumerReports uses = ConsumerReports.NONE;
 
-  /**
-   * The cached result of {@link ClusterStatus#found} for {@code status}.
-   */
+  /** The cached result of {@link ClusterStatus#found} for {@code status}. */
   @GuardedBy("this")
   private Map<String, Long> found = Map.of();
 
   /**
-   * When a monitoring program last requested the status; null if never. {@code scrapeInterval} is the time between its last two requests.
+   * When a monitoring program last requested the status; null if never. {@code scrapeInterval} is
+   * the time between its last two requests.
    */
   @GuardedBy("this")
   private @Nullable Long scrapedAt;
@@ -164,7 +159,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private long scrapeInterval;
 
   /**
-   * The randomized minimum interval between the last query and the next one for monitoring programs; negative if not yet chosen.
+   * The randomized minimum interval between the last query and the next one for monitoring
+   * programs; negative if not yet chosen.
    */
   @GuardedBy("this")
   private long share = -1;
@@ -180,9 +176,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private boolean isAsking;
 
-  /**
-   * When the query that produced {@link #status} was sent.
-   */
+  /** When the query that produced {@link #status} was sent. */
   @GuardedBy("this")
   private long statusAt;
 
@@ -197,6 +191,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
 
   /**
    * Creates a monitor and registers its problem sources. The thread is not started yet.
+   *
    * @param agent supplies a new connection to the Serf agent
    * @param problems the problems that this node reports to others
    * @param version the version of serf-handler
@@ -219,20 +214,23 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     this.serfOnly = new SerfOnlyDetector(agent, new Memory(), clock, nanoTime, log);
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
-    problems.others("cluster", new LastingProblems(this::clusterProblems, MIN_PROBLEM_DURATION, nanoTime));
+    problems.others(
+        "cluster", new ProblemGracePeriod(this::clusterProblems, MIN_PROBLEM_DURATION, nanoTime));
     problems.others("fleet", this::remoteProblems);
     problems.foundElsewhere(this::foundElsewhere);
   }
 
   /**
-   * Returns the component that queries other nodes for the reasons why their services are down. It is closed with this monitor.
+   * Returns the component that queries other nodes for the reasons why their services are down. It
+   * is closed with this monitor.
    */
   public ReasonQueries reasons() {
     return reasons;
   }
 
   /**
-   * Returns the monitor that checks whether this node reaches the services it consumes. It is closed with this monitor.
+   * Returns the monitor that checks whether this node reaches the services it consumes. It is
+   * closed with this monitor.
    */
   public ReachabilityMonitor reach() {
     return reach;
@@ -246,7 +244,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the rolling updates in progress: those that this node takes part in, and those of other products that their nodes have recently reported.
+   * Returns the rolling updates in progress: those that this node takes part in, and those of other
+   * products that their nodes have recently reported.
    */
   public synchronized List<RolloutProgress> rollouts(List<RolloutProgress> own) {
     if (nanoTime.getAsLong() - statusAt > ROLLOUT_NANOS) {
@@ -268,7 +267,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Sets the state file and the configuration to report. Must be called by the thread that polls the Serf agent.
+   * Sets the state file and the configuration to report. Must be called by the thread that polls
+   * the Serf agent.
+   *
    * @param next the file with the nodes that an earlier process knew
    */
   public void use(StateFile next, @Nullable ConfigFreshness ownKeys) {
@@ -323,7 +324,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Saves the known nodes if they have changed, at most once every two seconds. Must be called by the thread that polls the Serf agent.
+   * Saves the known nodes if they have changed, at most once every two seconds. Must be called by
+   * the thread that polls the Serf agent.
    */
   public void writeStatus() {
     if (nanoTime.getAsLong() - writtenAt > WRITE_NANOS) {
@@ -346,7 +348,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Schedules a query of the other nodes because someone has requested the problems. Does not block.
+   * Schedules a query of the other nodes because someone has requested the problems. Does not
+   * block.
+   *
    * @param isUrgent whether the request is from a person rather than from a polling program
    */
   public void requestStatus(boolean isUrgent) {
@@ -370,7 +374,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the delay before querying on behalf of a monitoring program that is polling now. The program receives the results with its next poll, so if it polls regularly, the query is sent shortly before that.
+   * Returns the delay before querying on behalf of a monitoring program that is polling now. The
+   * program receives the results with its next poll, so if it polls regularly, the query is sent
+   * shortly before that.
    */
   synchronized long waitForProgram(long now) {
     long interval = scrapedAt == null || now - scrapedAt > VALID_NANOS ? 0 : now - scrapedAt;
@@ -389,9 +395,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     return snapshot.catalog().nodes().size();
   }
 
-  /**
-   * Sends the status query if it is due, and returns the nanoseconds until the next call.
-   */
+  /** Sends the status query if it is due, and returns the nanoseconds until the next call. */
   private long ask() throws InterruptedException {
     Snapshot seen;
     KnownNodes nodes;
@@ -415,9 +419,11 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
       serfOnly.checkMembers();
       accept(
           wantsUses()
-              ? worker.interruptibly(() -> query.consumerReports(QueryEnd.TIMEOUT, Optional.empty()))
+              ? worker.interruptibly(
+                  () -> query.consumerReports(QueryEnd.TIMEOUT, Optional.empty()))
               : ConsumerReports.NONE);
-      // Uninstalling the package leaves this tag behind. With it, other nodes would not notice if this process stopped.
+      // Uninstalling the package leaves this tag behind. With it, other nodes would not notice if
+      // this process stopped.
       if (seen.catalog().node(seen.self()).filter(KnownNodes::isRemoved).isPresent()) {
         client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
       }
@@ -442,7 +448,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns whether consumer reports are needed: a person is watching, or a consumer cannot reach a service.
+   * Returns whether consumer reports are needed: a person is watching, or a consumer cannot reach a
+   * service.
    */
   private synchronized boolean wantsUses() {
     return isRecent(watchedAt)
@@ -464,7 +471,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the response to {@link ConsumerReports#QUERY}, a {@link ReachabilityQuery} or {@link SerfOnlyNodes#QUERY}; empty for no response.
+   * Returns the response to {@link ConsumerReports#QUERY}, a {@link ReachabilityQuery} or {@link
+   * SerfOnlyNodes#QUERY}; empty for no response.
+   *
    * @throws io.github.serfhandler.json.JsonException if the payload is invalid
    */
   public byte[] answerAboutOthers(QueryEvent query) {
@@ -482,9 +491,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
         : new byte[0];
   }
 
-  /**
-   * Returns the response to another node's {@link NodeStatus#QUERY}.
-   */
+  /** Returns the response to another node's {@link NodeStatus#QUERY}. */
   public byte[] answer(String asker) {
     Snapshot seen;
     KnownNodes nodes;
@@ -539,9 +546,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     return isValid() ? found : Map.of();
   }
 
-  /**
-   * Returns whether the last responses are still valid.
-   */
+  /** Returns whether the last responses are still valid. */
   @GuardedBy("this")
   private boolean isValid() {
     long now = nanoTime.getAsLong();
@@ -549,9 +554,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     return requestedAt != null && now - requestedAt <= valid && now - statusAt <= valid;
   }
 
-  /**
-   * Stops the threads and saves the known nodes.
-   */
+  /** Stops the threads and saves the known nodes. */
   @Override
   public void close() {
     worker.close();

@@ -28,18 +28,19 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Computes the cluster's problems from one node's point of view: nodes that have failed or split off, services with no instance in rotation, invalid tags, and instances that only the mass-loss guard retains. Confined to one call of {@link #of}.
- * <p>A node that sees no other node reports only that, because its other observations follow from it. A drained or standby instance is not a problem while other instances are in rotation. The reboot of a drained node is only a note for the first 15 minutes.
+ * Computes the cluster's problems from one node's point of view: nodes that have failed or split
+ * off, services with no instance in rotation, invalid tags, and instances that only the mass-loss
+ * guard retains. Confined to one call of {@link #of}.
+ *
+ * <p>A node that sees no other node reports only that, because its other observations follow from
+ * it. A drained or standby instance is not a problem while other instances are in rotation. The
+ * reboot of a drained node is only a note for the first 15 minutes.
  */
 public final class ClusterProblems {
-  /**
-   * The problem text for a node that sees no other node although it has seen others before.
-   */
+  /** The problem text for a node that sees no other node although it has seen others before. */
   public static final String ALONE = "this node sees no other";
 
-  /**
-   * The problem text for failed nodes.
-   */
+  /** The problem text for failed nodes. */
   static final String FAILED = "node failed";
 
   private static final int MAX_NAMES = 3;
@@ -47,9 +48,11 @@ public final class ClusterProblems {
 
   /**
    * The information that is available in addition to the member list. Immutable.
+   *
    * @param reasons why instances are down
    * @param known the nodes that were seen earlier
-   * @param isFailedForOthers for each node that this node sees as failed, whether all other queried nodes agree; has no entry if no other node was asked
+   * @param isFailedForOthers for each node that this node sees as failed, whether all other queried
+   *     nodes agree; has no entry if no other node was asked
    */
   public record Evidence(
       DownReasons reasons, KnownNodes known, Map<String, Boolean> isFailedForOthers) {
@@ -62,29 +65,22 @@ public final class ClusterProblems {
   private static final class Service {
     int inService;
 
-    /**
-     * The failed nodes that run the service.
-     */
+    /** The failed nodes that run the service. */
     final Set<String> failed = new TreeSet<>();
 
     /**
-     * The alive nodes on which the service is down, with the reason; the reason is empty if unknown.
+     * The alive nodes on which the service is down, with the reason; the reason is empty if
+     * unknown.
      */
     final Map<String, Reason> reasons = new TreeMap<>();
 
-    /**
-     * The alive nodes on which the service is down unexpectedly.
-     */
+    /** The alive nodes on which the service is down unexpectedly. */
     final Set<String> broken = new TreeSet<>();
 
-    /**
-     * Whether all instances are down, so that the service fails open.
-     */
+    /** Whether all instances are down, so that the service fails open. */
     boolean failsOpen;
 
-    /**
-     * Returns whether all instances that are down on alive nodes were drained.
-     */
+    /** Returns whether all instances that are down on alive nodes were drained. */
     boolean isDrained() {
       return reasons.values().stream().allMatch(reason -> reason.code() == Code.DRAINED);
     }
@@ -140,6 +136,7 @@ public final class ClusterProblems {
 
   /**
    * Returns the cluster problems that a node sees.
+   *
    * @param now the current time in epoch milliseconds
    */
   public static List<Problem> of(Snapshot snapshot, Evidence evidence, long now) {
@@ -224,9 +221,7 @@ public final class ClusterProblems {
     }
   }
 
-  /**
-   * Adds the problems of services and of failed nodes.
-   */
+  /** Adds the problems of services and of failed nodes. */
   private void addServices() {
     // Services without any instance, grouped by the failed nodes that ran them.
     Map<Set<String>, List<String>> lost = new LinkedHashMap<>();
@@ -341,9 +336,7 @@ public final class ClusterProblems {
     return services;
   }
 
-  /**
-   * Returns the problem for a service that is down on every alive node.
-   */
+  /** Returns the problem for a service that is down on every alive node. */
   private static Problem out(String name, Service service, RotationCount count) {
     Set<String> nodes = new TreeSet<>(service.failed);
     nodes.addAll(service.reasons.keySet());
@@ -375,7 +368,8 @@ public final class ClusterProblems {
   }
 
   /**
-   * Returns whether at least half of the nodes have failed, so that the local node may be the cause.
+   * Returns whether at least half of the nodes have failed, so that the local node may be the
+   * cause.
    */
   private boolean isMajority() {
     return failed.size() > alive;
@@ -400,7 +394,8 @@ public final class ClusterProblems {
       return "check the network between this node and " + Names.of(seen) + ": others reach it";
     }
     if (nodes.size() > 1) {
-      // Do not suggest force-leave: Serf does not reconnect to removed nodes, so a partition would never heal.
+      // Do not suggest force-leave: Serf does not reconnect to removed nodes, so a partition would
+      // never heal.
       return "check the network between them and this node; where it works, start the Serf agent"
           + " again";
     }
@@ -413,7 +408,8 @@ public final class ClusterProblems {
   }
 
   /**
-   * Adds a problem for the instances that are retained because their nodes are unreachable. Other retained instances return or expire within seconds.
+   * Adds a problem for the instances that are retained because their nodes are unreachable. Other
+   * retained instances return or expire within seconds.
    */
   private void addGuard() {
     long retained =

@@ -26,19 +26,20 @@ import java.util.TreeSet;
 
 /**
  * The responses of all nodes to one status query. Immutable.
+ *
  * @param answers the responses by node name
- * @param asked the nodes that were expected to respond; includes the local node only if a command sent the query
+ * @param asked the nodes that were expected to respond; includes the local node only if a command
+ *     sent the query
  * @param failed the members that the local node saw as failed at that time
- * @param ports the result of probing the Serf port of nodes that the local node cannot see, by node name
+ * @param ports the result of probing the Serf port of nodes that the local node cannot see, by node
+ *     name
  */
 public record ClusterStatus(
     Map<String, NodeStatus> answers,
     Set<String> asked,
     Set<String> failed,
     Map<String, Port> ports) {
-  /**
-   * The empty status, used before the first query.
-   */
+  /** The empty status, used before the first query. */
   public static final ClusterStatus NONE =
       new ClusterStatus(Map.of(), Set.of(), Set.of(), Map.of());
 
@@ -62,7 +63,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the nodes that did not respond or that disagree with the others. Either may be transient.
+   * Returns the nodes that did not respond or that disagree with the others. Either may be
+   * transient.
    */
   Set<String> incomplete() {
     Set<String> nodes = silent();
@@ -71,9 +73,7 @@ public record ClusterStatus(
     return nodes;
   }
 
-  /**
-   * Returns the members that only one node sees as failed, grouped by that node.
-   */
+  /** Returns the members that only one node sees as failed, grouped by that node. */
   private Map<String, Set<String>> losses() {
     Map<String, Set<String>> found = new TreeMap<>();
     answers.forEach(
@@ -93,7 +93,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the nodes whose {@code config.fleet} differs from that of the majority, so that they accept different signed configuration.
+   * Returns the nodes whose {@code config.fleet} differs from that of the majority, so that they
+   * accept different signed configuration.
    */
   private Set<String> nodesOfOtherFleet() {
     Map<String, Set<String>> fleets = new TreeMap<>();
@@ -110,9 +111,7 @@ public record ClusterStatus(
     return others;
   }
 
-  /**
-   * Returns the nodes whose configuration differs from that of the others, by product.
-   */
+  /** Returns the nodes whose configuration differs from that of the others, by product. */
   private Map<String, Set<String>> different() {
     Map<String, Map<String, Keys>> products = new TreeMap<>();
     answers.forEach(
@@ -136,7 +135,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the nodes that lack versions which other nodes have had for several seconds. If no node has recent changes, the digests must match too, and the nodes in the minority are returned.
+   * Returns the nodes that lack versions which other nodes have had for several seconds. If no node
+   * has recent changes, the digests must match too, and the nodes in the minority are returned.
    */
   private static Set<String> different(Map<String, Keys> nodes) {
     long settled = 0;
@@ -165,9 +165,7 @@ public record ClusterStatus(
     return different;
   }
 
-  /**
-   * Returns the rolling updates in progress.
-   */
+  /** Returns the rolling updates in progress. */
   public List<RolloutProgress> rollouts() {
     return RolloutProgress.latest(
         answers.values().stream().flatMap(status -> status.rollouts().stream()).toList());
@@ -182,24 +180,21 @@ public record ClusterStatus(
     return first;
   }
 
-  /**
-   * Returns the nodes that consume services.
-   */
+  /** Returns the nodes that consume services. */
   Set<String> consumers() {
     Set<String> consumers = new TreeSet<>(answers.keySet());
     consumers.removeIf(node -> !requireNonNull(answers.get(node)).isConsumer());
     return consumers;
   }
 
-  /**
-   * Returns the known nodes updated with the results of this query.
-   */
+  /** Returns the known nodes updated with the results of this query. */
   public KnownNodes update(KnownNodes known) {
     return known.withHandler(answers.keySet()).with(ports);
   }
 
   /**
    * Returns, for each member that this node saw as failed, whether all other nodes agreed.
+   *
    * @param self the name of this node
    */
   public Map<String, Boolean> isFailedForOthers(String self) {
@@ -218,7 +213,9 @@ public record ClusterStatus(
 
   /**
    * Returns the problems on other nodes and between nodes.
-   * @param snapshot this node's current snapshot; nodes that have failed since the query are ignored
+   *
+   * @param snapshot this node's current snapshot; nodes that have failed since the query are
+   *     ignored
    */
   public List<Problem> problems(Snapshot snapshot) {
     List<Problem> problems = new ArrayList<>();
@@ -226,7 +223,8 @@ public record ClusterStatus(
     different()
         .forEach(
             (product, nodes) -> {
-              nodes.removeIf(node -> reportsConfigProblem(node, product) || !isAlive(node, snapshot));
+              nodes.removeIf(
+                  node -> reportsConfigProblem(node, product) || !isAlive(node, snapshot));
               if (!nodes.isEmpty()) {
                 problems.add(
                     Problem.warning(
@@ -281,9 +279,7 @@ public record ClusterStatus(
     return problems;
   }
 
-  /**
-   * Returns whether a node itself reports a problem with its configuration of a product.
-   */
+  /** Returns whether a node itself reports a problem with its configuration of a product. */
   private boolean reportsConfigProblem(String node, String product) {
     NodeStatus status = answers.get(node);
     return status != null
@@ -293,7 +289,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Adds the failed nodes that only other nodes list. A restarted Serf agent does not learn about them.
+   * Adds the failed nodes that only other nodes list. A restarted Serf agent does not learn about
+   * them.
    */
   private void addForgotten(Snapshot snapshot, List<Problem> problems) {
     Map<String, Set<String>> forgotten = new TreeMap<>(); // Grouped by the node that lists them.
@@ -319,7 +316,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the node name to use in a suggested command, or the placeholder {@code NAME} if there are several nodes or the name has unsafe characters.
+   * Returns the node name to use in a suggested command, or the placeholder {@code NAME} if there
+   * are several nodes or the name has unsafe characters.
    */
   static String name(Set<String> names) {
     String first = names.iterator().next();
@@ -327,7 +325,8 @@ public record ClusterStatus(
   }
 
   /**
-   * Adds the nodes that do not respond, because serf-handler has stopped there or the network is partitioned.
+   * Adds the nodes that do not respond, because serf-handler has stopped there or the network is
+   * partitioned.
    */
   private void addSilent(Snapshot snapshot, List<Problem> problems) {
     Set<String> silent = silent();
@@ -366,9 +365,7 @@ public record ClusterStatus(
     }
   }
 
-  /**
-   * Returns the nodes that were expected to respond but did not.
-   */
+  /** Returns the nodes that were expected to respond but did not. */
   Set<String> silent() {
     Set<String> silent = new TreeSet<>(asked);
     silent.removeAll(answers.keySet());
@@ -376,7 +373,9 @@ public record ClusterStatus(
   }
 
   /**
-   * Returns the problem for nodes on which serf-handler used to run but does not respond. The remedy covers several causes, because only those nodes know which applies, and a restart does not fix a wrong RPC key.
+   * Returns the problem for nodes on which serf-handler used to run but does not respond. The
+   * remedy covers several causes, because only those nodes know which applies, and a restart does
+   * not fix a wrong RPC key.
    */
   public static Problem silent(Collection<String> nodes) {
     return Problem.critical(ProblemCode.DAEMON_UNAVAILABLE, "serf-handler does not answer")

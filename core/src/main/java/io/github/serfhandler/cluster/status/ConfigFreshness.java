@@ -21,16 +21,12 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Summarizes how up to date this node's configuration is, for {@link NodeStatus}. Thread-safe.
- */
+/** Summarizes how up to date this node's configuration is, for {@link NodeStatus}. Thread-safe. */
 public final class ConfigFreshness implements Replica.Listener {
   /** How long a new version may need to reach all nodes. */
   private static final long PROPAGATION_NANOS = Duration.ofSeconds(8).toNanos();
 
-  /**
-   * How long the status is cached, since many nodes may query it at once.
-   */
+  /** How long the status is cached, since many nodes may query it at once. */
   private static final long CACHE_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final int MAX_CHANGES = 10_000;
@@ -41,23 +37,20 @@ public final class ConfigFreshness implements Replica.Listener {
   private final LongSupplier nanoTime;
   private final long started;
 
-  /**
-   * The recent changes, oldest first.
-   */
+  /** The recent changes, oldest first. */
   @GuardedBy("this")
   private final Deque<Change> changes = new ArrayDeque<>();
 
   @GuardedBy("this")
   private Optional<ConfigStatus> read = Optional.empty();
 
-  /**
-   * When {@link #read} was cached; null if the cache is invalid.
-   */
+  /** When {@link #read} was cached; null if the cache is invalid. */
   @GuardedBy("this")
   private @Nullable Long readAt;
 
   /**
-   * Creates a summary of the given replica. The caller must register it as a listener of the replica.
+   * Creates a summary of the given replica. The caller must register it as a listener of the
+   * replica.
    */
   public ConfigFreshness(Replica replica, LongSupplier nanoTime) {
     this.replica = replica;
@@ -84,7 +77,9 @@ public final class ConfigFreshness implements Replica.Listener {
   }
 
   /**
-   * Returns a summary of the keys for each product. The result is empty while the keys cannot be read, and in the first seconds after startup, while this node catches up.
+   * Returns a summary of the keys for each product. The result is empty while the keys cannot be
+   * read, and in the first seconds after startup, while this node catches up.
+   *
    * @param products the products that this node subscribes to
    */
   synchronized Map<String, Keys> read(Set<String> products) {
@@ -101,15 +96,14 @@ public final class ConfigFreshness implements Replica.Listener {
     return keys;
   }
 
-  /**
-   * Returns the rolling updates in progress.
-   */
+  /** Returns the rolling updates in progress. */
   List<RolloutProgress> rollouts() {
     return replica.progress();
   }
 
   /**
-   * Returns the {@code config.fleet} identity whose signed configuration this node accepts; empty if there is none.
+   * Returns the {@code config.fleet} identity whose signed configuration this node accepts; empty
+   * if there is none.
    */
   synchronized String fleet(Set<String> products) {
     return status(products).flatMap(ConfigStatus::fleet).orElse("");

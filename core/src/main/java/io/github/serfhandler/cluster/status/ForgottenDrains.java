@@ -26,6 +26,7 @@ final class ForgottenDrains {
 
   /**
    * Returns one note for each drain that is more than a day old, naming its services.
+   *
    * @param now the current time in epoch milliseconds
    */
   static List<Problem> of(Catalog catalog, DownReasons reasons, long now) {

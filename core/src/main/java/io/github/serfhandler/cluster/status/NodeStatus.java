@@ -28,16 +28,23 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A node's response to the Serf query {@link #QUERY}, shortened to fit Serf's size limit. Immutable.
+ * A node's response to the Serf query {@link #QUERY}, shortened to fit Serf's size limit.
+ * Immutable.
+ *
  * @param version the node's serf-handler version
- * @param problems as many of the node's own problems as fit, most severe first; their texts are shortened if not all fit
+ * @param problems as many of the node's own problems as fit, most severe first; their texts are
+ *     shortened if not all fit
  * @param omittedProblems the number of problems that did not fit
  * @param failed the members that the node sees as failed
- * @param keys a summary of the node's configuration by product; products that do not fit are omitted
- * @param fleet the {@code config.fleet} identity whose signed configuration the node accepts; empty if it accepts any
+ * @param keys a summary of the node's configuration by product; products that do not fit are
+ *     omitted
+ * @param fleet the {@code config.fleet} identity whose signed configuration the node accepts; empty
+ *     if it accepts any
  * @param rollouts the rolling updates in progress that the node knows of
- * @param isConsumer whether the node consumes services and therefore has a response to {@link ConsumerReports#QUERY}
- * @param found when the node first saw problems that other nodes also see; see {@link ProblemList#found}
+ * @param isConsumer whether the node consumes services and therefore has a response to {@link
+ *     ConsumerReports#QUERY}
+ * @param found when the node first saw problems that other nodes also see; see {@link
+ *     ProblemList#found}
  */
 public record NodeStatus(
     String version,
@@ -49,25 +56,17 @@ public record NodeStatus(
     List<RolloutProgress> rollouts,
     boolean isConsumer,
     Map<String, Long> found) {
-  /**
-   * The name of the query. Its payload is the name of the node whose daemon sends it.
-   */
+  /** The name of the query. Its payload is the name of the node whose daemon sends it. */
   public static final String QUERY = "node_status";
 
-  /**
-   * The remedy that points to the details which did not fit into the response.
-   */
+  /** The remedy that points to the details which did not fit into the response. */
   static final String MORE = "see there: serf-handler status";
 
-  /**
-   * Matches a command at the end of a remedy, which users are likely to copy.
-   */
+  /** Matches a command at the end of a remedy, which users are likely to copy. */
   private static final Pattern COMMAND =
       Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
 
-  /**
-   * The allowlist of commands that serf-handler suggests. Another member can send any text.
-   */
+  /** The allowlist of commands that serf-handler suggests. Another member can send any text. */
   private static final Pattern KNOWN_COMMAND =
       Pattern.compile(
           "(?:serf-handler (?:status|why|checks|doctor|nodes|services|members|undrain|render --dry-run"
@@ -75,13 +74,12 @@ public record NodeStatus(
               + "|systemctl (?:status|start|restart|reload|reload-or-restart|enable --now)"
               + " (?:serf-handler|serf|haproxy)|serf tags -delete down)(?: [\\w./:=@%,+-]+)*");
 
-  /**
-   * Matches shell metacharacters, which no legitimate remedy contains.
-   */
+  /** Matches shell metacharacters, which no legitimate remedy contains. */
   private static final Pattern SHELL = Pattern.compile("[|&$`<>]");
 
   /**
-   * Maximum size of a response. Serf's limit of 1,024 bytes includes the node name and some header fields.
+   * Maximum size of a response. Serf's limit of 1,024 bytes includes the node name and some header
+   * fields.
    */
   private static final int MAX_BYTES = 880;
 
@@ -93,9 +91,7 @@ public record NodeStatus(
   private static final int MAX_ROLLOUTS_BYTES = 150;
   private static final int MAX_TIMES = 10;
 
-  /**
-   * Maximum length of each text if all problems fit. Otherwise {@code MAX_TEXT} applies.
-   */
+  /** Maximum length of each text if all problems fit. Otherwise {@code MAX_TEXT} applies. */
   private static final int WHOLE_TEXT = 600;
 
   private static final int MAX_TEXT = 150;
@@ -105,6 +101,7 @@ public record NodeStatus(
 
   /**
    * A summary of one product's configuration on a node. Immutable.
+   *
    * @param digest a hash that is equal on all nodes with the same keys
    * @param versions the sum of the version numbers, which is lower on a node that is behind
    * @param recent the number of changes in the last few seconds, which other nodes may not have yet
@@ -134,9 +131,7 @@ public record NodeStatus(
     found = Map.copyOf(found);
   }
 
-  /**
-   * Creates the status of a node that consumes no services and has seen no cluster problems.
-   */
+  /** Creates the status of a node that consumes no services and has seen no cluster problems. */
   public NodeStatus(
       String version,
       List<Problem> problems,
@@ -145,12 +140,19 @@ public record NodeStatus(
       Map<String, Keys> keys,
       String fleet,
       List<RolloutProgress> rollouts) {
-    this(version, problems, omittedProblems, failed, keys, fleet, rollouts, /* isConsumer= */ false, Map.of());
+    this(
+        version,
+        problems,
+        omittedProblems,
+        failed,
+        keys,
+        fleet,
+        rollouts,
+        /* isConsumer= */ false,
+        Map.of());
   }
 
-  /**
-   * Returns a copy with the node's consumer flag and as many of the first-seen times as fit.
-   */
+  /** Returns a copy with the node's consumer flag and as many of the first-seen times as fit. */
   NodeStatus withObservations(boolean usesServices, Map<String, Long> times) {
     Map<String, Long> fitting = new TreeMap<>();
     int room = MAX_BYTES - payload().length - "'found':{},'uses':true,".length();
@@ -166,6 +168,7 @@ public record NodeStatus(
 
   /**
    * Returns a node's status, shortened to fit into a response.
+   *
    * @param known the nodes that it remembers, since its Serf agent may have forgotten failed ones
    */
   static NodeStatus of(
@@ -214,9 +217,7 @@ public record NodeStatus(
     return status;
   }
 
-  /**
-   * Returns a copy with as many of the given problems as fit.
-   */
+  /** Returns a copy with as many of the given problems as fit. */
   private NodeStatus with(List<Problem> all, int maxText) {
     NodeStatus status = this;
     for (Problem problem : all) {
@@ -233,7 +234,8 @@ public record NodeStatus(
   }
 
   /**
-   * Shortens the texts of a problem. A long remedy is replaced rather than truncated, because a truncated command would do something else.
+   * Shortens the texts of a problem. A long remedy is replaced rather than truncated, because a
+   * truncated command would do something else.
    */
   private static Problem shorten(Problem problem, int max) {
     return new Problem(
@@ -250,9 +252,7 @@ public record NodeStatus(
         problem.code());
   }
 
-  /**
-   * Shortens an error message but keeps its remedy, which follows the last semicolon.
-   */
+  /** Shortens an error message but keeps its remedy, which follows the last semicolon. */
   private static String shortenBeforeRemedy(String reason, int max) {
     int start = reason.lastIndexOf("; ");
     int length = reason.length() - start;
@@ -261,9 +261,7 @@ public record NodeStatus(
         : SafeText.shorten(reason.substring(0, start), max - length) + reason.substring(start);
   }
 
-  /**
-   * Returns the response payload that {@link #parse} reads.
-   */
+  /** Returns the response payload that {@link #parse} reads. */
   public byte[] payload() {
     // A code never displaces a problem: if the response is full, the last problems have no code.
     for (int codes = problems.size(); ; codes--) {
@@ -345,7 +343,8 @@ public record NodeStatus(
   }
 
   /**
-   * Returns a remedy from another node, or a generic one if it contains an unknown command or shell metacharacters.
+   * Returns a remedy from another node, or a generic one if it contains an unknown command or shell
+   * metacharacters.
    */
   private static String remedy(String text) {
     Matcher command = COMMAND.matcher(text);
@@ -367,6 +366,7 @@ public record NodeStatus(
 
   /**
    * Parses a response.
+   *
    * @throws JsonException if it is not JSON in the format of {@link #payload}
    * @throws RejectedException if values are missing
    */

@@ -26,8 +26,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries other nodes in the background for the reasons why their services are down, on behalf of requests that display those reasons. Thread-safe.
- * <p>A node is queried once for each value of its {@code down} tag. A node that has not responded or has a drained instance is queried again after a minute, with a backoff of up to an hour. Every node may have polling clients, so queries on their behalf are delayed by a random time that limits the whole cluster to about five queries per second.
+ * Queries other nodes in the background for the reasons why their services are down, on behalf of
+ * requests that display those reasons. Thread-safe.
+ *
+ * <p>A node is queried once for each value of its {@code down} tag. A node that has not responded
+ * or has a drained instance is queried again after a minute, with a backoff of up to an hour. Every
+ * node may have polling clients, so queries on their behalf are delayed by a random time that
+ * limits the whole cluster to about five queries per second.
  */
 public final class ReasonQueries implements AutoCloseable {
   private static final long NANOS_PER_NODE = Duration.ofMillis(200).toNanos();
@@ -36,29 +41,22 @@ public final class ReasonQueries implements AutoCloseable {
   private static final long MAX_PAUSE_NANOS = Duration.ofHours(1).toNanos();
 
   /**
-   * The query state for a node with services that are down. It is discarded when the node's {@code down} tag changes.
+   * The query state for a node with services that are down. It is discarded when the node's {@code
+   * down} tag changes.
    */
   private static final class Asked {
     final String down;
 
-    /**
-     * Whether a query of the node is pending.
-     */
+    /** Whether a query of the node is pending. */
     boolean isWaiting;
 
-    /**
-     * When the node was last queried; null if never.
-     */
+    /** When the node was last queried; null if never. */
     @Nullable Long askedAt;
 
-    /**
-     * The delay from the last query until the next one, if the response may change.
-     */
+    /** The delay from the last query until the next one, if the response may change. */
     long pause;
 
-    /**
-     * The node's last response; null before the first.
-     */
+    /** The node's last response; null before the first. */
     @Nullable Map<String, Reason> reasons;
 
     Asked(String down) {
@@ -66,7 +64,8 @@ public final class ReasonQueries implements AutoCloseable {
     }
 
     /**
-     * Returns whether the node should be queried: it has never been queried, or the delay has passed and it either gave no reason or has a planned outage that may turn into a failure.
+     * Returns whether the node should be queried: it has never been queried, or the delay has
+     * passed and it either gave no reason or has a planned outage that may turn into a failure.
      */
     boolean isDue(long now) {
       boolean mayChange =
@@ -76,9 +75,7 @@ public final class ReasonQueries implements AutoCloseable {
       return askedAt == null || (mayChange && now - askedAt >= pause);
     }
 
-    /**
-     * Records the result of a query; {@code answer} is null if there was no response.
-     */
+    /** Records the result of a query; {@code answer} is null if there was no response. */
     void answered(@Nullable Map<String, Reason> answer, long now) {
       isWaiting = false;
       pause = askedAt == null ? FIRST_PAUSE_NANOS : Math.min(2 * pause, MAX_PAUSE_NANOS);
@@ -105,6 +102,7 @@ public final class ReasonQueries implements AutoCloseable {
 
   /**
    * Creates an idle instance. The thread starts with the first request.
+   *
    * @param agent supplies a new connection to the Serf agent
    */
   public ReasonQueries(Supplier<SerfClient> agent, System.Logger log) {
@@ -117,23 +115,17 @@ public final class ReasonQueries implements AutoCloseable {
     this.nanoTime = nanoTime;
   }
 
-  /**
-   * Adds a listener that runs when new reasons arrive. It must not block.
-   */
+  /** Adds a listener that runs when new reasons arrive. It must not block. */
   public void onChange(Runnable listener) {
     listeners.add(listener);
   }
 
-  /**
-   * Removes all listeners when the API shuts down.
-   */
+  /** Removes all listeners when the API shuts down. */
   public void forgetListeners() {
     listeners.clear();
   }
 
-  /**
-   * Returns the known reasons for the services that are down in the given catalog.
-   */
+  /** Returns the known reasons for the services that are down in the given catalog. */
   public synchronized DownReasons reasons(Catalog latest) {
     catalog = latest;
     asked.entrySet().removeIf(node -> !node.getValue().down.equals(down(latest, node.getKey())));
@@ -152,7 +144,9 @@ public final class ReasonQueries implements AutoCloseable {
   }
 
   /**
-   * Schedules a query of the given nodes, unless they have responded since their last change. Does not block.
+   * Schedules a query of the given nodes, unless they have responded since their last change. Does
+   * not block.
+   *
    * @param isUrgent whether a person rather than a program is waiting for the result
    */
   public synchronized void request(Collection<String> nodes, boolean isUrgent) {
@@ -177,7 +171,8 @@ public final class ReasonQueries implements AutoCloseable {
   }
 
   /**
-   * Returns the maximum delay, in nanoseconds, of a query on behalf of a program in a cluster of the given size.
+   * Returns the maximum delay, in nanoseconds, of a query on behalf of a program in a cluster of
+   * the given size.
    */
   public static long maxDelay(int nodes) {
     return nodes * NANOS_PER_NODE;
@@ -190,6 +185,7 @@ public final class ReasonQueries implements AutoCloseable {
 
   /**
    * Queries nodes immediately. Nodes that do not respond are missing from the result.
+   *
    * @throws SerfException if the Serf agent does not respond
    */
   public static DownReasons ask(SerfClient client, Collection<String> nodes) {
@@ -231,9 +227,7 @@ public final class ReasonQueries implements AutoCloseable {
     return 0; // More nodes may have been queued in the meantime.
   }
 
-  /**
-   * Stops the thread.
-   */
+  /** Stops the thread. */
   @Override
   public void close() {
     worker.close();

@@ -10,14 +10,15 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The number of a service's instances that are in rotation, as all commands count and print it: {@code 2 of 3 in use}. Immutable.
- * @param used the instances in rotation, including those that are down but stay in rotation through fail-open
+ * The number of a service's instances that are in rotation, as all commands count and print it:
+ * {@code 2 of 3 in use}. Immutable.
+ *
+ * @param used the instances in rotation, including those that are down but stay in rotation through
+ *     fail-open
  * @param all the instances on nodes that are {@link #counted}
  */
 public record RotationCount(int used, int all) {
-  /**
-   * Returns the counts for all services, by {@code PRODUCT/SERVICE}.
-   */
+  /** Returns the counts for all services, by {@code PRODUCT/SERVICE}. */
   public static SortedMap<String, RotationCount> of(Catalog catalog) {
     SortedMap<String, RotationCount> services = new TreeMap<>();
     for (Node node : catalog.nodes().stream().filter(counted(catalog)).toList()) {
@@ -34,7 +35,8 @@ public record RotationCount(int used, int all) {
   }
 
   /**
-   * Returns a filter for the nodes whose instances are counted. Nodes that have left or were renamed are excluded.
+   * Returns a filter for the nodes whose instances are counted. Nodes that have left or were
+   * renamed are excluded.
    */
   public static Predicate<Node> counted(Catalog catalog) {
     Set<String> renamed = AbsentNodes.renamed(catalog);
@@ -43,9 +45,7 @@ public record RotationCount(int used, int all) {
             || (node.status() == MemberStatus.FAILED && !renamed.contains(node.name()));
   }
 
-  /**
-   * Returns whether an instance that is down stays in rotation because its service fails open.
-   */
+  /** Returns whether an instance that is down stays in rotation because its service fails open. */
   public static boolean failsOpen(ServiceRegistration service, Catalog catalog) {
     return !service.starting()
         && !service.isInMaintenance()

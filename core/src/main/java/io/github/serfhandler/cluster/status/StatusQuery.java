@@ -15,7 +15,7 @@ import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.problem.Problem.Kind;
-import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.util.ConnectProbe;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,35 +26,33 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Queries all nodes for their status, and probes the Serf port of nodes that this node cannot see. Each object is used once, by one thread.
- * <p>Configuration needs about a second to reach all nodes, so nodes whose response differs from the others are queried a second time.
+ * Queries all nodes for their status, and probes the Serf port of nodes that this node cannot see.
+ * Each object is used once, by one thread.
+ *
+ * <p>Configuration needs about a second to reach all nodes, so nodes whose response differs from
+ * the others are queried a second time.
  */
 public final class StatusQuery {
-  /**
-   * The connect timeout for a node in the same network.
-   */
+  /** The connect timeout for a node in the same network. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
   private final ClusterQuery nodes;
   private final Snapshot snapshot;
   private final KnownNodes known;
 
-  /**
-   * The nodes that are expected to respond, because serf-handler has responded there before.
-   */
+  /** The nodes that are expected to respond, because serf-handler has responded there before. */
   private final Set<String> asked;
 
   private final Map<String, NodeStatus> answers = new HashMap<>();
 
-  /**
-   * Creates a query without sending it.
-   */
+  /** Creates a query without sending it. */
   StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known) {
     this(client, snapshot, known, Set.of());
   }
 
   /**
    * Creates a query for a command, without sending it.
+   *
    * @param serfOnly the nodes not to wait for; see {@link SerfOnlyNodes}
    */
   public StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known, Set<String> serfOnly) {
@@ -79,7 +77,10 @@ public final class StatusQuery {
   }
 
   /**
-   * Runs the query for a command. Returns as soon as all expected nodes have responded. If no node has ever responded, it waits for all nodes, including this one, because a daemon may be using another configuration directory.
+   * Runs the query for a command. Returns as soon as all expected nodes have responded. If no node
+   * has ever responded, it waits for all nodes, including this one, because a daemon may be using
+   * another configuration directory.
+   *
    * @param isHere whether serf-handler runs on this node
    * @param now the current time in epoch milliseconds
    * @throws SerfException if the Serf agent does not respond
@@ -94,7 +95,9 @@ public final class StatusQuery {
   }
 
   /**
-   * Runs the query for the daemon, which also tells the other nodes that serf-handler runs here. It always waits for the full timeout, because Serf logs an error for each query that ends early. This also gives silent nodes time to restart before they are queried again.
+   * Runs the query for the daemon, which also tells the other nodes that serf-handler runs here. It
+   * always waits for the full timeout, because Serf logs an error for each query that ends early.
+   * This also gives silent nodes time to restart before they are queried again.
    */
   ClusterStatus askAsDaemon(long now) {
     return ask(
@@ -103,6 +106,7 @@ public final class StatusQuery {
 
   /**
    * Collects consumer reports from the nodes that have responded and consume services.
+   *
    * @param maxResultAge the maximum age of connection results; see {@link DependencyQuery}
    * @throws SerfException if the Serf agent does not respond
    */
@@ -116,8 +120,10 @@ public final class StatusQuery {
     }
     DependencyQuery question = new DependencyQuery(troubled, snapshot.self(), maxResultAge);
     ConsumerReports consumerReports =
-        ConsumerReports.ask(nodes, status.consumers(), Queries.DEPENDENCIES.request(question).end(end));
-    consumerReports.disputed()
+        ConsumerReports.ask(
+            nodes, status.consumers(), Queries.DEPENDENCIES.request(question).end(end));
+    consumerReports
+        .disputed()
         .ifPresent(
             query -> {
               // The results appear in the nodes' next responses.
@@ -131,7 +137,7 @@ public final class StatusQuery {
 
   private ClusterStatus ask(QueryRequest.Builder question, Set<String> expected, long now) {
     Map<String, InetSocketAddress> toTry = known.addressesToProbe(now);
-    try (Connections<String> ports = new Connections<>(toTry)) {
+    try (ConnectProbe<String> ports = new ConnectProbe<>(toTry)) {
       // Skip the query if this node is alone.
       if (!expected.isEmpty() || names(MemberStatus.ALIVE).size() > 1) {
         add(nodes.all(question, expected));
@@ -145,7 +151,7 @@ public final class StatusQuery {
         again.removeAll(first.silent());
       }
       Map<String, InetSocketAddress> places = known.socketAddresses(first.silent());
-      try (Connections<String> silent = new Connections<>(places)) {
+      try (ConnectProbe<String> silent = new ConnectProbe<>(places)) {
         add(nodes.only(question, again));
         found.putAll(ports(places.keySet(), silent.await(CONNECT_TIMEOUT)));
       }
@@ -153,9 +159,7 @@ public final class StatusQuery {
     }
   }
 
-  /**
-   * Converts the results of connection attempts into the state of each node's Serf port.
-   */
+  /** Converts the results of connection attempts into the state of each node's Serf port. */
   private static Map<String, Port> ports(Set<String> nodes, Map<String, String> failures) {
     Map<String, Port> ports = new HashMap<>();
     nodes.forEach(node -> ports.put(node, failures.containsKey(node) ? Port.CLOSED : Port.OPEN));

@@ -1,6 +1,4 @@
-/**
- * Collects the status of each node and derives the cluster's problems from it.
- */
+/** Collects the status of each node and derives the cluster's problems from it. */
 @NullMarked
 package io.github.serfhandler.cluster.status;
 

@@ -11,10 +11,18 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * The anti-entropy algorithm, which makes all nodes of a cluster converge on the newest configuration. Not thread-safe.
- * <p>This is a state machine. Its inputs are what this node stores and receives, and its outputs are calls to {@link GossipNetwork}. It has no clock: each call passes a monotonic time in nanoseconds. The caller invokes {@link #run} at {@link #nextDeadline}, which any other call may change.
+ * The anti-entropy algorithm, which makes all nodes of a cluster converge on the newest
+ * configuration. Not thread-safe.
+ *
+ * <p>This is a state machine. Its inputs are what this node stores and receives, and its outputs
+ * are calls to {@link GossipNetwork}. It has no clock: each call passes a monotonic time in
+ * nanoseconds. The caller invokes {@link #run} at {@link #nextDeadline}, which any other call may
+ * change.
+ *
  * <p>The order of a content's JSON fields is compared separately; {@link ProductSync} explains why.
- * <p>No received message can make the algorithm throw, use more memory than this node's keys justify, or send more than {@link AntiEntropySettings#RATE} messages per second.
+ *
+ * <p>No received message can make the algorithm throw, use more memory than this node's keys
+ * justify, or send more than {@link AntiEntropySettings#RATE} messages per second.
  */
 public final class AntiEntropy {
   private final GossipSender sender;
@@ -23,6 +31,7 @@ public final class AntiEntropy {
 
   /**
    * Creates the algorithm for a cluster of one node with no products.
+   *
    * @param random the source of random numbers; must differ between nodes
    */
   public AntiEntropy(AntiEntropySettings settings, GossipNetwork network, RandomGenerator random) {
@@ -66,7 +75,9 @@ public final class AntiEntropy {
   }
 
   /**
-   * Records the order of a key's JSON fields on this node. Must be called after each {@link #stored}.
+   * Records the order of a key's JSON fields on this node. Must be called after each {@link
+   * #stored}.
+   *
    * @param order the field order, as {@link io.github.serfhandler.config.Update#order} returns it
    */
   public void storedOrder(String product, String key, Version revision, String order, long now) {
@@ -76,9 +87,7 @@ public final class AntiEntropy {
     }
   }
 
-  /**
-   * Removes a key of which this node has no revision left, not even a tombstone.
-   */
+  /** Removes a key of which this node has no revision left, not even a tombstone. */
   public void removed(String product, String key, long now) {
     ProductSync productSync = products.get(product);
     if (productSync != null) {
@@ -120,9 +129,7 @@ public final class AntiEntropy {
     }
   }
 
-  /**
-   * Handles a digest that is already parsed, for simulations of many nodes.
-   */
+  /** Handles a digest that is already parsed, for simulations of many nodes. */
   void digestReceived(byte[] payload, Digest digest, long now) {
     if (!sender.isOwnDigest(payload, now)) {
       received(digest, now);

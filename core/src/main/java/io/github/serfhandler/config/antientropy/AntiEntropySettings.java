@@ -13,9 +13,7 @@ public record AntiEntropySettings(Duration imax, int payload) {
   /** Maximum size of the digests that a node sends: 4 KiB. */
   public static final int MAX_PAYLOAD = 4096;
 
-  /**
-   * The defaults: an interval of 60 s and a payload of 440 bytes.
-   */
+  /** The defaults: an interval of 60 s and a payload of 440 bytes. */
   public static final AntiEntropySettings DEFAULT =
       new AntiEntropySettings(Duration.ofSeconds(60), 440);
 

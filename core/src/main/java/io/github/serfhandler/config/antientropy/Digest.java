@@ -19,13 +19,26 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A summary of a product's keys on one node, sent as the payload of {@code config_digest}. Immutable.
+ * A summary of a product's keys on one node, sent as the payload of {@code config_digest}.
+ * Immutable.
+ *
  * <pre>{@code
  * {"f": 1, "p": "product1", "n": "node7", "i": [["", "6FJmZ3Y1mhs", 2000]]}
  * {"f": 1, "p": "product1", "i": [["3f", [["P0aXB1-3IOg", 12, "x3Iu0n9A"], ["P-LLgYfTzQY", 9]]]]}
  * }</pre>
- * <p>{@code f} is the format, 1; {@code p} is the product; and {@code n} is the sender, if it serves pulls. {@code "d": true} means that the sender has too many keys to list old tombstones. {@code "s": true} means that it has just started and may accept what it rejected before. Each item of {@code i} begins with a hexadecimal prefix of key hashes. The prefix is followed either by the sum and number of the keys, or by a list whose entries have the key's hash, its version, and the start of the content's SHA-256 (omitted for a deletion). Hashes are in base64url. Unknown JSON fields are ignored.
- * <p>A digest in format 2 compares field orders. It covers only the keys whose JSON fields are not sorted by name, and has the hash of the order in place of the content hash. Its sum appears as {@code o} in format 1 digests: {@code "o": ["6FJmZ3Y1mhs", 12]}. Earlier releases ignore both.
+ *
+ * <p>{@code f} is the format, 1; {@code p} is the product; and {@code n} is the sender, if it
+ * serves pulls. {@code "d": true} means that the sender has too many keys to list old tombstones.
+ * {@code "s": true} means that it has just started and may accept what it rejected before. Each
+ * item of {@code i} begins with a hexadecimal prefix of key hashes. The prefix is followed either
+ * by the sum and number of the keys, or by a list whose entries have the key's hash, its version,
+ * and the start of the content's SHA-256 (omitted for a deletion). Hashes are in base64url. Unknown
+ * JSON fields are ignored.
+ *
+ * <p>A digest in format 2 compares field orders. It covers only the keys whose JSON fields are not
+ * sorted by name, and has the hash of the order in place of the content hash. Its sum appears as
+ * {@code o} in format 1 digests: {@code "o": ["6FJmZ3Y1mhs", 12]}. Earlier releases ignore both.
+ *
  * @param product the product
  * @param ofOrders whether this digest compares field orders
  * @param orders the sum of the field-order digest; empty if it is not sent
@@ -59,9 +72,7 @@ record Digest(
     items = List.copyOf(items);
   }
 
-  /**
-   * Creates a digest that covers only contents, not field orders.
-   */
+  /** Creates a digest that covers only contents, not field orders. */
   Digest(String product, String node, boolean archives, List<Item> items) {
     this(product, false, Optional.empty(), node, archives, false, items);
   }

@@ -3,14 +3,16 @@ package io.github.serfhandler.config.antientropy;
 import java.util.List;
 
 /**
- * Sends the messages of {@link AntiEntropy}, on that object's thread. Implementations must not call back into it. They log and count failures, which have the same effect as messages lost in gossip.
+ * Sends the messages of {@link AntiEntropy}, on that object's thread. Implementations must not call
+ * back into it. They log and count failures, which have the same effect as messages lost in gossip.
  */
 public interface GossipNetwork {
   /** Broadcasts the user event {@code config_digest} with this payload, not coalesced. */
   void digest(byte[] payload);
 
   /**
-   * Broadcasts the local revision of a key as {@code config_updated} or {@code config_deleted}. Does nothing if the key has been removed.
+   * Broadcasts the local revision of a key as {@code config_updated} or {@code config_deleted}.
+   * Does nothing if the key has been removed.
    */
   void repair(String product, String key);
 
@@ -27,14 +29,16 @@ public interface GossipNetwork {
   String self();
 
   /**
-   * Returns whether this node has archived tombstones. {@link AntiEntropy} does not see those, but an older update of such a key has no effect here and restores the tombstone.
+   * Returns whether this node has archived tombstones. {@link AntiEntropy} does not see those, but
+   * an older update of such a key has no effect here and restores the tombstone.
    */
   default boolean archivesDeletions() {
     return false;
   }
 
   /**
-   * Archives tombstones that another node has archived. The result is reported through {@link AntiEntropy#removed}.
+   * Archives tombstones that another node has archived. The result is reported through {@link
+   * AntiEntropy#removed}.
    */
   default void archive(String product, List<String> keys) {}
 }

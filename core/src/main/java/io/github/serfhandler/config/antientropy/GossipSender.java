@@ -39,7 +39,9 @@ final class GossipSender {
 
   /**
    * Returns when to try to send; {@code now} if sending is allowed now.
-   * @param inExchange whether this node is continuing an exchange. Other nodes wait for an additional delay, so that they do not all send as soon as the budget allows
+   *
+   * @param inExchange whether this node is continuing an exchange. Other nodes wait for an
+   *     additional delay, so that they do not all send as soon as the budget allows
    */
   long nextAttempt(long now, boolean inExchange) {
     if (budget.ownAt() > now) {
@@ -67,7 +69,8 @@ final class GossipSender {
   }
 
   /**
-   * Returns whether a received digest was sent by this node. Digests of other nodes are charged to the budget.
+   * Returns whether a received digest was sent by this node. Digests of other nodes are charged to
+   * the budget.
    */
   boolean isOwnDigest(byte[] payload, long now) {
     sent.removeIf(one -> now - one.at > KEEP_SENT);

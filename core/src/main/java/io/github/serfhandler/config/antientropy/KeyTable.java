@@ -7,7 +7,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a product on this node, in the unsigned order of their hashes, with the sum for any prefix. Not thread-safe. If two names have the same hash (finding such a pair takes about 2^32 attempts), all nodes use the smaller name.
+ * The keys of a product on this node, in the unsigned order of their hashes, with the sum for any
+ * prefix. Not thread-safe. If two names have the same hash (finding such a pair takes about 2^32
+ * attempts), all nodes use the smaller name.
  */
 final class KeyTable {
   /**
@@ -31,9 +33,7 @@ final class KeyTable {
 
     long hash;
 
-    /**
-     * When an update at least as new as this revision was last seen on the network.
-     */
+    /** When an update at least as new as this revision was last seen on the network. */
     long updatedAt;
 
     /** Whether this node will broadcast the key. */
@@ -43,7 +43,8 @@ final class KeyTable {
     boolean repairSent;
 
     /**
-     * Whether this node found the revision in a source and no digest has yet shown that another node lacks it.
+     * Whether this node found the revision in a source and no digest has yet shown that another
+     * node lacks it.
      */
     boolean isLocalChange;
 

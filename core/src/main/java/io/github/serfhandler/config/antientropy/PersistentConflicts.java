@@ -5,8 +5,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Detects differences that messages cannot resolve, because another node rejects a version (by a rule or its signature) or the version is too large for gossip. Such differences would otherwise keep all timers at their shortest interval. Not thread-safe.
- * <p>A conflict is identified by the other node's sum until the local data changes ({@link #reset}). After {@link #MAX_MESSAGES} messages it counts as persistent and gets one response per maximum interval, so that it still resolves once its cause is fixed.
+ * Detects differences that messages cannot resolve, because another node rejects a version (by a
+ * rule or its signature) or the version is too large for gossip. Such differences would otherwise
+ * keep all timers at their shortest interval. Not thread-safe.
+ *
+ * <p>A conflict is identified by the other node's sum until the local data changes ({@link
+ * #reset}). After {@link #MAX_MESSAGES} messages it counts as persistent and gets one response per
+ * maximum interval, so that it still resolves once its cause is fixed.
  */
 final class PersistentConflicts {
   /** Number of messages after which a conflict is persistent. */
@@ -15,21 +20,13 @@ final class PersistentConflicts {
   /** Maximum number of conflicts; the oldest is dropped. */
   private static final int MAX_CONFLICTS = 32;
 
-  /**
-   * How to respond to a message.
-   */
+  /** How to respond to a message. */
   enum Answer {
-    /**
-     * The conflict may still be resolved; respond normally.
-     */
+    /** The conflict may still be resolved; respond normally. */
     NORMAL,
-    /**
-     * The conflict is persistent; do not respond now.
-     */
+    /** The conflict is persistent; do not respond now. */
     NONE,
-    /**
-     * The conflict is persistent; respond once.
-     */
+    /** The conflict is persistent; respond once. */
     ONCE
   }
 
@@ -42,15 +39,14 @@ final class PersistentConflicts {
   private final Map<KeySum, Conflict> conflicts = new LinkedHashMap<>(2);
 
   /**
-   * Creates a detector that responds to a persistent conflict once per {@code interval} nanoseconds.
+   * Creates a detector that responds to a persistent conflict once per {@code interval}
+   * nanoseconds.
    */
   PersistentConflicts(long interval) {
     this.interval = interval;
   }
 
-  /**
-   * Counts a message whose sum differs from the local one, and returns how to respond.
-   */
+  /** Counts a message whose sum differs from the local one, and returns how to respond. */
   Answer received(KeySum theirs, long now) {
     Conflict conflict = conflicts.computeIfAbsent(theirs, sum -> new Conflict());
     if (conflicts.size() > MAX_CONFLICTS) {

@@ -19,11 +19,34 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs anti-entropy for one product. Not thread-safe.
- * <p>Whenever its {@link TrickleTimer} fires, the node sends a digest: the sum of all keys or, if there are few, a list of them. A node with different data responds after a random delay, unless another node does so first. It responds: <ul> <li>to a different sum, with the sums of its 16 parts or, for few keys, with a list; <li>to a list with missing or outdated keys, with the updates themselves (repairs); <li>to a list with newer keys, with its own list, so that other nodes see what it lacks. </ul>
- * <p>If a tombstone is missing from the list of a node that has too many keys, this node archives it too instead of sending it, so that all nodes agree again.
- * <p>Only prefixes are queued, and the message is built when it is sent. A queued prefix is dropped when another node sends the same data. A node that has just sent a message responds without the long delay of the others, so that one node on each side continues the exchange.
- * <p>The order of JSON fields travels with the content, but is tracked in a second table for clusters with older releases. Those releases forward every content sorted, and their digests would differ forever if the order were part of the first table. Without the second table, a node that received a version from such a release, or was upgraded from one, would keep different files than the rest. Some earlier releases also send and expect this table.
- * <p>If the contents are equal, nodes compare the field orders in the same way. The second table has only the keys whose fields are not sorted by name, with the hash of the order in place of the content hash. It sends no periodic digests of its own; its sum is included in the content digests.
+ *
+ * <p>Whenever its {@link TrickleTimer} fires, the node sends a digest: the sum of all keys or, if
+ * there are few, a list of them. A node with different data responds after a random delay, unless
+ * another node does so first. It responds:
+ *
+ * <ul>
+ *   <li>to a different sum, with the sums of its 16 parts or, for few keys, with a list;
+ *   <li>to a list with missing or outdated keys, with the updates themselves (repairs);
+ *   <li>to a list with newer keys, with its own list, so that other nodes see what it lacks.
+ * </ul>
+ *
+ * <p>If a tombstone is missing from the list of a node that has too many keys, this node archives
+ * it too instead of sending it, so that all nodes agree again.
+ *
+ * <p>Only prefixes are queued, and the message is built when it is sent. A queued prefix is dropped
+ * when another node sends the same data. A node that has just sent a message responds without the
+ * long delay of the others, so that one node on each side continues the exchange.
+ *
+ * <p>The order of JSON fields travels with the content, but is tracked in a second table for
+ * clusters with older releases. Those releases forward every content sorted, and their digests
+ * would differ forever if the order were part of the first table. Without the second table, a node
+ * that received a version from such a release, or was upgraded from one, would keep different files
+ * than the rest. Some earlier releases also send and expect this table.
+ *
+ * <p>If the contents are equal, nodes compare the field orders in the same way. The second table
+ * has only the keys whose fields are not sorted by name, with the hash of the order in place of the
+ * content hash. It sends no periodic digests of its own; its sum is included in the content
+ * digests.
  */
 final class ProductSync {
   private static final int MAX_ANSWERS = 256;
@@ -33,30 +56,28 @@ final class ProductSync {
   private static final int ARRIVAL_DELAYS = 4;
 
   /**
-   * The number of digests after startup that carry the "just started" flag, unless an equal digest arrives first.
+   * The number of digests after startup that carry the "just started" flag, unless an equal digest
+   * arrives first.
    */
   private static final int STARTUP_DIGESTS = 3;
 
   /** The pause between repairs of a key doubles this often at most. */
   private static final int MAX_DOUBLINGS = 16;
 
-  /**
-   * Maximum length of one list entry. {@code LIST_LENGTH} covers the rest of the item.
-   */
+  /** Maximum length of one list entry. {@code LIST_LENGTH} covers the rest of the item. */
   private static final int LINE_LENGTH = 46;
 
   private static final int LIST_LENGTH = HashPrefix.MAX_DIGITS + 8;
 
   /**
-   * An order hash that supersedes every other, because an update that was sent includes its field order.
+   * An order hash that supersedes every other, because an update that was sent includes its field
+   * order.
    */
   private static final String ANY_ORDER = "f".repeat(64);
 
   private final String product;
 
-  /**
-   * The second table, which compares field orders; null if this object is that table.
-   */
+  /** The second table, which compares field orders; null if this object is that table. */
   private final @Nullable ProductSync orders;
 
   private final GossipSender sender;
@@ -68,19 +89,17 @@ final class ProductSync {
   /** Keys to broadcast, because another node does not have them. */
   private final List<LocalKey> repairs = new ArrayList<>(0);
 
-  /**
-   * Keys to broadcast immediately and in order, because only this node has their new versions.
-   */
+  /** Keys to broadcast immediately and in order, because only this node has their new versions. */
   private final Set<LocalKey> localChanges = new LinkedHashSet<>(0);
 
   /**
-   * Whether this node was the first to broadcast the last change that it found in a source. If so, it broadcasts further changes without delay, while other nodes that sync from the same source wait.
+   * Whether this node was the first to broadcast the last change that it found in a source. If so,
+   * it broadcasts further changes without delay, while other nodes that sync from the same source
+   * wait.
    */
   private boolean isFirstSender;
 
-  /**
-   * The prefixes to respond with, and whether each response may be a list.
-   */
+  /** The prefixes to respond with, and whether each response may be a list. */
   private final Map<HashPrefix, Boolean> answers = new LinkedHashMap<>(2);
 
   /** Number of keys that fit in a list. */
@@ -90,9 +109,7 @@ final class ProductSync {
   private long repairsAt = NEVER;
   private long exchangeUntil = Long.MIN_VALUE;
 
-  /**
-   * Whether the periodic digest must be sent.
-   */
+  /** Whether the periodic digest must be sent. */
   private boolean digestDue;
 
   /** How many of the next digests say that this node has just started. */
@@ -152,9 +169,7 @@ final class ProductSync {
     }
   }
 
-  /**
-   * Returns the pseudo-revision that represents a field order in the second table.
-   */
+  /** Returns the pseudo-revision that represents a field order in the second table. */
   private static Version orderOf(long number, String order) {
     return new Version(number, false, order + "0".repeat(ANY_ORDER.length() - order.length()));
   }
@@ -227,9 +242,7 @@ final class ProductSync {
     return own || ownOrder;
   }
 
-  /**
-   * Cancels a key's pending repair, and returns whether there was one.
-   */
+  /** Cancels a key's pending repair, and returns whether there was one. */
   private boolean cancelRepair(LocalKey key) {
     boolean pending = key.repairPending;
     if (pending) {
@@ -373,7 +386,9 @@ final class ProductSync {
   }
 
   /**
-   * Queues a repair of a key that another node lacks, unless the key was just sent. The delay backs off, because the other node may reject the revision or be unable to store it. A restart of that node resets the backoff.
+   * Queues a repair of a key that another node lacks, unless the key was just sent. The delay backs
+   * off, because the other node may reject the revision or be unable to store it. A restart of that
+   * node resets the backoff.
    */
   private void queueRepair(LocalKey key, boolean hasStarted, long now) {
     key.isLocalChange = false; // From now on, messages with it may be repairs.
@@ -391,9 +406,7 @@ final class ProductSync {
     }
   }
 
-  /**
-   * Responds to a newer key with a list, which shows other nodes what this node lacks.
-   */
+  /** Responds to a newer key with a list, which shows other nodes what this node lacks. */
   private void request(Item item, long key, long now) {
     HashPrefix prefix = item.prefix();
     while (!isList(prefix) && prefix.digits() < HashPrefix.MAX_DIGITS) {

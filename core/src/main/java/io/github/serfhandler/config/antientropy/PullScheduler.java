@@ -4,8 +4,13 @@ import io.github.serfhandler.config.antientropy.KeyTable.KeySum;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to pull a product from another node instead of finding the differences by gossip. Not thread-safe.
- * <p>A gossip message repairs one key on all nodes, and a pull repairs all keys on one node. Gossip is therefore used if few keys differ, and a pull if many do. A node with fewer keys than the digest's sender pulls soon. Any other node waits, so that the sender can pull from a node that has this state. After a pull that had no effect, gossip is used for a while.
+ * Decides when to pull a product from another node instead of finding the differences by gossip.
+ * Not thread-safe.
+ *
+ * <p>A gossip message repairs one key on all nodes, and a pull repairs all keys on one node. Gossip
+ * is therefore used if few keys differ, and a pull if many do. A node with fewer keys than the
+ * digest's sender pulls soon. Any other node waits, so that the sender can pull from a node that
+ * has this state. After a pull that had no effect, gossip is used for a while.
  */
 final class PullScheduler {
   /** Number of different prefixes in a message that indicates many keys. */
@@ -14,14 +19,10 @@ final class PullScheduler {
   private static final long NEVER = Long.MAX_VALUE;
   private static final long SECOND = 1_000_000_000L;
 
-  /**
-   * How long a pull may run before anything else is tried.
-   */
+  /** How long a pull may run before anything else is tried. */
   private static final long PULL_TIME = 10 * SECOND;
 
-  /**
-   * How long only gossip is used after a pull that had no effect.
-   */
+  /** How long only gossip is used after a pull that had no effect. */
   private static final long GOSSIP_TIME = 120 * SECOND;
 
   private final String product;
@@ -45,6 +46,7 @@ final class PullScheduler {
 
   /**
    * Returns whether a difference is left to a pull, and schedules one if necessary.
+   *
    * @param other the node with different data
    * @param all that node's sum of all keys; null if it was not sent
    * @param mine the local sum of all keys
@@ -69,7 +71,8 @@ final class PullScheduler {
     node = other;
     theirs = all;
     behind = more > 0;
-    // All nodes with fewer keys need a pull, so spread them out. Among the other nodes, one pull is enough.
+    // All nodes with fewer keys need a pull, so spread them out. Among the other nodes, one pull is
+    // enough.
     at =
         behind
             ? now + delays.uniformDelay(2 * delays.window())

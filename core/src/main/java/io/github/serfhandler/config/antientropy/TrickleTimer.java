@@ -21,7 +21,8 @@ final class TrickleTimer {
   }
 
   /**
-   * Records an equal digest from another node, which suppresses this node's digest in this interval.
+   * Records an equal digest from another node, which suppresses this node's digest in this
+   * interval.
    */
   void consistent() {
     redundant = true;

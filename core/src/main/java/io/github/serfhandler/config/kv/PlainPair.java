@@ -34,13 +34,12 @@ import java.util.regex.Pattern;
  */
 @SuppressWarnings("ArrayRecordComponent") // Pairs are never compared.
 public record PlainPair(String name, byte[] value, long flags) {
-  /**
-   * Maximum length of a name in characters. All names are kept in memory.
-   */
+  /** Maximum length of a name in characters. All names are kept in memory. */
   public static final int MAX_NAME = 512;
 
   /**
-   * Maximum size of a value stored as text. JSON escapes can make text six times as long, so Base64 is used if the text would not fit into a file.
+   * Maximum size of a value stored as text. JSON escapes can make text six times as long, so Base64
+   * is used if the text would not fit into a file.
    */
   private static final int MAX_TEXT_BYTES = Update.MAX_FILE_BYTES - 4096;
 
@@ -48,9 +47,7 @@ public record PlainPair(String name, byte[] value, long flags) {
   private static final int HASH_BYTES = 16;
   private static final Pattern KEY = Pattern.compile("kv\\.[0-9a-f]{32}");
 
-  /**
-   * Returns the key under which a product stores the pair with the given name.
-   */
+  /** Returns the key under which a product stores the pair with the given name. */
   public static Key key(String product, String name) {
     return new Key(
         product, PREFIX + HexFormat.of().formatHex(Sha256.of(name.getBytes(UTF_8)), 0, HASH_BYTES));
@@ -66,9 +63,7 @@ public record PlainPair(String name, byte[] value, long flags) {
     return !name.isEmpty() && !name.startsWith("/") && name.length() <= MAX_NAME;
   }
 
-  /**
-   * Returns the JSON form that {@link #of} reads.
-   */
+  /** Returns the JSON form that {@link #of} reads. */
   public JsonObject content() {
     JsonObject.Builder content = JsonObject.builder().put("key", name);
     String text = new String(value, UTF_8);

@@ -25,8 +25,13 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * The legacy message format of the peer port. Nodes that support only this format can remain in the cluster until the last one is upgraded. {@link io.github.serfhandler.config.sync.PeerServer} responds to them, and {@link PeerClient} sends requests to them, in this format. Stateless.
- * <p>A request is JSON. A response consists of the length of a JSON object in four bytes, the object, and the concatenated requested contents:
+ * The legacy message format of the peer port. Nodes that support only this format can remain in the
+ * cluster until the last one is upgraded. {@link io.github.serfhandler.config.sync.PeerServer}
+ * responds to them, and {@link PeerClient} sends requests to them, in this format. Stateless.
+ *
+ * <p>A request is JSON. A response consists of the length of a JSON object in four bytes, the
+ * object, and the concatenated requested contents:
+ *
  * <pre>{@code
  * {"v":1,"product":"shop","op":"held","after":"db"}        the keys after db, in order
  *     {"keys":[{"key":"web","version":7,"sha256":"…","size":120,"signature":"…"},
@@ -36,20 +41,17 @@ import java.util.SortedMap;
  * {"v":1,"product":"shop","op":"contents","wanted":[{"key":"web","version":7,"sha256":"…"}]}
  *     {"sizes":[120]}                                      -1 for a version that it does not have
  * }</pre>
+ *
  * <p>On an error, the object is {@code {"fault":"product"}} or similar.
  */
 public final class LegacyPeerFormat {
   private static final int MAX_HEAD_BYTES = 64 * 1024;
   private static final int MAX_CONTENT_BYTES = 256 * 1024;
 
-  /**
-   * An upper bound for the size of a key's entry, excluding its name, hash and signature.
-   */
+  /** An upper bound for the size of a key's entry, excluding its name, hash and signature. */
   private static final int KEY_BYTES = 96;
 
-  /**
-   * The error for a request about a product that the node does not have.
-   */
+  /** The error for a request about a product that the node does not have. */
   public static final String NO_PRODUCT = "it does not have this product";
 
   private LegacyPeerFormat() {}
@@ -70,9 +72,7 @@ public final class LegacyPeerFormat {
                 MessageCipher.mac(key, "reply\u0001".getBytes(UTF_8)))));
   }
 
-  /**
-   * Requests the keys that follow the given key, like {@link PeerClient#keys}.
-   */
+  /** Requests the keys that follow the given key, like {@link PeerClient#keys}. */
   public static List<RemoteKey> keys(Connection peer, String product, String after)
       throws IOException, InterruptedException {
     List<RemoteKey> keys = new ArrayList<>();
@@ -92,9 +92,7 @@ public final class LegacyPeerFormat {
     return keys;
   }
 
-  /**
-   * Requests the given versions, like {@link PeerClient#updates}.
-   */
+  /** Requests the given versions, like {@link PeerClient#updates}. */
   public static List<Update> updates(Connection peer, String product, List<RemoteKey> keys)
       throws IOException, InterruptedException {
     List<Update> updates = new ArrayList<>();
@@ -124,9 +122,7 @@ public final class LegacyPeerFormat {
     return updates;
   }
 
-  /**
-   * Requests one content, in chunks if it is long.
-   */
+  /** Requests one content, in chunks if it is long. */
   private static byte[] content(Connection peer, String product, RemoteKey key)
       throws IOException, InterruptedException {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
@@ -177,9 +173,7 @@ public final class LegacyPeerFormat {
     return new Reply(head, bytes);
   }
 
-  /**
-   * A response. {@code contents} is positioned at the bytes that have not been read yet.
-   */
+  /** A response. {@code contents} is positioned at the bytes that have not been read yet. */
   private record Reply(JsonObject head, ByteBuffer contents) {}
 
   private static ByteBuffer read(ByteBuffer from, long length) throws IOException {
@@ -193,6 +187,7 @@ public final class LegacyPeerFormat {
 
   /**
    * Writes the response to a request.
+   *
    * @param keys this node's keys of the product
    */
   public static void reply(
@@ -232,9 +227,7 @@ public final class LegacyPeerFormat {
     out.writeBytes(contents.toByteArray());
   }
 
-  /**
-   * Returns the response that reports an error.
-   */
+  /** Returns the response that reports an error. */
   public static byte[] error(String problem) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     write(JsonObject.builder().put("fault", problem.equals(NO_PRODUCT) ? "product" : "shelf"), out);

@@ -10,26 +10,29 @@ import io.github.serfhandler.json.JsonValue;
 import java.util.Optional;
 
 /**
- * The legacy format of the query {@code config_status}. Nodes that support only this format can remain in the cluster until the last one is upgraded. Each node responds in the format of the query. Stateless.
- * <p>The query is JSON: {@code {}} for all products, {@code {"p":"shop"}} or {@code {"p":"shop","k":"db"}}. The response has only four values per product, and this form for a key:
+ * The legacy format of the query {@code config_status}. Nodes that support only this format can
+ * remain in the cluster until the last one is upgraded. Each node responds in the format of the
+ * query. Stateless.
+ *
+ * <p>The query is JSON: {@code {}} for all products, {@code {"p":"shop"}} or {@code
+ * {"p":"shop","k":"db"}}. The response has only four values per product, and this form for a key:
+ *
  * <pre>{@code
  * {"v":12,"deleted":false,"hash":"…","drift":"edited","refused":13}
  * }</pre>
- * <p>{@code v} is -1 if the node does not have the key, and {@code hash} is a prefix of the SHA-256.
+ *
+ * <p>{@code v} is -1 if the node does not have the key, and {@code hash} is a prefix of the
+ * SHA-256.
  */
 public final class LegacyStatusFormat {
   private static final int HASH_DIGITS = 16;
 
-  /**
-   * The placeholder for the rest of a hash until {@link #complete} fills it in.
-   */
+  /** The placeholder for the rest of a hash until {@link #complete} fills it in. */
   private static final String UNKNOWN = "0".repeat(48);
 
   private LegacyStatusFormat() {}
 
-  /**
-   * Returns the legacy query for a subject; see {@link ConfigStatus}.
-   */
+  /** Returns the legacy query for a subject; see {@link ConfigStatus}. */
   public static String query(String subject) {
     JsonObject.Builder query = JsonObject.builder();
     int slash = subject.indexOf('/');
@@ -42,9 +45,7 @@ public final class LegacyStatusFormat {
     return query.build().compact();
   }
 
-  /**
-   * Returns whether a response shows that the node supports only legacy queries.
-   */
+  /** Returns whether a response shows that the node supports only legacy queries. */
   public static boolean isRequested(String answer) {
     return answer.startsWith("error: not a question for a status");
   }
@@ -53,9 +54,7 @@ public final class LegacyStatusFormat {
     return query.startsWith("{");
   }
 
-  /**
-   * Returns the subject of a legacy query.
-   */
+  /** Returns the subject of a legacy query. */
   public static String subject(String query) {
     try {
       JsonValue json = JsonValue.parse(query);
@@ -100,7 +99,8 @@ public final class LegacyStatusFormat {
   }
 
   /**
-   * Returns the version from a response, with the full hash of {@code known} if the hash prefix matches.
+   * Returns the version from a response, with the full hash of {@code known} if the hash prefix
+   * matches.
    */
   public static Version complete(Version version, Version known) {
     String hash = version.sha256();

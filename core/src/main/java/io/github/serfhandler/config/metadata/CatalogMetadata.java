@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * Enriches a catalog with the service metadata that nodes have published, so that every view of the services has the tags, metadata and weights that applications registered. Confined to one thread, except {@link #use}.
+ * Enriches a catalog with the service metadata that nodes have published, so that every view of the
+ * services has the tags, metadata and weights that applications registered. Confined to one thread,
+ * except {@link #use}.
  */
 public final class CatalogMetadata implements UnaryOperator<Catalog> {
   private volatile PublishedMetadata latest;
@@ -21,23 +23,17 @@ public final class CatalogMetadata implements UnaryOperator<Catalog> {
   private final NodeChanges described = new NodeChanges(node -> published.addTo(node));
   private final ServiceWeights weights = new ServiceWeights();
 
-  /**
-   * Creates an enricher with the given published metadata.
-   */
+  /** Creates an enricher with the given published metadata. */
   public CatalogMetadata(PublishedMetadata published) {
     latest = published;
   }
 
-  /**
-   * Replaces the published metadata. Any thread may call this.
-   */
+  /** Replaces the published metadata. Any thread may call this. */
   public void use(PublishedMetadata next) {
     latest = next;
   }
 
-  /**
-   * Returns the enriched catalog. The same object is returned as long as nothing has changed.
-   */
+  /** Returns the enriched catalog. The same object is returned as long as nothing has changed. */
   @Override
   @SuppressWarnings("ReferenceEquality") // Unchanged values are the same object.
   public Catalog apply(Catalog catalog) {
@@ -59,9 +55,7 @@ public final class CatalogMetadata implements UnaryOperator<Catalog> {
     return complete;
   }
 
-  /**
-   * Adds the published metadata to an instance that its node's tags do not currently describe.
-   */
+  /** Adds the published metadata to an instance that its node's tags do not currently describe. */
   public Instance apply(Instance instance) {
     return latest.addTo(instance);
   }

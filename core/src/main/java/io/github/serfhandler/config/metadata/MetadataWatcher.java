@@ -23,8 +23,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the published tags and metadata of all services, once per process, and notifies their users: the catalog and the publisher of this node's own metadata. Thread-safe.
- * <p>The thread starts with the first listener. It checks for changes every five seconds, and immediately when another component of the process has found a change.
+ * Caches the published tags and metadata of all services, once per process, and notifies their
+ * users: the catalog and the publisher of this node's own metadata. Thread-safe.
+ *
+ * <p>The thread starts with the first listener. It checks for changes every five seconds, and
+ * immediately when another component of the process has found a change.
  */
 public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
@@ -44,6 +47,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
 
   /**
    * Creates a watcher without starting its thread.
+   *
    * @param index this node's keys; closed with the watcher
    */
   public MetadataWatcher(ConfigIndex index, System.Logger log) {
@@ -53,7 +57,8 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   }
 
   /**
-   * Reads the current metadata directly from a store, for callers that cannot wait for a watcher's first refresh.
+   * Reads the current metadata directly from a store, for callers that cannot wait for a watcher's
+   * first refresh.
    */
   public static PublishedMetadata read(ConfigStore store) throws InterruptedException {
     Map<Key, SharedMetadata> shared = new HashMap<>();
@@ -78,7 +83,8 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
   }
 
   /**
-   * Adds a listener that receives all known metadata, now and after each change. Changes are delivered on the watcher's thread. The listener must not block.
+   * Adds a listener that receives all known metadata, now and after each change. Changes are
+   * delivered on the watcher's thread. The listener must not block.
    */
   public synchronized void addListener(Consumer<PublishedMetadata> listener) {
     listeners.add(listener);
@@ -111,7 +117,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
       for (Key key : List.copyOf(unread)) {
         isChanged |= read(key);
       }
-    // Keep the known metadata. If none has been read yet, services have no tags.
+      // Keep the known metadata. If none has been read yet, services have no tags.
     } catch (StoreException e) {
       log.log(
           isChanged ? Level.WARNING : Level.DEBUG,
@@ -128,9 +134,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
     listeners.forEach(listener -> listener.accept(next));
   }
 
-  /**
-   * Reads a changed key, and returns whether its metadata has changed.
-   */
+  /** Reads a changed key, and returns whether its metadata has changed. */
   private boolean read(Key key) throws InterruptedException {
     KeyState state = index.keys(key.product()).get(key.name());
     Version version = state == null ? null : state.version().orElse(null);
@@ -158,9 +162,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
     return !before.equals(next);
   }
 
-  /**
-   * Stops the thread.
-   */
+  /** Stops the thread. */
   @Override
   public void close() {
     worker.close();

@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * Applies a function to all nodes of a cluster and caches the results by identity, since most nodes are the same objects the next time. Confined to one thread.
+ * Applies a function to all nodes of a cluster and caches the results by identity, since most nodes
+ * are the same objects the next time. Confined to one thread.
  */
 final class NodeChanges {
   private final UnaryOperator<Node> change;
@@ -27,9 +28,7 @@ final class NodeChanges {
     known = next;
   }
 
-  /**
-   * Clears the cache, for use when the function would give different results.
-   */
+  /** Clears the cache, for use when the function would give different results. */
   void invalidate() {
     known = new IdentityHashMap<>();
   }

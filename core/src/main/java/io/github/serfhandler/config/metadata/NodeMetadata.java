@@ -21,12 +21,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a service's instances on one node, where it differs from what all instances have in common ({@link SharedMetadata}). Immutable.
- * <p>It is published as a configuration key of the product. Only the node itself writes this key, so that nodes never overwrite each other's tags:
+ * The metadata of a service's instances on one node, where it differs from what all instances have
+ * in common ({@link SharedMetadata}). Immutable.
+ *
+ * <p>It is published as a configuration key of the product. Only the node itself writes this key,
+ * so that nodes never overwrite each other's tags:
+ *
  * <pre>{@code
  * service.node.9f86d081884c7d65
  * {"node": "db1", "service": "db", "instances": {"5432": {"tags": ["primary"]}}}
  * }</pre>
+ *
  * @param node the name of the node
  * @param service the name of the service
  * @param instances the metadata by {@link #instanceId}
@@ -36,14 +41,10 @@ public record NodeMetadata(
   private static final String KEY_PREFIX = SharedMetadata.KEY_PREFIX + "node.";
   private static final int HASH_DIGITS = 16;
 
-  /**
-   * Maximum number of instances, equal to the maximum number of services on a node.
-   */
+  /** Maximum number of instances, equal to the maximum number of services on a node. */
   private static final int MAX_INSTANCES = 256;
 
-  /**
-   * Maximum total length of the metadata of all instances, since other nodes keep it in memory.
-   */
+  /** Maximum total length of the metadata of all instances, since other nodes keep it in memory. */
   private static final int MAX_CHARACTERS = 16 * ServiceMetadata.MAX_CHARACTERS;
 
   public NodeMetadata {
@@ -51,7 +52,8 @@ public record NodeMetadata(
   }
 
   /**
-   * Returns the identifier of an instance on its node: its port, or {@code ADDRESS:PORT} as in the {@code svc} tag.
+   * Returns the identifier of an instance on its node: its port, or {@code ADDRESS:PORT} as in the
+   * {@code svc} tag.
    */
   public static String instanceId(@Nullable InetAddress addr, int port) {
     if (addr == null) {
@@ -62,7 +64,8 @@ public record NodeMetadata(
   }
 
   /**
-   * Returns the key for a service on a node. It is hashed, so that it is short for names of any length.
+   * Returns the key for a service on a node. It is hashed, so that it is short for names of any
+   * length.
    */
   public static Key key(String product, String node, String service) {
     byte[] hash = Sha256.of((node + "\n" + service).getBytes(UTF_8));
@@ -70,15 +73,14 @@ public record NodeMetadata(
   }
 
   /**
-   * Returns whether a key name denotes node metadata. Such keys are not user configuration, so operations on all keys skip them.
+   * Returns whether a key name denotes node metadata. Such keys are not user configuration, so
+   * operations on all keys skip them.
    */
   public static boolean isKey(String name) {
     return name.length() == KEY_PREFIX.length() + HASH_DIGITS && name.startsWith(KEY_PREFIX);
   }
 
-  /**
-   * Returns whether the metadata exceeds the limits, so that other nodes would ignore it.
-   */
+  /** Returns whether the metadata exceeds the limits, so that other nodes would ignore it. */
   public boolean isTooLong() {
     int characters = 0;
     for (InstanceMetadata instance : instances.values()) {
@@ -90,9 +92,7 @@ public record NodeMetadata(
     return characters > MAX_CHARACTERS || instances.size() > MAX_INSTANCES;
   }
 
-  /**
-   * Returns the JSON form that {@link #of} reads.
-   */
+  /** Returns the JSON form that {@link #of} reads. */
   public JsonObject content() {
     JsonObject.Builder places = JsonObject.builder();
     instances.forEach((instanceId, instance) -> places.put(instanceId, instance.content()));
@@ -104,7 +104,8 @@ public record NodeMetadata(
   }
 
   /**
-   * Parses the content of a key. Any member can publish it, so it is only accepted if the key matches the node and service in the content.
+   * Parses the content of a key. Any member can publish it, so it is only accepted if the key
+   * matches the node and service in the content.
    */
   public static Optional<NodeMetadata> of(Key key, JsonObject content) {
     if (!(content.member("node").orElse(null) instanceof JsonText node)

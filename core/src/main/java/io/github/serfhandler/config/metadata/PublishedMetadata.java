@@ -18,27 +18,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The tags and metadata of all services that this node sees. Immutable.
- * <p>An instance has the metadata that its own node published for it ({@link NodeMetadata}), or else the metadata that all instances have in common ({@link SharedMetadata}).
+ *
+ * <p>An instance has the metadata that its own node published for it ({@link NodeMetadata}), or
+ * else the metadata that all instances have in common ({@link SharedMetadata}).
  */
 public final class PublishedMetadata {
-  /**
-   * Empty metadata.
-   */
+  /** Empty metadata. */
   public static final PublishedMetadata NONE = new PublishedMetadata(Map.of(), Map.of());
 
-  /**
-   * The shared metadata by {@code PRODUCT/SERVICE}.
-   */
+  /** The shared metadata by {@code PRODUCT/SERVICE}. */
   private final Map<String, SharedMetadata> shared = new HashMap<>();
 
-  /**
-   * The per-node metadata by {@code PRODUCT/SERVICE} and node name.
-   */
+  /** The per-node metadata by {@code PRODUCT/SERVICE} and node name. */
   private final Map<String, Map<String, NodeMetadata>> own = new HashMap<>();
 
-  /**
-   * Creates the metadata from the parsed contents of its keys.
-   */
+  /** Creates the metadata from the parsed contents of its keys. */
   public PublishedMetadata(Map<Key, SharedMetadata> shared, Map<Key, NodeMetadata> own) {
     shared.forEach(
         (key, content) ->
@@ -56,9 +50,7 @@ public final class PublishedMetadata {
     return product + "/" + service;
   }
 
-  /**
-   * Returns the metadata of an instance.
-   */
+  /** Returns the metadata of an instance. */
   public InstanceMetadata of(String product, String service, Instance instance) {
     InstanceMetadata found = own(product, service, instance);
     return found != null
@@ -67,7 +59,8 @@ public final class PublishedMetadata {
   }
 
   /**
-   * Returns whether an instance uses the shared metadata because its node has published none for it.
+   * Returns whether an instance uses the shared metadata because its node has published none for
+   * it.
    */
   public boolean isShared(String product, String service, Instance instance) {
     return own(product, service, instance) == null;
@@ -93,7 +86,8 @@ public final class PublishedMetadata {
   }
 
   /**
-   * Returns the metadata that a node has published for its instances of a service, by {@link NodeMetadata#instanceId}.
+   * Returns the metadata that a node has published for its instances of a service, by {@link
+   * NodeMetadata#instanceId}.
    */
   public SortedMap<String, InstanceMetadata> ofNode(String product, String service, String node) {
     NodeMetadata found = own.getOrDefault(name(product, service), Map.of()).get(node);
@@ -101,16 +95,16 @@ public final class PublishedMetadata {
   }
 
   /**
-   * Returns the node with metadata added to its services, or the same object if there is nothing to add. If the node has a service record, the record supersedes the metadata that the node published as keys.
+   * Returns the node with metadata added to its services, or the same object if there is nothing to
+   * add. If the node has a service record, the record supersedes the metadata that the node
+   * published as keys.
    */
   Node addTo(Node node) {
     return node.with(
         node.isRecorded() ? this::addWritten : service -> addTo(node.instance(service)).source());
   }
 
-  /**
-   * Adds the shared metadata that a user has written for all instances of a service.
-   */
+  /** Adds the shared metadata that a user has written for all instances of a service. */
   private ServiceRegistration addWritten(ServiceRegistration service) {
     Optional<SharedMetadata> written =
         shared(service.product(), service.service()).filter(one -> !one.isRegistered());
@@ -119,9 +113,7 @@ public final class PublishedMetadata {
         : service.with(written.get().metadata());
   }
 
-  /**
-   * Adds the published metadata to an instance, unless its registration already has metadata.
-   */
+  /** Adds the published metadata to an instance, unless its registration already has metadata. */
   Instance addTo(Instance instance) {
     ServiceRegistration source = instance.source();
     if (!source.metadata().isEmpty()) {
@@ -139,7 +131,8 @@ public final class PublishedMetadata {
   }
 
   /**
-   * Returns the obsolete keys: those of nodes that are not in the cluster, and those that registrations created for services that no node runs.
+   * Returns the obsolete keys: those of nodes that are not in the cluster, and those that
+   * registrations created for services that no node runs.
    */
   public Set<Key> unused(Snapshot cluster) {
     Set<Key> unused = new TreeSet<>();
@@ -162,9 +155,7 @@ public final class PublishedMetadata {
     return unused;
   }
 
-  /**
-   * Calls {@code action} with the product and the metadata for each per-node entry.
-   */
+  /** Calls {@code action} with the product and the metadata for each per-node entry. */
   public void forEach(BiConsumer<String, NodeMetadata> action) {
     own.forEach(
         (name, nodes) -> {

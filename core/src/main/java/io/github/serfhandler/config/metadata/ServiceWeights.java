@@ -9,14 +9,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Applies the weights that applications have registered to their services, so that files, templates and HAProxy agree with DNS and Consul's API. Confined to one thread.
- * <p>A registered weight takes precedence. Otherwise the weight in the node's tags applies, also while a check warns. If other instances have registered weights, an instance with neither has weight {@code 1}, as in Consul, so that an instance with {@code Passing: 10} gets ten times its load.
+ * Applies the weights that applications have registered to their services, so that files, templates
+ * and HAProxy agree with DNS and Consul's API. Confined to one thread.
+ *
+ * <p>A registered weight takes precedence. Otherwise the weight in the node's tags applies, also
+ * while a check warns. If other instances have registered weights, an instance with neither has
+ * weight {@code 1}, as in Consul, so that an instance with {@code Passing: 10} gets ten times its
+ * load.
  */
 final class ServiceWeights {
   private static final Weights UNREGISTERED = new Weights(1, 1);
 
   /**
    * The aggregated weights of a service's instances. Immutable.
+   *
    * @param isRegistered whether any application has registered weights
    * @param max the largest weight
    * @param isAllZero whether all instances currently have weight 0
@@ -36,15 +42,14 @@ final class ServiceWeights {
     }
   }
 
-  /**
-   * The totals by product and service; empty if no application has registered weights.
-   */
+  /** The totals by product and service; empty if no application has registered weights. */
   private Map<String, Map<String, Total>> totals = Map.of();
 
   private final NodeChanges weighed = new NodeChanges(this::weighed);
 
   /**
-   * Replaces the nodes in the list with nodes that have the effective weights. The list must contain all nodes of the cluster.
+   * Replaces the nodes in the list with nodes that have the effective weights. The list must
+   * contain all nodes of the cluster.
    */
   void apply(List<Node> nodes) {
     Map<String, Map<String, Total>> next = totals(nodes);
@@ -113,7 +118,8 @@ final class ServiceWeights {
   }
 
   /**
-   * Scales a weight down to the load balancers' range, preserving ratios. Consul allows larger weights than they do.
+   * Scales a weight down to the load balancers' range, preserving ratios. Consul allows larger
+   * weights than they do.
    */
   private static int scaled(int weight, int max) {
     return max <= ServiceRegistration.MAX_WEIGHT || weight == 0

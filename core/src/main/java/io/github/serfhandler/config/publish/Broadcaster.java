@@ -7,6 +7,7 @@ import io.github.serfhandler.config.Update;
 public interface Broadcaster {
   /**
    * Checks the size of an update.
+   *
    * @throws TooLongException if it fits into no message
    */
   void requireSendable(Update update);

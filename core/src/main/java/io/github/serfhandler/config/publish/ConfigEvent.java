@@ -6,29 +6,19 @@ import io.github.serfhandler.config.Preview;
 
 /** The user events and queries about configuration, with their names in Serf. */
 public enum ConfigEvent {
-  /**
-   * A new version of a key; see {@link ConfigMessage}.
-   */
+  /** A new version of a key; see {@link ConfigMessage}. */
   UPDATED("config_updated"),
   /** The deletion of a key. */
   DELETED("config_deleted"),
   /** A version that is too long for gossip, see {@link Announcement}. */
   ANNOUNCED("config_announced"),
-  /**
-   * A digest of a node's keys, for anti-entropy.
-   */
+  /** A digest of a node's keys, for anti-entropy. */
   DIGEST("config_digest"),
-  /**
-   * Requests a node's configuration status; see {@link ConfigStatus}. Only sent as a query.
-   */
+  /** Requests a node's configuration status; see {@link ConfigStatus}. Only sent as a query. */
   STATUS("config_status"),
-  /**
-   * Stages a version on a batch of nodes during a rolling update. Only sent as a query.
-   */
+  /** Stages a version on a batch of nodes during a rolling update. Only sent as a query. */
   TURN("config_turn"),
-  /**
-   * Asks what an update would do; see {@link Preview}. Only sent as a query.
-   */
+  /** Asks what an update would do; see {@link Preview}. Only sent as a query. */
   PREVIEW("config_preview");
 
   private final String wireName;

@@ -16,21 +16,29 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * The payload of a Serf event or query about a key. Immutable. The payload of {@code config_updated} is:
+ * The payload of a Serf event or query about a key. Immutable. The payload of {@code
+ * config_updated} is:
+ *
  * <pre>{@code
  * {"p": "product1", "k": "security", "v": 12, "c": {"user": "myUser"}, "s": "SIGNATURE"}
  * }</pre>
- * <p>The optional JSON fields are {@code s} (signature), {@code by} and {@code why} ({@link Authorship}), {@code q} (no response wanted), {@code e} (the response should list incomplete effects) and {@code o} (the key comes from a configuration source). {@code config_deleted} has no {@code c}. {@code config_announced} has {@code h}, {@code n} and {@code f} instead; see {@link Announcement}. Unknown fields are ignored.
- * <p>{@link #parse} validates only the product, because a node ignores messages for other products whatever they contain.
+ *
+ * <p>The optional JSON fields are {@code s} (signature), {@code by} and {@code why} ({@link
+ * Authorship}), {@code q} (no response wanted), {@code e} (the response should list incomplete
+ * effects) and {@code o} (the key comes from a configuration source). {@code config_deleted} has no
+ * {@code c}. {@code config_announced} has {@code h}, {@code n} and {@code f} instead; see {@link
+ * Announcement}. Unknown fields are ignored.
+ *
+ * <p>{@link #parse} validates only the product, because a node ignores messages for other products
+ * whatever they contain.
  */
 public final class ConfigMessage {
-  /**
-   * The response of a node that keeps a different content with the same version number.
-   */
+  /** The response of a node that keeps a different content with the same version number. */
   public static final String CONFLICT = "ok\nanother content of this version is kept";
 
   /**
-   * The prefix of the response of a node that has stored an update but has not completed its effects.
+   * The prefix of the response of a node that has stored an update but has not completed its
+   * effects.
    */
   public static final String PENDING = "ok\npending: ";
 
@@ -65,16 +73,12 @@ public final class ConfigMessage {
     return new ConfigMessage(Key.requireName("product", text("p", object)), object);
   }
 
-  /**
-   * Returns the payload for an update, sent as an event or as a query that expects responses.
-   */
+  /** Returns the payload for an update, sent as an event or as a query that expects responses. */
   public static byte[] of(Update update) {
     return of(update, true, false);
   }
 
-  /**
-   * Returns the payload of a query to which nodes may respond with {@link #PENDING}.
-   */
+  /** Returns the payload of a query to which nodes may respond with {@link #PENDING}. */
   public static byte[] withEffects(Update update) {
     JsonObject.Builder message =
         update.authorship().addTo(members(update.key(), update.version(), update.signature()));
@@ -84,6 +88,7 @@ public final class ConfigMessage {
 
   /**
    * Returns the payload for an update.
+   *
    * @param wantsAnswer whether the receivers of a query should respond
    * @param fromStore whether the key comes from a configuration source
    */
@@ -116,8 +121,11 @@ public final class ConfigMessage {
   }
 
   /**
-   * Returns the payload of {@code config_preview}. It has the content if requested, and otherwise the hash {@code h}, which is empty for a deletion.
-   * @param signature the signature over {@link Preview#SIGNED_TEXT}, which cannot be used to publish the version
+   * Returns the payload of {@code config_preview}. It has the content if requested, and otherwise
+   * the hash {@code h}, which is empty for a deletion.
+   *
+   * @param signature the signature over {@link Preview#SIGNED_TEXT}, which cannot be used to
+   *     publish the version
    */
   public static byte[] ofPreview(Update update, Optional<String> signature, boolean withContent) {
     JsonObject.Builder message = members(update.key(), update.version(), signature);
@@ -154,9 +162,7 @@ public final class ConfigMessage {
     return product;
   }
 
-  /**
-   * Returns whether the sender of a query waits for responses.
-   */
+  /** Returns whether the sender of a query waits for responses. */
   public boolean wantsAnswer() {
     return members.member(NO_ANSWER).isEmpty();
   }
@@ -166,9 +172,7 @@ public final class ConfigMessage {
     return members.member(WITH_EFFECTS).isPresent();
   }
 
-  /**
-   * Returns whether the key comes from a configuration source.
-   */
+  /** Returns whether the key comes from a configuration source. */
   public boolean isFromStore() {
     return members.member(FROM_STORE).isPresent();
   }

@@ -13,8 +13,12 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Publishes new versions of keys from this node: validates and stores a version locally, and then sends it to the other nodes. Thread-safe.
- * <p>It does not query other nodes, so the new version number follows the newest one that this node knows. If another node changes the key concurrently, all nodes choose the same winner; see {@link Version}.
+ * Publishes new versions of keys from this node: validates and stores a version locally, and then
+ * sends it to the other nodes. Thread-safe.
+ *
+ * <p>It does not query other nodes, so the new version number follows the newest one that this node
+ * knows. If another node changes the key concurrently, all nodes choose the same winner; see {@link
+ * Version}.
  */
 public final class LocalPublisher {
   private final Replica replica;
@@ -35,8 +39,10 @@ public final class LocalPublisher {
 
   /**
    * Publishes a content or a deletion. Can take as long as the validation rules for the key.
+   *
    * @param content the new content; empty to delete the key
-   * @param condition decides whether to publish, given the newest version, which is empty if the key has never existed
+   * @param condition decides whether to publish, given the newest version, which is empty if the
+   *     key has never existed
    * @param origin how the update arrived, for the history
    * @return false if the condition is not met or a concurrent update from another node won
    * @throws RejectedException if the nodes would not accept the update

@@ -11,16 +11,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Sends updates to the cluster in the smallest kind of message that fits. Thread-safe. It does not limit the rate.
+ * Sends updates to the cluster in the smallest kind of message that fits. Thread-safe. It does not
+ * limit the rate.
  */
 public final class Publisher {
   /** The kinds of messages for an update, the smallest first. */
   public enum Transport {
     /** A user event, never coalesced. */
     EVENT,
-    /**
-     * A query that expects no responses and allows twice the size of an event.
-     */
+    /** A query that expects no responses and allows twice the size of an event. */
     QUERY,
     /** An {@link Announcement}; the nodes fetch the content over the peer port. */
     ANNOUNCED
@@ -46,7 +45,8 @@ public final class Publisher {
     public static final Limits DEFAULT = new Limits(512, 1024);
 
     /**
-     * Longer messages do not fit into a packet and must wait for the full state sync, which runs every 30 s.
+     * Longer messages do not fit into a packet and must wait for the full state sync, which runs
+     * every 30 s.
      */
     private static final int MAX_PACKET = 1350;
 
@@ -56,9 +56,7 @@ public final class Publisher {
     /** Size of {@code messageQuery} without names, filters and payload (Serf 0.9.4). */
     private static final int QUERY_OVERHEAD = 124;
 
-    /**
-     * Checks that the limits leave room for a payload, and caps both at the packet size.
-     */
+    /** Checks that the limits leave room for a payload, and caps both at the packet size. */
     public Limits {
       if (event < 64 || query < 256) {
         throw new IllegalArgumentException(
@@ -94,15 +92,14 @@ public final class Publisher {
   private final Limits limits;
   private final boolean fromStore;
 
-  /**
-   * Creates a publisher for updates that do not come from a configuration source.
-   */
+  /** Creates a publisher for updates that do not come from a configuration source. */
   public Publisher(SerfClient client, Limits limits) {
     this(client, limits, false);
   }
 
   /**
    * Creates a publisher.
+   *
    * @param fromStore whether the updates come from a configuration source
    */
   public Publisher(SerfClient client, Limits limits, boolean fromStore) {
@@ -112,7 +109,9 @@ public final class Publisher {
   }
 
   /**
-   * Returns the smallest message that fits an update. The {@link Authorship} is shortened or dropped if the content then fits into gossip.
+   * Returns the smallest message that fits an update. The {@link Authorship} is shortened or
+   * dropped if the content then fits into gossip.
+   *
    * @param node the name of the local node
    * @param servesPeers whether other nodes can fetch the update from that node
    * @throws TooLongException if the update fits into no message
@@ -152,18 +151,14 @@ public final class Publisher {
             .formatted(update, query.size(), eventRoom, queryRoom));
   }
 
-  /**
-   * Sends an update and returns the message. Throws the same exceptions as {@link #messageOf}.
-   */
+  /** Sends an update and returns the message. Throws the same exceptions as {@link #messageOf}. */
   public Message send(Update update, String node, boolean servesPeers) {
     Message message = messageOf(update, node, servesPeers);
     send(message);
     return message;
   }
 
-  /**
-   * Sends a message. Sending the same message again is harmless.
-   */
+  /** Sends a message. Sending the same message again is harmless. */
   public void send(Message message) {
     if (message.payload().size() <= limits.roomInEvent(message.name())) {
       client.event(message.name(), message.payload());

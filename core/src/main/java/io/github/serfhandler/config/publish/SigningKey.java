@@ -71,7 +71,9 @@ public final class SigningKey {
   }
 
   /**
-   * Parses the text of a private key. The key signs for a random cluster identity until {@link #forFleet} is used.
+   * Parses the text of a private key. The key signs for a random cluster identity until {@link
+   * #forFleet} is used.
+   *
    * @throws IllegalArgumentException if the text is invalid; the message does not quote the text
    */
   public static SigningKey parse(String text) {
@@ -92,15 +94,14 @@ public final class SigningKey {
     }
   }
 
-  /**
-   * Returns a copy that signs updates for the cluster with the given {@link FleetIdentity}.
-   */
+  /** Returns a copy that signs updates for the cluster with the given {@link FleetIdentity}. */
   public SigningKey forFleet(String identity) {
     return new SigningKey(name, key, identity);
   }
 
   /**
-   * Returns a copy that signs in the legacy format, which names no cluster. Nodes accept such signatures as long as {@code config.fleet} is not set.
+   * Returns a copy that signs in the legacy format, which names no cluster. Nodes accept such
+   * signatures as long as {@code config.fleet} is not set.
    */
   public SigningKey withoutFleet() {
     return new SigningKey(name, key, SignatureFormat.NO_FLEET);
@@ -113,6 +114,7 @@ public final class SigningKey {
 
   /**
    * Returns the signature for a staged, unpublished version.
+   *
    * @param batchScope the nodes that may stage the version; see {@link Trust#checkTurn}
    */
   public String signBatch(Key configKey, Version version, String batchScope) {

@@ -13,16 +13,19 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A supervised child process, which inherits this process's standard streams and terminal, and its successors after restarts. One thread starts, awaits and stops the process; any thread may forward signals.
- * <p>Signals go only to the program itself, because a server shuts down its own workers gracefully. Descendants that remain after it is stopped, as with a shell, are terminated afterwards, so that the next process finds its ports free.
+ * A supervised child process, which inherits this process's standard streams and terminal, and its
+ * successors after restarts. One thread starts, awaits and stops the process; any thread may
+ * forward signals.
+ *
+ * <p>Signals go only to the program itself, because a server shuts down its own workers gracefully.
+ * Descendants that remain after it is stopped, as with a shell, are terminated afterwards, so that
+ * the next process finds its ports free.
  */
 public final class Child {
   /** The signals that Java handles itself. All others arrive only through the {@link Launcher}. */
   public static final List<String> SIGNALS = List.of("HUP", "INT", "USR1", "USR2", "TERM", "WINCH");
 
-  /**
-   * The signals that usually terminate a program, and their numbers.
-   */
+  /** The signals that usually terminate a program, and their numbers. */
   private static final Map<String, Integer> ENDING =
       Map.of("HUP", 1, "INT", 2, "QUIT", 3, "TERM", 15);
 
@@ -37,20 +40,17 @@ public final class Child {
   private final Consumer<String> log;
 
   /**
-   * The program's descendants, collected before their parent exits because they cannot be found afterwards.
+   * The program's descendants, collected before their parent exits because they cannot be found
+   * afterwards.
    */
   private final Set<ProcessHandle> knownDescendants = ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable Process process;
 
-  /**
-   * The number of the signal that requested shutdown; 0 if none has.
-   */
+  /** The number of the signal that requested shutdown; 0 if none has. */
   private volatile int endSignal;
 
-  /**
-   * Whether {@link #stop} has been called for the current process.
-   */
+  /** Whether {@link #stop} has been called for the current process. */
   private volatile boolean isStopped;
 
   /** When Java last received SIGINT directly, by {@link System#nanoTime}. */
@@ -58,6 +58,7 @@ public final class Child {
 
   /**
    * Creates a supervisor for a command without starting it.
+   *
    * @param killTimeout the time between SIGTERM and SIGKILL when the process is stopped
    */
   public Child(CommandLine command, Duration killTimeout, Consumer<String> log) {
@@ -67,7 +68,10 @@ public final class Child {
   }
 
   /**
-   * Runs the program once with additional environment variables, and returns its exit status. If the launcher can exec the program, this returns 0 immediately, and the program starts when the JVM has exited.
+   * Runs the program once with additional environment variables, and returns its exit status. If
+   * the launcher can exec the program, this returns 0 immediately, and the program starts when the
+   * JVM has exited.
+   *
    * @param started receives the program's process ID
    */
   public int run(Map<String, String> variables, LongConsumer started)
@@ -90,9 +94,7 @@ public final class Child {
     return command;
   }
 
-  /**
-   * Starts a process, unless a signal has requested shutdown.
-   */
+  /** Starts a process, unless a signal has requested shutdown. */
   synchronized void start(ProcessBuilder builder) {
     try {
       process = isShuttingDown() ? process : builder.start();
@@ -109,15 +111,14 @@ public final class Child {
     return now != null && now.isAlive();
   }
 
-  /**
-   * Returns whether a signal has requested shutdown, after which no process is started.
-   */
+  /** Returns whether a signal has requested shutdown, after which no process is started. */
   boolean isShuttingDown() {
     return endSignal != 0;
   }
 
   /**
-   * Waits for the given time or until the program exits. If no program is running, waits at most 100 ms.
+   * Waits for the given time or until the program exits. If no program is running, waits at most
+   * 100 ms.
    */
   void await(Duration time) throws InterruptedException {
     Process now = process;
@@ -128,16 +129,15 @@ public final class Child {
     }
   }
 
-  /**
-   * Returns the program's exit status, or 128 plus the signal number if a signal terminated it.
-   */
+  /** Returns the program's exit status, or 128 plus the signal number if a signal terminated it. */
   int status() {
     Process now = process;
     return now == null ? 128 + endSignal : now.exitValue();
   }
 
   /**
-   * Returns the exit status. If a signal has requested shutdown, first stops the program and its descendants.
+   * Returns the exit status. If a signal has requested shutdown, first stops the program and its
+   * descendants.
    */
   int finish() throws InterruptedException {
     if (isShuttingDown()) {
@@ -180,7 +180,8 @@ public final class Child {
 
   private synchronized void forward(String signal, boolean isFromTerminal) {
     noteShutdownSignal(signal);
-    // The terminal has already sent the signal to the program, and a second Ctrl-C often means "exit immediately".
+    // The terminal has already sent the signal to the program, and a second Ctrl-C often means
+    // "exit immediately".
     if (!isFromTerminal) {
       send(signal);
     }
@@ -205,9 +206,7 @@ public final class Child {
     }
   }
 
-  /**
-   * Sends a signal, given by number or by name without SIG, if the program is running.
-   */
+  /** Sends a signal, given by number or by name without SIG, if the program is running. */
   synchronized void send(String signal) {
     Process now = process;
     if (now == null || !now.isAlive()) {
@@ -227,9 +226,7 @@ public final class Child {
     }
   }
 
-  /**
-   * Stops the program and all its descendants, and waits until they have exited.
-   */
+  /** Stops the program and all its descendants, and waits until they have exited. */
   void stop() throws InterruptedException {
     isStopped = true;
     long end = System.nanoTime() + killTimeout.toNanos();

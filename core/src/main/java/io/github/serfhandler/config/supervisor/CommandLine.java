@@ -34,6 +34,7 @@ public final class CommandLine {
 
   /**
    * Creates the command line.
+   *
    * @param argv the program and its arguments, which are the trailing arguments of this process
    * @throws StartException if the program does not exist or is not executable
    */
@@ -45,9 +46,7 @@ public final class CommandLine {
     Optional<Path> unused = find();
   }
 
-  /**
-   * Resolves the program's file; empty if Java cannot encode a path that it would have to try.
-   */
+  /** Resolves the program's file; empty if Java cannot encode a path that it would have to try. */
   private Optional<Path> find() {
     if (!ExecScript.isEncodable(argv.get(0))) {
       return Optional.empty();
@@ -89,7 +88,9 @@ public final class CommandLine {
   }
 
   /**
-   * Returns a builder for a child process with this process's standard streams, the caller's environment, and the given variables, which take precedence.
+   * Returns a builder for a child process with this process's standard streams, the caller's
+   * environment, and the given variables, which take precedence.
+   *
    * @throws StartException if the program cannot currently be started
    */
   ProcessBuilder builder(Map<String, String> variables) {
@@ -106,6 +107,7 @@ public final class CommandLine {
 
   /**
    * Tells the launcher to exec the program once this JVM has exited with status 0.
+   *
    * @throws StartException if the program cannot currently be started
    */
   void exec(Map<String, String> variables) throws IOException {
@@ -116,15 +118,14 @@ public final class CommandLine {
 
   /**
    * Checks that the program can be started with just the caller's environment.
+   *
    * @throws StartException if the program cannot currently be started
    */
   public void check() {
     ExecScript unused = script(environment, Map.of());
   }
 
-  /**
-   * Logs the limitations that apply if this machine's {@code env} lacks the GNU options.
-   */
+  /** Logs the limitations that apply if this machine's {@code env} lacks the GNU options. */
   void warnOfLimits(Map<String, String> variables, Consumer<String> log) {
     if (hasGnuEnv) {
       return;
@@ -188,9 +189,7 @@ public final class CommandLine {
     return builder;
   }
 
-  /**
-   * Returns the raw bytes of the arguments, since Java's decoding may be lossy.
-   */
+  /** Returns the raw bytes of the arguments, since Java's decoding may be lossy. */
   private static List<String> rawArguments(List<String> argv) throws IOException {
     List<String> all =
         List.of(Files.readString(Path.of("/proc/self/cmdline"), ISO_8859_1).split("\0", -1));
@@ -204,9 +203,7 @@ public final class CommandLine {
     return new StartException(name, reason, false);
   }
 
-  /**
-   * Returns only the program's name, because its arguments may be secret.
-   */
+  /** Returns only the program's name, because its arguments may be secret. */
   @Override
   public String toString() {
     return name;

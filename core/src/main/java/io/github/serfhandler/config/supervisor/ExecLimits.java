@@ -25,7 +25,8 @@ record ExecLimits(long total) {
   private static final long MAX_TOTAL = 6 * 1024 * 1024;
 
   /**
-   * Bytes reserved for the program's path, a script's interpreter, and the variables that a shell adds.
+   * Bytes reserved for the program's path, a script's interpreter, and the variables that a shell
+   * adds.
    */
   private static final int RESERVE = 8 * 1024;
 
@@ -44,7 +45,8 @@ record ExecLimits(long total) {
   }
 
   /**
-   * Returns why Linux would refuse to start the process, with a remedy. The message never contains the value of a variable.
+   * Returns why Linux would refuse to start the process, with a remedy. The message never contains
+   * the value of a variable.
    */
   Optional<String> problem(ProcessBuilder process) {
     long size = RESERVE;
@@ -63,7 +65,8 @@ record ExecLimits(long total) {
       }
       size += length(argument) + 1 + Long.BYTES;
     }
-    // The script is expanded into arguments of env, with two pointers per carrier variable. Each carrier takes 30 bytes of the script, so the script's length is an upper bound.
+    // The script is expanded into arguments of env, with two pointers per carrier variable. Each
+    // carrier takes 30 bytes of the script, so the script's length is an upper bound.
     size += length(process.command().get(2));
     return size <= total
         ? Optional.empty()

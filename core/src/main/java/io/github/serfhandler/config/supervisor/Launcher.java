@@ -41,9 +41,7 @@ public final class Launcher {
     return property("umask");
   }
 
-  /**
-   * Returns the caller's environment. Each character of a name or value represents one byte.
-   */
+  /** Returns the caller's environment. Each character of a name or value represents one byte. */
   static Map<String, String> environment() throws IOException {
     Path file = Path.of("/proc", property("pid").orElse("self"), "environ");
     Map<String, String> environment = new LinkedHashMap<>();
@@ -69,7 +67,9 @@ public final class Launcher {
   }
 
   /**
-   * Starts a thread that reports each signal that the launcher receives, and halts the JVM if the launcher is killed.
+   * Starts a thread that reports each signal that the launcher receives, and halts the JVM if the
+   * launcher is killed.
+   *
    * @param receiver receives the signal's name without SIG, or the number of a real-time signal
    * @return false if no launcher relays signals
    */

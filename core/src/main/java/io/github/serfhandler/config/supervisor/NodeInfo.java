@@ -20,7 +20,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The information about this node that the daemon provides to the {@code run} command, in the file {@value #FILE}. Immutable.
+ * The information about this node that the daemon provides to the {@code run} command, in the file
+ * {@value #FILE}. Immutable.
+ *
  * @param slots this node's time slot for each product, in millionths of a {@code spread}
  * @param rollingKeys the keys that currently have a rolling update in progress
  * @param localServices the services that this node runs, as {@code PRODUCT/SERVICE}
@@ -33,13 +35,16 @@ record NodeInfo(Map<String, Long> slots, Set<String> rollingKeys, Set<String> lo
   static NodeInfo of(Snapshot snapshot, Set<String> rollingKeys) {
     Map<String, Long> slots = new TreeMap<>();
     for (String product : snapshot.subscription().products()) {
-      slots.put(product, TimeSlot.of(Duration.ofNanos(SLOT_SCALE), snapshot, Set.of(product)).toNanos());
+      slots.put(
+          product, TimeSlot.of(Duration.ofNanos(SLOT_SCALE), snapshot, Set.of(product)).toNanos());
     }
     Set<String> localServices = new TreeSet<>();
     snapshot
         .node(snapshot.self())
         .ifPresent(
-            node -> node.services().forEach(one -> localServices.add(one.product() + "/" + one.service())));
+            node ->
+                node.services()
+                    .forEach(one -> localServices.add(one.product() + "/" + one.service())));
     return new NodeInfo(slots, new TreeSet<>(rollingKeys), localServices);
   }
 
@@ -63,9 +68,7 @@ record NodeInfo(Map<String, Long> slots, Set<String> rollingKeys, Set<String> lo
         + "\n";
   }
 
-  /**
-   * Reads the file; empty if it is missing or invalid.
-   */
+  /** Reads the file; empty if it is missing or invalid. */
   static Optional<NodeInfo> read(FileStore store, Path confDir) {
     try {
       return store

@@ -13,9 +13,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The status of a supervised program, which the {@code run} command reports to the daemon. Immutable.
+ * The status of a supervised program, which the {@code run} command reports to the daemon.
+ * Immutable.
+ *
  * @param versions the {@link #number} of each key that was read, by {@code PRODUCT/KEY}
- * @param reason why the program is not yet running with these versions, without configuration values; empty if it is
+ * @param reason why the program is not yet running with these versions, without configuration
+ *     values; empty if it is
  * @param isFailure whether the reason is a failure rather than a delay
  */
 record Report(String program, Map<String, Long> versions, String reason, boolean isFailure) {
@@ -24,16 +27,15 @@ record Report(String program, Map<String, Long> versions, String reason, boolean
 
   static final int MAX_BYTES = 64 * 1024;
 
-  /**
-   * Sanitizes the texts, since any user who may write a report controls its content.
-   */
+  /** Sanitizes the texts, since any user who may write a report controls its content. */
   Report {
     program = SafeText.shorten(SafeText.replace(program, ' '), 100);
     reason = SafeText.shorten(SafeText.replace(reason, ' '), 300);
   }
 
   /**
-   * Returns the version number in a key's file; -1 if there is none. Reports use the number because a hash could leak a secret.
+   * Returns the version number in a key's file; -1 if there is none. Reports use the number because
+   * a hash could leak a secret.
    */
   static long number(VisibleFile file) {
     return file.update().map(update -> update.version().number()).orElse(-1L);
@@ -51,9 +53,7 @@ record Report(String program, Map<String, Long> versions, String reason, boolean
         .line();
   }
 
-  /**
-   * Reads a report from the start of a file; empty if the file has no complete report.
-   */
+  /** Reads a report from the start of a file; empty if the file has no complete report. */
   static Optional<Report> read(FileChannel file) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
     file.read(bytes, 0);

@@ -21,14 +21,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The file that holds this process's {@link Report}. Confined to one thread.
- * <p>A lock on the file shows the daemon that the process is alive, even from inside a container. The same command reuses the same file, and concurrent runs of it use the next free one. The program does not depend on the file, so any error with it only causes one warning.
+ *
+ * <p>A lock on the file shows the daemon that the process is alive, even from inside a container.
+ * The same command reuses the same file, and concurrent runs of it use the next free one. The
+ * program does not depend on the file, so any error with it only causes one warning.
  */
 final class ReportFile implements AutoCloseable {
   private static final int MAX_COPIES = 256;
 
-  /**
-   * How long to wait for the lock, which the daemon may be probing at the same moment.
-   */
+  /** How long to wait for the lock, which the daemon may be probing at the same moment. */
   private static final Duration LOCK_TIMEOUT = Duration.ofMillis(20);
 
   private final Path folder;
@@ -42,6 +43,7 @@ final class ReportFile implements AutoCloseable {
 
   /**
    * Creates the object without opening a file.
+   *
    * @param command a string that distinguishes this command from others
    */
   ReportFile(Path confDir, String command, Consumer<String> log) {
@@ -51,16 +53,12 @@ final class ReportFile implements AutoCloseable {
     this.file = folder;
   }
 
-  /**
-   * Returns whether the previous process left a failure report in the file.
-   */
+  /** Returns whether the previous process left a failure report in the file. */
   boolean followsFailure() {
     return followsFailure;
   }
 
-  /**
-   * Writes a report if it has changed or the file was removed.
-   */
+  /** Writes a report if it has changed or the file was removed. */
   void write(Report report) throws InterruptedException {
     if (report.equals(last) && (channel == null || Files.exists(file))) {
       return;
@@ -68,7 +66,8 @@ final class ReportFile implements AutoCloseable {
     last = report;
     try {
       FileChannel open = channel != null && Files.exists(file) ? channel : open();
-      // Write in one call and pad to the old length, so that the daemon never reads parts of two reports.
+      // Write in one call and pad to the old length, so that the daemon never reads parts of two
+      // reports.
       byte[] bytes = report.bytes();
       byte[] padded =
           Arrays.copyOf(
@@ -113,9 +112,7 @@ final class ReportFile implements AutoCloseable {
     throw new IOException("all files are locked");
   }
 
-  /**
-   * Truncates the file, unless it reports a failure.
-   */
+  /** Truncates the file, unless it reports a failure. */
   @Override
   public void close() throws IOException {
     try (FileChannel open = channel) {

@@ -7,8 +7,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a supervised program must be restarted. It has no clock: the caller passes the time in nanoseconds. Not thread-safe.
- * <p>A configuration change or a new service instance triggers a restart once nothing has changed for half a second and the node's time slot has come. A lost instance triggers one only after {@link #LOST_INSTANCE_DELAY}. Otherwise two programs that consume each other would restart forever, because restarting one takes it out of rotation for a few seconds, which restarts the other.
+ * Decides when a supervised program must be restarted. It has no clock: the caller passes the time
+ * in nanoseconds. Not thread-safe.
+ *
+ * <p>A configuration change or a new service instance triggers a restart once nothing has changed
+ * for half a second and the node's time slot has come. A lost instance triggers one only after
+ * {@link #LOST_INSTANCE_DELAY}. Otherwise two programs that consume each other would restart
+ * forever, because restarting one takes it out of rotation for a few seconds, which restarts the
+ * other.
  */
 final class RestartPlan {
   static final Duration LOST_INSTANCE_DELAY = Duration.ofSeconds(30);
@@ -27,9 +33,7 @@ final class RestartPlan {
   private @Nullable Long neededSince;
   private String reason = "";
 
-  /**
-   * Creates the plan for a program that was started with the given values.
-   */
+  /** Creates the plan for a program that was started with the given values. */
   RestartPlan(Values given) {
     this.given = given;
     this.seen = given;
@@ -37,6 +41,7 @@ final class RestartPlan {
 
   /**
    * Returns whether to restart now.
+   *
    * @param isRelevant selects the services whose changes trigger a restart
    * @param slot how long this node waits so that other nodes can restart first
    */

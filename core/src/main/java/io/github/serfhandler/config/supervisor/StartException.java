@@ -1,7 +1,8 @@
 package io.github.serfhandler.config.supervisor;
 
 /**
- * Thrown if a program cannot be started. The message is one line and contains no values of variables.
+ * Thrown if a program cannot be started. The message is one line and contains no values of
+ * variables.
  */
 public final class StartException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -14,7 +15,8 @@ public final class StartException extends RuntimeException {
   }
 
   /**
-   * Returns the exit status that a shell would use: 127 if the program does not exist, otherwise 126.
+   * Returns the exit status that a shell would use: 127 if the program does not exist, otherwise
+   * 126.
    */
   public int status() {
     return isMissing ? 127 : 126;

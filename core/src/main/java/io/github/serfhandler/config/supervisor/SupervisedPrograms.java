@@ -10,7 +10,7 @@ import io.github.serfhandler.files.Directories;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.files.managed.KeyReaders;
+import io.github.serfhandler.files.managed.KeyWatchers;
 import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -31,17 +31,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The daemon's view of the programs that the {@code run} command supervises on this node. It reads their {@link Report}s and writes the {@link NodeInfo} for them. It does nothing while the report directory does not exist. Thread-safe.
+ * The daemon's view of the programs that the {@code run} command supervises on this node. It reads
+ * their {@link Report}s and writes the {@link NodeInfo} for them. It does nothing while the report
+ * directory does not exist. Thread-safe.
  */
-public final class SupervisedPrograms implements KeyReaders {
-  /**
-   * How long reports are cached. A product's status needs them once for each of its keys.
-   */
+public final class SupervisedPrograms implements KeyWatchers {
+  /** How long reports are cached. A product's status needs them once for each of its keys. */
   private static final long CACHE_NANOS = Duration.ofMillis(100).toNanos();
 
-  /**
-   * How long the failure of an exited process is shown.
-   */
+  /** How long the failure of an exited process is shown. */
   private static final long FAILURE_MILLIS = Duration.ofMinutes(10).toMillis();
 
   private final Path confDir;
@@ -54,9 +52,7 @@ public final class SupervisedPrograms implements KeyReaders {
   private @Nullable Snapshot snapshot;
   private boolean isWritten;
 
-  /**
-   * Creates the object without any I/O.
-   */
+  /** Creates the object without any I/O. */
   public SupervisedPrograms(Path confDir, FileStore store, System.Logger log) {
     this.confDir = confDir;
     this.folder = confDir.resolve(StateFile.FOLDER).resolve(Report.FOLDER);
@@ -64,18 +60,14 @@ public final class SupervisedPrograms implements KeyReaders {
     this.nodeInfoFile = new StateFile(store, confDir, NodeInfo.FILE, log);
   }
 
-  /**
-   * Accepts the current snapshot of the cluster.
-   */
+  /** Accepts the current snapshot of the cluster. */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   public synchronized void offer(Snapshot next) {
     isWritten &= next == snapshot;
     snapshot = next;
   }
 
-  /**
-   * Writes the {@link NodeInfo} if it has changed or the first supervised program has appeared.
-   */
+  /** Writes the {@link NodeInfo} if it has changed or the first supervised program has appeared. */
   public synchronized void writeStatus() {
     if (!folder.toFile().exists()) {
       isWritten = false;
@@ -122,7 +114,8 @@ public final class SupervisedPrograms implements KeyReaders {
   }
 
   /**
-   * Returns problems for the programs that cannot use their configuration or have exited after a change.
+   * Returns problems for the programs that cannot use their configuration or have exited after a
+   * change.
    */
   public List<Problem> problems() {
     return reports().stream()

@@ -19,23 +19,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a program with its {@link Values} and restarts it when they change. Confined to one thread. <table> <caption>Events and reactions</caption> <tr><td>A key is missing at startup.</td><td>The supervisor waits for the key.</td></tr> <tr><td>Values change.</td><td>The program is restarted; see {@link RestartPlan}. During a rolling update, it does not wait for a time slot.</td></tr> <tr><td>A service of this node changes.</td><td>Nothing happens unless the service was named explicitly, because it may be the program itself.</td></tr> <tr><td>New values cannot be used, or a key is deleted.</td><td>The program keeps running with the old values.</td></tr> <tr><td>The program exits.</td><td>The supervisor exits with the same status. Restarting is left to systemd or Docker.</td></tr> <tr><td>The program fails with a staged version.</td><td>The supervisor waits for the rollback and then starts the program again.</td></tr> </table>
+ * Runs a program with its {@link Values} and restarts it when they change. Confined to one thread.
+ *
+ * <table>
+ *  <caption>Events and reactions</caption> <tr><td>A key is missing at startup.</td><td>The supervisor waits for the key.</td></tr> <tr><td>Values change.</td><td>The program is restarted; see {@link RestartPlan}. During a rolling update, it does not wait for a time slot.</td></tr> <tr><td>A service of this node changes.</td><td>Nothing happens unless the service was named explicitly, because it may be the program itself.</td></tr> <tr><td>New values cannot be used, or a key is deleted.</td><td>The program keeps running with the old values.</td></tr> <tr><td>The program exits.</td><td>The supervisor exits with the same status. Restarting is left to systemd or Docker.</td></tr> <tr><td>The program fails with a staged version.</td><td>The supervisor waits for the rollback and then starts the program again.</td></tr>
+ * </table>
  */
 public final class Supervisor {
   private static final Duration POLL = Duration.ofMillis(200);
 
   /**
-   * How long a program must run before it counts as having accepted its values. Health checks provide further evidence.
+   * How long a program must run before it counts as having accepted its values. Health checks
+   * provide further evidence.
    */
   private static final long SETTLE_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /**
-   * A failure within this time after a change is attributed to the change.
-   */
+  /** A failure within this time after a change is attributed to the change. */
   private static final long BLAME_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
    * The options of a supervised program. Immutable.
+   *
    * @param keys at least one key or folder; later ones override earlier ones
    * @param services the services to pass to the program; empty for all
    * @param signal the signal to send instead of a restart, without SIG
@@ -56,27 +60,19 @@ public final class Supervisor {
   private final ValueFiles files;
   private final ReportFile report;
 
-  /**
-   * The time slot to use if the daemon provides none.
-   */
+  /** The time slot to use if the daemon provides none. */
   private final Duration randomSlot;
 
-  /**
-   * The last usable values; null before the first.
-   */
+  /** The last usable values; null before the first. */
   private @Nullable Values values;
 
-  /**
-   * Why the current values cannot be used; empty if they can.
-   */
+  /** Why the current values cannot be used; empty if they can. */
   private String problem = "";
 
   private boolean isMissing;
   private long startedAt;
 
-  /**
-   * Whether the last start was caused by a change, or retries such a start that failed.
-   */
+  /** Whether the last start was caused by a change, or retries such a start that failed. */
   private boolean isForChange;
 
   /**
@@ -107,6 +103,7 @@ public final class Supervisor {
 
   /**
    * Runs the program until it exits, and returns its exit status.
+   *
    * @throws StartException if the program cannot be started
    * @throws RenderException if the initial values cannot be used
    * @throws StoreException if the initial values cannot be read
@@ -135,14 +132,13 @@ public final class Supervisor {
     }
   }
 
-  /**
-   * Reads the values. Before the first start, any error other than a missing key is thrown.
-   */
+  /** Reads the values. Before the first start, any error other than a missing key is thrown. */
   private void refresh() {
     try {
       if (files.refresh() || (!problem.isEmpty() && !isMissing)) {
         Values next = files.values();
-        // With a signal instead of a restart, the new variables are never passed, so they need no check.
+        // With a signal instead of a restart, the new variables are never passed, so they need no
+        // check.
         if (values == null || options.signal().isEmpty()) {
           ProcessBuilder unused = child.command().builder(next.variables());
         }
@@ -169,7 +165,8 @@ public final class Supervisor {
   }
 
   /**
-   * Checks again, just before the program is stopped, that it can be started. Its file may have been removed since the values changed.
+   * Checks again, just before the program is stopped, that it can be started. Its file may have
+   * been removed since the values changed.
    */
   private boolean canRestart(Values next) {
     try {
@@ -198,9 +195,7 @@ public final class Supervisor {
     return given;
   }
 
-  /**
-   * Watches the values until the program exits; returns true if it was stopped for a restart.
-   */
+  /** Watches the values until the program exits; returns true if it was stopped for a restart. */
   private boolean watch(Values given) throws InterruptedException {
     RestartPlan plan = new RestartPlan(given);
     for (child.await(POLL); child.isRunning(); child.await(POLL)) {
@@ -210,7 +205,9 @@ public final class Supervisor {
       Predicate<ServiceName> isRelevant =
           name ->
               options.services().isPresent()
-                  || nodeInfo.filter(known -> !known.localServices().contains(name.toString())).isPresent();
+                  || nodeInfo
+                      .filter(known -> !known.localServices().contains(name.toString()))
+                      .isPresent();
       if (plan.isDue(now, isRelevant, slot(nodeInfo), System.nanoTime())
           && !child.isShuttingDown()
           && (options.signal().isPresent() || canRestart(now))) {
@@ -246,16 +243,20 @@ public final class Supervisor {
   private Duration slot(Optional<NodeInfo> nodeInfo) {
     return isInRollingUpdate(nodeInfo)
         ? Duration.ZERO
-        : nodeInfo.flatMap(known -> known.slot(files.product(), options.spread())).orElse(randomSlot);
+        : nodeInfo
+            .flatMap(known -> known.slot(files.product(), options.spread()))
+            .orElse(randomSlot);
   }
 
   private boolean isInRollingUpdate(Optional<NodeInfo> nodeInfo) {
     return nodeInfo.isPresent()
-        && files.keys().stream().anyMatch(key -> nodeInfo.get().rollingKeys().contains(key.toString()));
+        && files.keys().stream()
+            .anyMatch(key -> nodeInfo.get().rollingKeys().contains(key.toString()));
   }
 
   /**
-   * Reports the program's exit and, if it failed during a rolling update, waits for the rollback. Returns true if the values have changed since.
+   * Reports the program's exit and, if it failed during a rolling update, waits for the rollback.
+   * Returns true if the values have changed since.
    */
   private boolean awaitRollback(Values given) throws InterruptedException {
     long endedAt = System.nanoTime();

@@ -34,7 +34,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Reads a program's {@link Values} from the files that the daemon maintains for applications, rereading each file when it changes. Needs no permission other than reading those files. Confined to one thread.
+ * Reads a program's {@link Values} from the files that the daemon maintains for applications,
+ * rereading each file when it changes. Needs no permission other than reading those files. Confined
+ * to one thread.
  */
 final class ValueFiles {
   private static final int MAX_SERVICES_BYTES = 64 << 20;
@@ -54,9 +56,7 @@ final class ValueFiles {
   private SortedMap<ServiceName, List<Instance>> services = new TreeMap<>();
   private boolean isWarnedOfSize;
 
-  /**
-   * Creates a reader for the given keys and folders. Later ones override earlier ones.
-   */
+  /** Creates a reader for the given keys and folders. Later ones override earlier ones. */
   ValueFiles(
       Path confDir,
       FileStore store,
@@ -73,6 +73,7 @@ final class ValueFiles {
 
   /**
    * Reads the files that have changed, and returns whether there were any.
+   *
    * @throws StoreException if the file of a key cannot be read; the next call retries
    */
   boolean refresh() {
@@ -111,9 +112,7 @@ final class ValueFiles {
     return isChanged;
   }
 
-  /**
-   * Returns the named keys and the current keys of the folders, in the order of the selectors.
-   */
+  /** Returns the named keys and the current keys of the folders, in the order of the selectors. */
   Set<Key> keys() {
     Set<Key> keys = new LinkedHashSet<>();
     for (KeySelector selector : selectors) {
@@ -145,9 +144,7 @@ final class ValueFiles {
     return true;
   }
 
-  /**
-   * Reads the services file. If it cannot be used, the previous services are kept.
-   */
+  /** Reads the services file. If it cannot be used, the previous services are kept. */
   private void readServices(Path file) {
     SortedMap<ServiceName, List<Instance>> found = new TreeMap<>();
     try {
@@ -188,9 +185,7 @@ final class ValueFiles {
         new ServiceRegistration(name.product(), name.service(), port));
   }
 
-  /**
-   * Returns the version number in each key's file; see {@link Report#number}.
-   */
+  /** Returns the version number in each key's file; see {@link Report#number}. */
   Map<String, Long> versions() {
     Map<String, Long> versions = new TreeMap<>();
     for (Key key : keys()) {
@@ -208,8 +203,10 @@ final class ValueFiles {
 
   /**
    * Returns the values.
+   *
    * @throws MissingInputException if this node lacks a named key, or has no key in a named folder
-   * @throws RenderException if a file is invalid, or two JSON fields would have the same variable name
+   * @throws RenderException if a file is invalid, or two JSON fields would have the same variable
+   *     name
    */
   Values values() {
     MergedVariables config = new MergedVariables();

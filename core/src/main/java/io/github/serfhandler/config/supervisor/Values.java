@@ -18,6 +18,7 @@ import java.util.function.Predicate;
 
 /**
  * The values that a supervised program receives as environment variables. Immutable.
+ *
  * @param config the variables from its keys
  * @param services the instances of the services that it receives
  */
@@ -43,7 +44,8 @@ record Values(Map<String, String> config, SortedMap<ServiceName, List<Instance>>
   }
 
   /**
-   * Returns the first service that matches {@code counts} and has an instance which {@code other} lacks.
+   * Returns the first service that matches {@code counts} and has an instance which {@code other}
+   * lacks.
    */
   Optional<ServiceName> firstWithExtraInstance(Values other, Predicate<ServiceName> counts) {
     return services.entrySet().stream()
@@ -56,9 +58,7 @@ record Values(Map<String, String> config, SortedMap<ServiceName, List<Instance>>
         .findFirst();
   }
 
-  /**
-   * Omits the configuration, which may contain secrets.
-   */
+  /** Omits the configuration, which may contain secrets. */
   @Override
   public String toString() {
     return services.keySet().toString();

@@ -26,12 +26,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the problems of this node's configuration: versions that it lacks, and files that differ from the published values. {@link ConfigSync} reports its findings on its own thread, and any thread may call {@link #all}. A fault that several keys of a product share is reported as one problem.
+ * Collects the problems of this node's configuration: versions that it lacks, and files that differ
+ * from the published values. {@link ConfigSync} reports its findings on its own thread, and any
+ * thread may call {@link #all}. A fault that several keys of a product share is reported as one
+ * problem.
  */
 final class ConfigProblems {
-  /**
-   * Maximum number of damaged files that are read to report the cause.
-   */
+  /** Maximum number of damaged files that are read to report the cause. */
   private static final int MAX_REASONS = 20;
 
   private static final int MAX_UNSENT = 1000;
@@ -39,6 +40,7 @@ final class ConfigProblems {
 
   /**
    * A fault of one or more keys of a product. Immutable.
+   *
    * @param one the text for a single key
    * @param many the text for several keys
    * @param remedy the suggested action; empty if there is none or the reason includes it
@@ -51,9 +53,7 @@ final class ConfigProblems {
       String many,
       String reason,
       String remedy) {
-    /**
-     * Returns the problem for the given keys. {@code before} is prefixed to the reason.
-     */
+    /** Returns the problem for the given keys. {@code before} is prefixed to the reason. */
     Problem of(List<Key> keys, String before) {
       Key first = keys.get(0);
       boolean isOne = keys.size() == 1;
@@ -74,14 +74,10 @@ final class ConfigProblems {
   /** The files that differ from the newest version. */
   private final Map<Key, Fault> files = new ConcurrentHashMap<>();
 
-  /**
-   * Why the comparison with another node failed, by product.
-   */
+  /** Why the comparison with another node failed, by product. */
   private final Map<String, String> comparisonFailures = new ConcurrentHashMap<>();
 
-  /**
-   * Why a version cannot be sent to the nodes that lack it, by key.
-   */
+  /** Why a version cannot be sent to the nodes that lack it, by key. */
   private final Map<Key, String> unsent = new ConcurrentHashMap<>();
 
   private final LongSupplier nanoTime;
@@ -89,9 +85,7 @@ final class ConfigProblems {
   @GuardedBy("this")
   private Optional<Map.Entry<Key, Replica.Rejection>> distrusted = Optional.empty();
 
-  /**
-   * When the untrusted version was last received.
-   */
+  /** When the untrusted version was last received. */
   @GuardedBy("this")
   private long distrustedAt;
 
@@ -99,7 +93,9 @@ final class ConfigProblems {
 
   /**
    * Creates a collector for a replica.
-   * @param peerPort supplies the reason why other nodes cannot fetch from this node; empty if they can
+   *
+   * @param peerPort supplies the reason why other nodes cannot fetch from this node; empty if they
+   *     can
    * @param nanoTime a time source like {@link System#nanoTime}
    */
   ConfigProblems(
@@ -110,9 +106,7 @@ final class ConfigProblems {
     this.nanoTime = nanoTime;
   }
 
-  /**
-   * Records that the state of a key has changed. May read the key's file.
-   */
+  /** Records that the state of a key has changed. May read the key's file. */
   void changed(Key key, Optional<KeyState> now) {
     Drift drift = now.flatMap(KeyState::drift).orElse(Drift.UNMANAGED);
     // UNMANAGED also stands for a file that matches the published version.
@@ -196,16 +190,12 @@ final class ConfigProblems {
     }
   }
 
-  /**
-   * Sets the warning that the key limit is near; empty if there is none.
-   */
+  /** Sets the warning that the key limit is near; empty if there is none. */
   void limit(Optional<String> warning) {
     limit = warning;
   }
 
-  /**
-   * Clears a product's sync problems, because it matches another node or this node has left it.
-   */
+  /** Clears a product's sync problems, because it matches another node or this node has left it. */
   void forget(String product) {
     comparisonFailures.remove(product);
     unsent.keySet().removeIf(key -> key.product().equals(product));
@@ -269,7 +259,8 @@ final class ConfigProblems {
   }
 
   /**
-   * Returns the prefix which says that the missing versions were rejected; empty if fetching is retried, in which case the reason suffices.
+   * Returns the prefix which says that the missing versions were rejected; empty if fetching is
+   * retried, in which case the reason suffices.
    */
   private static String rejected(List<Key> keys, Map<Key, Replica.Rejection> rejections) {
     Replica.@Nullable Rejection one = rejections.get(keys.get(0));
@@ -281,7 +272,8 @@ final class ConfigProblems {
   }
 
   /**
-   * Returns a problem for the last untrusted version that other nodes sent. Anti-entropy resends what this node lacks, so the problem expires if the version is not received for a while.
+   * Returns a problem for the last untrusted version that other nodes sent. Anti-entropy resends
+   * what this node lacks, so the problem expires if the version is not received for a while.
    */
   @SuppressWarnings("ReferenceEquality") // See Replica.distrusted().
   private synchronized Optional<Problem> distrusted() {
@@ -312,7 +304,8 @@ final class ConfigProblems {
   }
 
   /**
-   * Adds a fault for a version that other nodes have, unless another process has stored it here in the meantime.
+   * Adds a fault for a version that other nodes have, unless another process has stored it here in
+   * the meantime.
    */
   private void addMissing(Key key, Replica.Rejection missing, Map<Fault, List<Key>> faults) {
     KeyState state = index.keys(key.product()).get(key.name());

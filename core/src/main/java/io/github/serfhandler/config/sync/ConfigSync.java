@@ -55,16 +55,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps this node's configuration in sync with the other nodes. It runs {@link AntiEntropy} over a Serf agent on the thread {@code config-sync}, serves peers and fetches from them. Thread-safe.
- * <p>All other threads only add messages to a bounded queue. If the queue is full, messages are dropped. That is safe, because the next digest reports the same difference again, and file changes are found by scanning the directories, which happens every few seconds and immediately after a drop.
+ * Keeps this node's configuration in sync with the other nodes. It runs {@link AntiEntropy} over a
+ * Serf agent on the thread {@code config-sync}, serves peers and fetches from them. Thread-safe.
+ *
+ * <p>All other threads only add messages to a bounded queue. If the queue is full, messages are
+ * dropped. That is safe, because the next digest reports the same difference again, and file
+ * changes are found by scanning the directories, which happens every few seconds and immediately
+ * after a drop.
  */
 public final class ConfigSync
     implements Broadcaster, SnapshotListener, Replica.Listener, AutoCloseable {
   private static final int MAX_QUEUE = 4096;
 
-  /**
-   * Maximum total size of the digests in the queue. A digest has about 400 bytes by default.
-   */
+  /** Maximum total size of the digests in the queue. A digest has about 400 bytes by default. */
   private static final int MAX_DIGEST_BYTES = 2 << 20;
 
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
@@ -85,7 +88,7 @@ public final class ConfigSync
   private final @Nullable PeerFetcher fetcher;
   private final @Nullable PeerServer server;
   private final PeerPortTag tag;
-  private final LeftProducts leftProducts;
+  private final UnsubscribedProducts leftProducts;
   private final ConfigProblems faults;
   private final LongSupplier nanoTime;
   private final Logger log;
@@ -99,9 +102,7 @@ public final class ConfigSync
   private volatile boolean refreshNow = true;
   private volatile boolean isSerfAvailable;
 
-  /**
-   * A copy of {@link AntiEntropy#outOfSync} that may be a few seconds old.
-   */
+  /** A copy of {@link AntiEntropy#outOfSync} that may be a few seconds old. */
   private volatile Map<String, Boolean> outOfSync = Map.of();
 
   // Confined to the thread that polls the Serf agent.
@@ -110,9 +111,7 @@ public final class ConfigSync
   // Written by the thread config-sync.
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
-  /**
-   * The read errors of the last refresh, kept so that each is logged only once.
-   */
+  /** The read errors of the last refresh, kept so that each is logged only once. */
   private Set<String> loggedProblems = Set.of();
 
   private long nextRefresh;
@@ -120,6 +119,7 @@ public final class ConfigSync
 
   /**
    * Creates the synchronizer, which starts with the first discovery pass.
+   *
    * @param replica this node's configuration
    * @param index the index of its keys; closed with this object
    * @param client the Serf client; must be closed after this object
@@ -161,7 +161,7 @@ public final class ConfigSync
                 Math.max(256, Math.min(payload, AntiEntropySettings.MAX_PAYLOAD))),
             network,
             new Random());
-    this.leftProducts = new LeftProducts(replica.store(), files, confDir, log);
+    this.leftProducts = new UnsubscribedProducts(replica.store(), files, confDir, log);
     this.nextRefresh = nanoTime.getAsLong();
     this.nextCount = nextRefresh;
     replica.addListener(this);
@@ -240,7 +240,8 @@ public final class ConfigSync
 
   @Override
   public void digestReceived(byte[] payload) {
-    // Any member can send many large digests. Dropping one is safe, because the next comparison finds the same difference.
+    // Any member can send many large digests. Dropping one is safe, because the next comparison
+    // finds the same difference.
     if (digestBytes.addAndGet(payload.length) <= MAX_DIGEST_BYTES
         && enqueue(
             () -> {
@@ -254,7 +255,8 @@ public final class ConfigSync
 
   @Override
   public void requireSendable(Update update) {
-    Publisher.Message unused = network.sourcePublisher.messageOf(update, snapshot.self(), server != null);
+    Publisher.Message unused =
+        network.sourcePublisher.messageOf(update, snapshot.self(), server != null);
   }
 
   @Override
@@ -269,9 +271,7 @@ public final class ConfigSync
         });
   }
 
-  /**
-   * Queues a message; returns false if the queue is full.
-   */
+  /** Queues a message; returns false if the queue is full. */
   @CanIgnoreReturnValue
   private boolean enqueue(Message message) {
     boolean added = queue.offer(message);
@@ -284,9 +284,7 @@ public final class ConfigSync
 
   // Called by the thread config-sync.
 
-  /**
-   * Performs the work that is due, and returns the nanoseconds until the next call.
-   */
+  /** Performs the work that is due, and returns the nanoseconds until the next call. */
   private long step() throws InterruptedException {
     if (closing) {
       tag.withdraw();
@@ -365,9 +363,7 @@ public final class ConfigSync
     }
   }
 
-  /**
-   * Scans the directories of all products for changes.
-   */
+  /** Scans the directories of all products for changes. */
   private void refreshAll(long now) throws InterruptedException {
     refreshNow = false;
     Set<String> readBefore = index.products();
@@ -398,9 +394,7 @@ public final class ConfigSync
     }
   }
 
-  /**
-   * Returns the problems of this node's configuration. Thread-safe.
-   */
+  /** Returns the problems of this node's configuration. Thread-safe. */
   public List<Problem> problems() {
     return faults.all();
   }
@@ -454,7 +448,9 @@ public final class ConfigSync
 
   /**
    * Passes a change from the index to anti-entropy and the replica's listeners.
-   * @param isInitial whether the product is being read for the first time, so that the key has not actually changed
+   *
+   * @param isInitial whether the product is being read for the first time, so that the key has not
+   *     actually changed
    */
   private void apply(ConfigIndex.Change change, boolean isInitial, long now) {
     String product = change.key().product();
@@ -492,7 +488,8 @@ public final class ConfigSync
   }
 
   /**
-   * Handles an edit that was reverted before it was detected. A program may have read the edited file.
+   * Handles an edit that was reverted before it was detected. A program may have read the edited
+   * file.
    */
   private void rewritten(Key key) {
     KeyState state = index.keys(key.product()).get(key.name());
@@ -538,9 +535,7 @@ public final class ConfigSync
     }
   }
 
-  /**
-   * Sends the anti-entropy messages. A failure is treated like a message lost in gossip.
-   */
+  /** Sends the anti-entropy messages. A failure is treated like a message lost in gossip. */
   private final class Network implements GossipNetwork {
     private final Publisher publisher;
     private final Publisher sourcePublisher;
@@ -567,7 +562,8 @@ public final class ConfigSync
               boolean fromStore = replica.store().history(configKey).get(0).isFromStore();
               Publisher used = fromStore ? sourcePublisher : publisher;
               try {
-                Publisher.Transport way = used.send(update.get(), snapshot.self(), tag.isOwn()).way();
+                Publisher.Transport way =
+                    used.send(update.get(), snapshot.self(), tag.isOwn()).way();
                 log.log(Level.DEBUG, update.get() + " sent: " + way);
                 faults.sent(configKey, "");
               } catch (TooLongException e) {
@@ -628,9 +624,7 @@ public final class ConfigSync
     }
   }
 
-  /**
-   * Closes the peer port and cancels pending work. Waits at most a few seconds.
-   */
+  /** Closes the peer port and cancels pending work. Waits at most a few seconds. */
   @Override
   public void close() {
     closing = true;
@@ -642,7 +636,8 @@ public final class ConfigSync
     }
     worker.signal();
     try {
-      boolean unused = !worker.isStarted() || ended.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      boolean unused =
+          !worker.isStarted() || ended.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

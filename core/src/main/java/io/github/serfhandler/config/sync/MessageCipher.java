@@ -15,8 +15,12 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts the messages between peers with AES-256-GCM. Thread-safe. A random IV of 12 bytes precedes the ciphertext.
- * <p>Requests and responses have different keys, so a reflected request is not a valid response. A response is bound to the bytes of its request, so a recorded response is not valid for another request.
+ * Encrypts the messages between peers with AES-256-GCM. Thread-safe. A random IV of 12 bytes
+ * precedes the ciphertext.
+ *
+ * <p>Requests and responses have different keys, so a reflected request is not a valid response. A
+ * response is bound to the bytes of its request, so a recorded response is not valid for another
+ * request.
  */
 public final class MessageCipher {
   /** Size difference between an encrypted message and its content. */
@@ -27,9 +31,7 @@ public final class MessageCipher {
   private static final byte[] REQUEST = "serf-handler peer request 1".getBytes(UTF_8);
   private static final byte[] REPLY = "serf-handler peer reply 1".getBytes(UTF_8);
 
-  /**
-   * The request and response keys derived from one secret.
-   */
+  /** The request and response keys derived from one secret. */
   public record Keys(SecretKeySpec request, SecretKeySpec reply) {
     public Keys(byte[] request, byte[] reply) {
       this(new SecretKeySpec(request, "AES"), new SecretKeySpec(reply, "AES"));
@@ -69,6 +71,7 @@ public final class MessageCipher {
 
   /**
    * Decrypts a request, passes it to {@code handler} and encrypts the response.
+   *
    * @return the response; null if the request was not encrypted with one of the secrets
    */
   byte @Nullable [] answer(byte[] request, UnaryOperator<byte[]> handler) {
@@ -81,9 +84,7 @@ public final class MessageCipher {
     return null;
   }
 
-  /**
-   * Decrypts the response to a request; returns null if it is not authentic.
-   */
+  /** Decrypts the response to a request; returns null if it is not authentic. */
   byte @Nullable [] openReply(byte[] reply, byte[] request) {
     return decrypt(keys.get(0).reply(), reply, Sha256.of(request));
   }

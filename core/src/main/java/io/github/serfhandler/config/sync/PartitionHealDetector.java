@@ -2,15 +2,15 @@ package io.github.serfhandler.config.sync;
 
 /**
  * Detects the end of a network partition from the number of alive members. Confined to one thread.
- * <p>It is sufficient for the smaller side to compare its configuration, and on that side the number grows by at least half. A node that joins a large cluster triggers its own comparison.
+ *
+ * <p>It is sufficient for the smaller side to compare its configuration, and on that side the
+ * number grows by at least half. A node that joins a large cluster triggers its own comparison.
  */
 final class PartitionHealDetector {
   /** The lowest number since the last comparison; 0 if unknown. */
   private int lowest;
 
-  /**
-   * Records that the Serf agent was unavailable, so that updates may have been missed.
-   */
+  /** Records that the Serf agent was unavailable, so that updates may have been missed. */
   void lost() {
     lowest = 0;
   }

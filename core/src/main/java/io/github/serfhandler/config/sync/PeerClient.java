@@ -27,7 +27,10 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Requests configuration from other nodes over the peer port. Thread-safe.
- * <p>Requests and responses are JSON, encrypted by {@link MessageCipher}. A response has one value per line. There are three requests:
+ *
+ * <p>Requests and responses are JSON, encrypted by {@link MessageCipher}. A response has one value
+ * per line. There are three requests:
+ *
  * <pre>{@code
  * {"v":2,"product":"shop","after":"db"}    the keys after db, in order; none after the last one
  *     {"key":"web","version":7,"sha256":"…","size":120,"order":"…"}
@@ -39,6 +42,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *     {"key":"web","version":8}                                    not published yet
  *     {"port":81}
  * }</pre>
+ *
  * <p>On an error, the response is {@code {"error":"…"}}.
  */
 public final class PeerClient {
@@ -46,28 +50,26 @@ public final class PeerClient {
   static final int VERSION = 2;
 
   /**
-   * Maximum size of a response before encryption, sufficient for the longest content and its header line.
+   * Maximum size of a response before encryption, sufficient for the longest content and its header
+   * line.
    */
   static final int MAX_REPLY_BYTES = Update.MAX_FILE_BYTES + 64 * 1024;
 
   /**
    * A key on another node. Immutable.
+   *
    * @param size the size of the content in bytes
    * @param signature the signature of the version, if the peer uses the legacy format
    * @param order the order of the JSON fields; see {@link Update#order}
    */
   public record RemoteKey(
       String name, Version revision, long size, Optional<String> signature, String order) {
-    /**
-     * Creates a key whose JSON fields are sorted by name or have an unknown order.
-     */
+    /** Creates a key whose JSON fields are sorted by name or have an unknown order. */
     public RemoteKey(String name, Version revision, long size, Optional<String> signature) {
       this(name, revision, size, signature, "");
     }
 
-    /**
-     * Returns whether this version replaces the local entry, by the rule of {@link Update}.
-     */
+    /** Returns whether this version replaces the local entry, by the rule of {@link Update}. */
     boolean replaces(Entry mine) {
       return revision.isNewerThan(mine.version())
           || (revision.equals(mine.version()) && order.compareTo(mine.order()) > 0);
@@ -77,9 +79,7 @@ public final class PeerClient {
   private final MessageCipher cipher;
   private final MessageCipher legacyCipher;
 
-  /**
-   * The peers that support only {@link LegacyPeerFormat}.
-   */
+  /** The peers that support only {@link LegacyPeerFormat}. */
   private final Set<InetSocketAddress> legacyPeers = ConcurrentHashMap.newKeySet();
 
   private final BlockingHttpClient http;
@@ -96,7 +96,8 @@ public final class PeerClient {
   }
 
   /**
-   * Uses the legacy format for further requests to a peer. Otherwise the peer would reject the first request and log a warning about a wrong secret.
+   * Uses the legacy format for further requests to a peer. Otherwise the peer would reject the
+   * first request and log a warning about a wrong secret.
    */
   void useLegacyFormat(InetSocketAddress peer) {
     legacyPeers.add(peer);
@@ -104,6 +105,7 @@ public final class PeerClient {
 
   /**
    * Returns the next page of a node's keys of a product, sorted by name.
+   *
    * @param after the last key of the previous page, or {@code ""} for the first page
    * @return the keys; empty if there are no more
    * @throws PeerException if there is no valid response
@@ -146,7 +148,9 @@ public final class PeerClient {
 
   /**
    * Returns a node's newest versions of the given keys.
-   * @return the updates, omitting keys that the node does not have and trailing keys that exceed the size limit
+   *
+   * @return the updates, omitting keys that the node does not have and trailing keys that exceed
+   *     the size limit
    * @throws PeerException if there is no valid response
    */
   public List<Update> updates(InetSocketAddress peer, String product, List<RemoteKey> keys)
@@ -176,6 +180,7 @@ public final class PeerClient {
 
   /**
    * Fetches an unpublished version that a node offers.
+   *
    * @throws PeerException if there is no valid response, or the content does not match the version
    */
   Update offered(InetSocketAddress peer, Key key, Version version) throws InterruptedException {
@@ -205,16 +210,12 @@ public final class PeerClient {
         });
   }
 
-  /**
-   * Sends requests to a peer and reads the responses.
-   */
+  /** Sends requests to a peer and reads the responses. */
   private interface Request<T> {
     T send() throws IOException, InterruptedException;
   }
 
-  /**
-   * Thrown if the peer has a different secret or does not support this format.
-   */
+  /** Thrown if the peer has a different secret or does not support this format. */
   private static final class ForbiddenException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -225,9 +226,11 @@ public final class PeerClient {
 
   /**
    * Sends a request in the format that the peer supports.
+   *
    * @param legacy the equivalent request in {@link LegacyPeerFormat}
    */
-  private <T> T request(InetSocketAddress peer, String product, Request<T> newest, Request<T> legacy)
+  private <T> T request(
+      InetSocketAddress peer, String product, Request<T> newest, Request<T> legacy)
       throws InterruptedException {
     String problem;
     Exception cause;
@@ -255,9 +258,7 @@ public final class PeerClient {
         cause);
   }
 
-  /**
-   * Sends a request with one additional JSON field, and returns the lines of the response.
-   */
+  /** Sends a request with one additional JSON field, and returns the lines of the response. */
   private List<byte[]> lines(InetSocketAddress peer, String product, String name, JsonValue value)
       throws IOException, InterruptedException {
     JsonObject content =

@@ -41,17 +41,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches configuration from other nodes over the peer port: announced versions that are too long for gossip, and all newer keys of a product. Thread-safe; the work runs on one thread, {@code config-fetch}. Work that fails or exceeds a limit is repeated after the next digest that differs.
+ * Fetches configuration from other nodes over the peer port: announced versions that are too long
+ * for gossip, and all newer keys of a product. Thread-safe; the work runs on one thread, {@code
+ * config-fetch}. Work that fails or exceeds a limit is repeated after the next digest that differs.
  */
 final class PeerFetcher implements AutoCloseable {
   /**
-   * The tag that announces a member's peer port at the member's Serf address. Nodes that use the legacy format include that address in the tag. A tag with any other address is ignored, so that a member cannot make other nodes connect to machines of its choice.
+   * The tag that announces a member's peer port at the member's Serf address. Nodes that use the
+   * legacy format include that address in the tag. A tag with any other address is ignored, so that
+   * a member cannot make other nodes connect to machines of its choice.
    */
   static final String TAG = Publisher.PEER_TAG;
 
-  /**
-   * Matches a port with an optional address. An IPv6 address is in brackets.
-   */
+  /** Matches a port with an optional address. An IPv6 address is in brackets. */
   private static final Pattern ENDPOINT =
       Pattern.compile("(?:\\[?([0-9a-fA-F.:]{2,39})]?:)?([1-9][0-9]{0,4})");
 
@@ -98,7 +100,9 @@ final class PeerFetcher implements AutoCloseable {
 
   /**
    * Creates a fetcher that knows no members yet.
-   * @param report called after each comparison with another node, with the product and the error, which is empty on success
+   *
+   * @param report called after each comparison with another node, with the product and the error,
+   *     which is empty on success
    */
   PeerFetcher(
       Replica replica,
@@ -125,7 +129,9 @@ final class PeerFetcher implements AutoCloseable {
 
   /**
    * Sets the members of the cluster.
-   * @param ownTag the tag value for this process's peer port; another process may serve a different port under the same node name
+   *
+   * @param ownTag the tag value for this process's peer port; another process may serve a different
+   *     port under the same node name
    */
   void members(List<Member> members, String agentName, String ownTag) {
     others =
@@ -142,9 +148,7 @@ final class PeerFetcher implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether a node has a peer port.
-   */
+  /** Returns whether a node has a peer port. */
   boolean canPull(String node) {
     Member member = member(node);
     return member != null && address(member) != null;
@@ -159,9 +163,7 @@ final class PeerFetcher implements AutoCloseable {
     return null;
   }
 
-  /**
-   * Returns the address of a member's peer port; null if it has none.
-   */
+  /** Returns the address of a member's peer port; null if it has none. */
   static @Nullable InetSocketAddress address(Member member) {
     InetAddress own = member.addr();
     Matcher place = ENDPOINT.matcher(member.tag(TAG));
@@ -173,9 +175,7 @@ final class PeerFetcher implements AutoCloseable {
         : null;
   }
 
-  /**
-   * Schedules a fetch of all keys of a product for which a node has a newer version.
-   */
+  /** Schedules a fetch of all keys of a product for which a node has a newer version. */
   void pull(String product, String node) {
     schedule(product + " from " + node, 0, () -> pullNow(product, node));
   }
@@ -190,9 +190,7 @@ final class PeerFetcher implements AutoCloseable {
     return ThreadLocalRandom.current().nextLong(spread + 1);
   }
 
-  /**
-   * Schedules a fetch of an unpublished version; see {@link Replica.Listener#offered}.
-   */
+  /** Schedules a fetch of an unpublished version; see {@link Replica.Listener#offered}. */
   void fetchOffered(Key key, Version version, String holder, Consumer<String> problem) {
     schedule(
         "offered %s %s %s".formatted(key, version, version.sha256()),
@@ -217,16 +215,12 @@ final class PeerFetcher implements AutoCloseable {
     return address;
   }
 
-  /**
-   * A task that may block.
-   */
+  /** A task that may block. */
   private interface Task {
     void run() throws InterruptedException;
   }
 
-  /**
-   * Schedules a task, unless a task with the same name is pending.
-   */
+  /** Schedules a task, unless a task with the same name is pending. */
   private void schedule(String name, long delayMillis, Task task) {
     if (pending.size() >= MAX_PENDING || !pending.add(name)) {
       return;
@@ -277,7 +271,8 @@ final class PeerFetcher implements AutoCloseable {
   }
 
   /**
-   * Returns the peers to try: two random nodes that may have the version by now, and then the node that announced it.
+   * Returns the peers to try: two random nodes that may have the version by now, and then the node
+   * that announced it.
    */
   private List<Member> peersWith(Announcement version) {
     List<Member> peers = new ArrayList<>();
@@ -368,7 +363,8 @@ final class PeerFetcher implements AutoCloseable {
       }
       return updates.size();
     } catch (OutOfMemoryError | StackOverflowError e) {
-      // Large contents are fetched on their own, so rejecting the whole batch rarely affects other keys.
+      // Large contents are fetched on their own, so rejecting the whole batch rarely affects other
+      // keys.
       for (RemoteKey key : keys) {
         reject(product + "/" + key.name(), key.revision());
       }
@@ -395,9 +391,7 @@ final class PeerFetcher implements AutoCloseable {
     rejected.put(name, revision);
   }
 
-  /**
-   * Cancels pending work. Waits at most 2 s.
-   */
+  /** Cancels pending work. Waits at most 2 s. */
   @Override
   public void close() {
     thread.shutdown();

@@ -13,8 +13,12 @@ import java.net.Socket;
 import java.time.Duration;
 
 /**
- * Maintains this node's {@link PeerFetcher#TAG} tag, which tells other nodes where to fetch. Confined to one thread, except for {@link #problem}.
- * <p>The tag is set whenever it is missing: at startup, and after a restart or reload of the Serf agent. If another process on this node serves its own peer port, the tag is left unchanged, and this process's digests omit the node name, so that no node pulls from the wrong process.
+ * Maintains this node's {@link PeerFetcher#TAG} tag, which tells other nodes where to fetch.
+ * Confined to one thread, except for {@link #problem}.
+ *
+ * <p>The tag is set whenever it is missing: at startup, and after a restart or reload of the Serf
+ * agent. If another process on this node serves its own peer port, the tag is left unchanged, and
+ * this process's digests omit the node name, so that no node pulls from the wrong process.
  */
 final class PeerPortTag {
   private static final Duration RETRY = Duration.ofSeconds(10);
@@ -41,9 +45,7 @@ final class PeerPortTag {
     return problem;
   }
 
-  /**
-   * Sets the tag if Serf does not show it on this node.
-   */
+  /** Sets the tag if Serf does not show it on this node. */
   void announce(InetSocketAddress port, Member self, long now) {
     String tag = self.tag(PeerFetcher.TAG);
     String value = Integer.toString(port.getPort());
@@ -80,9 +82,7 @@ final class PeerPortTag {
     }
   }
 
-  /**
-   * Removes the tag at shutdown if it names this process's port.
-   */
+  /** Removes the tag at shutdown if it names this process's port. */
   void withdraw() {
     if (isOwn) {
       isOwn = false;

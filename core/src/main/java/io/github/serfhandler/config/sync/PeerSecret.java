@@ -7,7 +7,10 @@ import java.util.List;
 
 /**
  * The shared secrets of the nodes that may fetch from each other. Immutable; never printed.
- * <p>A node encrypts requests with its first secret and accepts requests under any of its secrets. A secret can therefore be rotated without interruption: add the new secret as the last line on all nodes, then move it to the first line on all nodes, and then remove the old one.
+ *
+ * <p>A node encrypts requests with its first secret and accepts requests under any of its secrets.
+ * A secret can therefore be rotated without interruption: add the new secret as the last line on
+ * all nodes, then move it to the first line on all nodes, and then remove the old one.
  */
 public final class PeerSecret {
   private static final int MIN_LENGTH = 16;
@@ -56,9 +59,7 @@ public final class PeerSecret {
     return secrets;
   }
 
-  /**
-   * Returns the whole text, which {@link LegacyPeerFormat} uses as a single secret.
-   */
+  /** Returns the whole text, which {@link LegacyPeerFormat} uses as a single secret. */
   public String text() {
     return text;
   }

@@ -37,7 +37,8 @@ import java.util.function.Function;
  */
 final class PeerServer implements AutoCloseable {
   /**
-   * Maximum number of connections. Each can hold an unread response of {@link PeerClient#MAX_REPLY_BYTES} in memory.
+   * Maximum number of connections. Each can hold an unread response of {@link
+   * PeerClient#MAX_REPLY_BYTES} in memory.
    */
   private static final int MAX_CONNECTIONS = 8;
 
@@ -98,9 +99,7 @@ final class PeerServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the address of the port, even after it has been closed.
-   */
+  /** Returns the address of the port, even after it has been closed. */
   InetSocketAddress address() {
     return address;
   }
@@ -133,15 +132,15 @@ final class PeerServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Writes the response to a request.
-   */
+  /** Writes the response to a request. */
   private interface ReplyWriter {
     void write(JsonValue request, ByteArrayOutputStream out) throws InterruptedException;
   }
 
   /**
-   * Returns the response to a request. Requests are handled one at a time, because a large content needs several MiB of memory.
+   * Returns the response to a request. Requests are handled one at a time, because a large content
+   * needs several MiB of memory.
+   *
    * @param error builds the response for an error message
    */
   private synchronized byte[] reply(
@@ -239,7 +238,8 @@ final class PeerServer implements AutoCloseable {
       if (out.size() > 0 && out.size() + size > Update.MAX_FILE_BYTES) {
         return; // The client requests the others again.
       }
-      // Read from the store, because the index may not yet have what a command has just stored and announced.
+      // Read from the store, because the index may not yet have what a command has just stored and
+      // announced.
       Optional<Update> newest =
           NameRules.isLegal(name) ? replica.newest(new Key(product, name)) : Optional.empty();
       if (newest.isPresent()) {

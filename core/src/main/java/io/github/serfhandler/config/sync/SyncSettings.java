@@ -7,6 +7,7 @@ import java.util.Optional;
 
 /**
  * The settings for configuration sync. Immutable.
+ *
  * @param digestMax the maximum time between two digests of a product
  * @param limits the maximum message sizes
  * @param secret the secret of the peer port; empty if nothing is fetched from peers

@@ -30,8 +30,12 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Tracks the pending changes for the {@code run} commands of rules: the last change of each key since the command's last successful run. {@link ManagedFiles} runs the commands. Thread-safe; {@link #changed} never blocks.
- * <p>Rules with the same command share one run. Pending changes are saved in {@code pending-commands.json} and delivered after a restart.
+ * Tracks the pending changes for the {@code run} commands of rules: the last change of each key
+ * since the command's last successful run. {@link ManagedFiles} runs the commands. Thread-safe;
+ * {@link #changed} never blocks.
+ *
+ * <p>Rules with the same command share one run. Pending changes are saved in {@code
+ * pending-commands.json} and delivered after a restart.
  */
 public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   /** The name of the file in {@link StateFile#FOLDER} that lists the commands that fail. */
@@ -55,14 +59,10 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
    */
   private final Map<Key, Reported> reported = new ConcurrentHashMap<>();
 
-  /**
-   * A version and its JSON field order, as passed to {@link Replica.Listener#changed}.
-   */
+  /** A version and its JSON field order, as passed to {@link Replica.Listener#changed}. */
   private record Reported(Version version, String order) {}
 
-  /**
-   * Creates the commands and restores the pending changes that an earlier process left behind.
-   */
+  /** Creates the commands and restores the pending changes that an earlier process left behind. */
   public ChangeCommands(List<Rule> rules, FileStore store, Path confDir, System.Logger log) {
     this.confDir = confDir;
     this.pendingFile = new StateFile(store, confDir, "pending-commands.json", log);
@@ -95,24 +95,18 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     }
   }
 
-  /**
-   * Returns the distinct commands.
-   */
+  /** Returns the distinct commands. */
   public List<FollowUp> followUps() {
     return List.copyOf(commands);
   }
 
-  /**
-   * Reports a change of a key whose JSON fields are sorted.
-   */
+  /** Reports a change of a key whose JSON fields are sorted. */
   @Override
   public void changed(Key key, Version version) {
     changed(key, version, "");
   }
 
-  /**
-   * Reports a change. Changes of the same key must be reported in order.
-   */
+  /** Reports a change. Changes of the same key must be reported in order. */
   @Override
   public void changed(Key key, Version version, String order) {
     Reported now = new Reported(version, order);
@@ -127,9 +121,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     }
   }
 
-  /**
-   * Records a new version with unchanged content. No command runs.
-   */
+  /** Records a new version with unchanged content. No command runs. */
   @Override
   public void renewed(Key key, Version version) {
     Reported before = reported.get(key);
@@ -137,7 +129,8 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   }
 
   /**
-   * Makes the next report of the same version count as a change, because an application may have read the edited file.
+   * Makes the next report of the same version count as a change, because an application may have
+   * read the edited file.
    */
   @Override
   public void edited(Key key) {
@@ -159,9 +152,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
         .build();
   }
 
-  /**
-   * Saves the pending changes for the next process. Must be called after all runs have ended.
-   */
+  /** Saves the pending changes for the next process. Must be called after all runs have ended. */
   @Override
   public void close() {
     if (!commands.isEmpty()) {
@@ -170,9 +161,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     }
   }
 
-  /**
-   * Writes the list of failing commands to the status file.
-   */
+  /** Writes the list of failing commands to the status file. */
   private synchronized void writeStatus() {
     List<JsonObject> failing = new ArrayList<>();
     for (RuleCommand command : commands) {
@@ -188,7 +177,8 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   }
 
   /**
-   * Restores the saved changes of a rule. If the rule has been removed, each change goes to the commands that match its key.
+   * Restores the saved changes of a rule. If the rule has been removed, each change goes to the
+   * commands that match its key.
    */
   private void restore(String name, JsonValue changes) {
     boolean exists = commands.stream().anyMatch(command -> command.rules.containsKey(name));
@@ -219,7 +209,8 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
   }
 
   /**
-   * Returns a listener for a short-lived process, which runs the commands sequentially, once for each change.
+   * Returns a listener for a short-lived process, which runs the commands sequentially, once for
+   * each change.
    */
   public static Replica.Listener runOnce(List<Rule> rules, Path confDir, System.Logger log) {
     return new Replica.Listener() {
@@ -242,7 +233,8 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       throws InterruptedException {
     FollowUp.Changes input = input(changes, confDir, false);
     Program program = rule.run().orElseThrow().with(input.variables());
-    ProgramResult result = new ProgramRunner().runWithoutKilling(program, input.input(), rule.logOutput());
+    ProgramResult result =
+        new ProgramRunner().runWithoutKilling(program, input.input(), rule.logOutput());
     String name = "the command for changes of " + rule;
     if (result.end() == ProgramResult.End.TIMED_OUT) {
       log.log(
@@ -284,9 +276,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     return new Key(change.required("product").asText(), change.required("key").asText());
   }
 
-  /**
-   * The command of one rule, or of several rules that share the same command.
-   */
+  /** The command of one rule, or of several rules that share the same command. */
   private final class RuleCommand implements FollowUp {
     /** The rules by their unique names. */
     private final Map<String, Rule> rules = new LinkedHashMap<>();
@@ -390,9 +380,7 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
       save();
     }
 
-    /**
-     * Discards the changes that a run has handled. Later changes of the same keys are kept.
-     */
+    /** Discards the changes that a run has handled. Later changes of the same keys are kept. */
     private synchronized void forget(Changes handled) {
       if (!handled.isEmpty()) {
         JsonValue.parse(handled.input())

@@ -7,7 +7,8 @@ import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 
 /**
- * A pattern {@code PRODUCT/KEY} that selects configuration keys. In either part, {@code *} matches any sequence of characters, including an empty one. Immutable.
+ * A pattern {@code PRODUCT/KEY} that selects configuration keys. In either part, {@code *} matches
+ * any sequence of characters, including an empty one. Immutable.
  */
 public record KeyPattern(String product, String key) {
 
@@ -46,7 +47,8 @@ public record KeyPattern(String product, String key) {
   }
 
   /**
-   * Returns whether the pattern matches a key. Wildcards alone do not match per-instance metadata keys, which change with every instance.
+   * Returns whether the pattern matches a key. Wildcards alone do not match per-instance metadata
+   * keys, which change with every instance.
    */
   public boolean matches(Key other) {
     return matchesName(product, other.product())
@@ -60,7 +62,8 @@ public record KeyPattern(String product, String key) {
   }
 
   /**
-   * Matches a name against a wildcard pattern. It backtracks only to the last star, so the time is at most proportional to the product of both lengths.
+   * Matches a name against a wildcard pattern. It backtracks only to the last star, so the time is
+   * at most proportional to the product of both lengths.
    */
   private static boolean matchesName(String pattern, String name) {
     int at = 0;

@@ -5,14 +5,19 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A rule for configuration keys: what a content must satisfy, and what runs after a change. Immutable.
+ * A rule for configuration keys: what a content must satisfy, and what runs after a change.
+ * Immutable.
+ *
  * @param match the keys to which the rule applies
  * @param schema the schema of the content
- * @param check a program that must exit with status 0 before a content is accepted; see {@link Rules}
+ * @param check a program that must exit with status 0 before a content is accepted; see {@link
+ *     Rules}
  * @param run a program to run after a change; see {@link ChangeCommands}
- * @param quiet the debounce time: {@code run} waits until nothing has changed for this long, but at most ten times as long
+ * @param quiet the debounce time: {@code run} waits until nothing has changed for this long, but at
+ *     most ten times as long
  * @param spread the period over which the nodes stagger their runs; zero to run immediately
- * @param logOutput whether to log the output of {@code check} and {@code run} when they fail; it may contain configuration values
+ * @param logOutput whether to log the output of {@code check} and {@code run} when they fail; it
+ *     may contain configuration values
  * @param rolling whether changes require a rolling update; empty if the rule does not specify it
  */
 public record Rule(
@@ -28,7 +33,8 @@ public record Rule(
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * The default for {@code quiet}, equal to the debounce time of files with a reload. A node that was down receives several keys per second and must not restart an application for each of them.
+   * The default for {@code quiet}, equal to the debounce time of files with a reload. A node that
+   * was down receives several keys per second and must not restart an application for each of them.
    */
   public static final Duration DEFAULT_QUIET = Duration.ofMillis(500);
 
@@ -51,9 +57,7 @@ public record Rule(
         match, schema, check, run, DEFAULT_QUIET, Duration.ZERO, false, Optional.empty());
   }
 
-  /**
-   * Creates a rule that requires a rolling update for changes of all keys.
-   */
+  /** Creates a rule that requires a rolling update for changes of all keys. */
   public static Rule ofRolling() {
     Optional<Program> none = Optional.empty();
     return new Rule(

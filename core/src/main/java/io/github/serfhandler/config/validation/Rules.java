@@ -20,8 +20,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Validates configuration content against rules. All matching rules apply in order, each with its schema first and its check second, and the first rejection is final. Thread-safe.
- * <p>A check receives the proposed file on standard input, and also in a temporary file if an argument is {@link Program#FILE}. A rejection reason never contains configuration values, since it goes to the log and to the sender.
+ * Validates configuration content against rules. All matching rules apply in order, each with its
+ * schema first and its check second, and the first rejection is final. Thread-safe.
+ *
+ * <p>A check receives the proposed file on standard input, and also in a temporary file if an
+ * argument is {@link Program#FILE}. A rejection reason never contains configuration values, since
+ * it goes to the log and to the sender.
  */
 public final class Rules implements UpdateValidator {
   private final List<Rule> rules;
@@ -48,7 +52,8 @@ public final class Rules implements UpdateValidator {
   }
 
   /**
-   * Returns a copy whose rejection reasons name JSON fields of the content. Those reasons must only be shown to the content's author.
+   * Returns a copy whose rejection reasons name JSON fields of the content. Those reasons must only
+   * be shown to the content's author.
    */
   public Rules forAuthor() {
     return new Rules(rules, folder, log, /* forAuthor= */ true);
@@ -56,6 +61,7 @@ public final class Rules implements UpdateValidator {
 
   /**
    * Compiles all schemas. The daemon calls this at startup.
+   *
    * @throws SchemaException if a schema cannot be used
    */
   public void prepare() {
@@ -67,7 +73,8 @@ public final class Rules implements UpdateValidator {
   }
 
   /**
-   * Returns why the rules reject an update. Deletions are always accepted. If the thread is interrupted, a running check is terminated.
+   * Returns why the rules reject an update. Deletions are always accepted. If the thread is
+   * interrupted, a running check is terminated.
    */
   @Override
   public Optional<String> rejection(Update update) throws InterruptedException {
@@ -88,7 +95,8 @@ public final class Rules implements UpdateValidator {
       }
       return Optional.empty();
     } catch (OutOfMemoryError | StackOverflowError e) {
-      // Only this content is rejected. If memory is short in general, the next allocation fails too.
+      // Only this content is rejected. If memory is short in general, the next allocation fails
+      // too.
       return Optional.of("this node has too little memory to check it");
     }
   }
@@ -106,7 +114,8 @@ public final class Rules implements UpdateValidator {
   }
 
   /**
-   * Returns the {@code rolling} value of the first matching rule that has one. Service metadata that serf-handler publishes never needs a rolling update, because no application reads it.
+   * Returns the {@code rolling} value of the first matching rule that has one. Service metadata
+   * that serf-handler publishes never needs a rolling update, because no application reads it.
    */
   @Override
   public boolean requiresTurns(Key key) {

@@ -29,9 +29,7 @@ public final class Schema {
   private final Path file;
   private final JsonValue value;
 
-  /**
-   * Why the file has no usable schema; null if it has one.
-   */
+  /** Why the file has no usable schema; null if it has one. */
   private final @Nullable SchemaException problem;
 
   private @Nullable SchemaValidator validator;
@@ -66,7 +64,8 @@ public final class Schema {
       throw new SchemaException(file, problem, null);
     }
     if (!text.contains("\"$id\"")) {
-      // Skipped if there is an $id, because a reference may then point to another part of the same file.
+      // Skipped if there is an $id, because a reference may then point to another part of the same
+      // file.
       rejectReferences(file, value);
     }
     return new Schema(file, value, /* problem= */ null);
@@ -101,9 +100,7 @@ public final class Schema {
     }
   }
 
-  /**
-   * Returns the problem of an {@link #unusable} schema; empty for any other schema.
-   */
+  /** Returns the problem of an {@link #unusable} schema; empty for any other schema. */
   public Optional<String> problem() {
     return problem == null ? Optional.empty() : Optional.of(String.valueOf(problem.getMessage()));
   }
@@ -114,6 +111,7 @@ public final class Schema {
 
   /**
    * Loads the library and compiles the schema now rather than on the first validation.
+   *
    * @throws SchemaException if the file is not a valid schema
    */
   public void prepare() {
@@ -121,7 +119,10 @@ public final class Schema {
   }
 
   /**
-   * Returns why a content is invalid; empty if it is valid. The result is one line of at most 200 characters with up to three locations and what the schema requires there, such as {@code /port must be a number, not a text; / needs host}. It contains no values.
+   * Returns why a content is invalid; empty if it is valid. The result is one line of at most 200
+   * characters with up to three locations and what the schema requires there, such as {@code /port
+   * must be a number, not a text; / needs host}. It contains no values.
+   *
    * @param forAuthor whether to show field names from the content that do not appear in the schema
    * @throws SchemaException if the file is not a valid schema
    * @throws InterruptedException if the thread was interrupted

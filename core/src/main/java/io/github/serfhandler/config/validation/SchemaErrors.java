@@ -16,16 +16,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats JSON Schema validation errors as one line that says what is wrong and what the schema requires: {@code /rate must be a number, not a string}. Immutable.
+ * Formats JSON Schema validation errors as one line that says what is wrong and what the schema
+ * requires: {@code /rate must be a number, not a string}. Immutable.
  */
 final class SchemaErrors {
   private static final int MAX_PLACES = 3;
   private static final int MAX_LENGTH = 200;
   private static final int MAX_WANTED = 80;
 
-  /**
-   * Keywords whose errors only repeat that a subschema failed.
-   */
+  /** Keywords whose errors only repeat that a subschema failed. */
   private static final Set<String> SUMMARIES =
       Set.of(
           "allOf",
@@ -43,9 +42,7 @@ final class SchemaErrors {
           "dependentSchemas",
           "propertyNames");
 
-  /**
-   * Maps JSON Schema type names to the descriptions that {@link JsonValue#kind} uses.
-   */
+  /** Maps JSON Schema type names to the descriptions that {@link JsonValue#kind} uses. */
   private static final Map<String, String> TYPES =
       Map.of(
           "string", "a text",
@@ -55,19 +52,13 @@ final class SchemaErrors {
           "array", "an array",
           "object", "an object");
 
-  /**
-   * The schema that documents must match; null if the validated document is itself a schema.
-   */
+  /** The schema that documents must match; null if the validated document is itself a schema. */
   private final @Nullable JsonValue schema;
 
-  /**
-   * The field names that may appear in messages; null if all may.
-   */
+  /** The field names that may appear in messages; null if all may. */
   private final @Nullable Set<String> names;
 
-  /**
-   * The URI under which the library registered the schema.
-   */
+  /** The URI under which the library registered the schema. */
   private final String uri;
 
   private SchemaErrors(@Nullable JsonValue schema, @Nullable Set<String> names, String uri) {
@@ -76,15 +67,14 @@ final class SchemaErrors {
     this.uri = uri;
   }
 
-  /**
-   * Returns a formatter for errors found in a schema itself.
-   */
+  /** Returns a formatter for errors found in a schema itself. */
   static SchemaErrors ofSchemas() {
     return new SchemaErrors(null, null, "");
   }
 
   /**
-   * Returns a formatter that reveals only field names that occur in the schema, as names or strings. Other field names in a document may be secret.
+   * Returns a formatter that reveals only field names that occur in the schema, as names or
+   * strings. Other field names in a document may be secret.
    */
   static SchemaErrors redacting(JsonValue schema, URI uri) {
     Set<String> names = new HashSet<>();
@@ -92,9 +82,7 @@ final class SchemaErrors {
     return new SchemaErrors(schema, names, uri.toString());
   }
 
-  /**
-   * Returns a formatter that reveals all field names, for the author of the document.
-   */
+  /** Returns a formatter that reveals all field names, for the author of the document. */
   SchemaErrors forAuthor() {
     return new SchemaErrors(schema, null, uri);
   }
@@ -111,7 +99,8 @@ final class SchemaErrors {
   }
 
   /**
-   * Returns the names of the missing fields for a {@code required} or {@code dependentRequired} error, and an empty string for other keywords. These names come from the schema.
+   * Returns the names of the missing fields for a {@code required} or {@code dependentRequired}
+   * error, and an empty string for other keywords. These names come from the schema.
    */
   static String missingNames(String key, Object... arguments) {
     boolean required = key.startsWith("required") || key.startsWith("dependentRequired");
@@ -181,19 +170,19 @@ final class SchemaErrors {
     return value == null ? "that" : value.kind();
   }
 
-  /**
-   * Returns the violated keyword; empty for the schema {@code false}, which has none.
-   */
+  /** Returns the violated keyword; empty for the schema {@code false}, which has none. */
   private static String keyword(Error error) {
     @Nullable String keyword = error.getKeyword();
     return keyword == null ? "" : keyword;
   }
 
   /**
-   * Returns a message suffix that lists the fields the schema defines where an additional field was rejected; empty if there are none.
+   * Returns a message suffix that lists the fields the schema defines where an additional field was
+   * rejected; empty if there are none.
    */
   private String allowed(Error error) {
-    return child(subschema(error, "/additionalProperties"), "properties") instanceof JsonObject known
+    return child(subschema(error, "/additionalProperties"), "properties")
+            instanceof JsonObject known
         ? "; the schema knows "
             + shortened(
                 SafeText.replace(String.join(", ", known.members().keySet()), '?'), MAX_WANTED)
@@ -202,7 +191,9 @@ final class SchemaErrors {
 
   /**
    * Returns the subschema that an error refers to, or one that encloses it.
-   * @param end the suffix to remove from the error's schema location in order to reach the enclosing subschema
+   *
+   * @param end the suffix to remove from the error's schema location in order to reach the
+   *     enclosing subschema
    * @return null if there is no such subschema, or if it has its own URI
    */
   private @Nullable JsonValue subschema(Error error, String end) {

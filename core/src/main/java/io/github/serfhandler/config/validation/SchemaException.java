@@ -14,9 +14,7 @@ public final class SchemaException extends RuntimeException {
     super("schema " + file + ": " + problem, cause);
   }
 
-  /**
-   * Creates an exception with the message of an earlier one, which becomes its cause.
-   */
+  /** Creates an exception with the message of an earlier one, which becomes its cause. */
   SchemaException(SchemaException earlier) {
     super(earlier.getMessage(), earlier);
   }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SchemaLimits {
   /**
-   * The memory limit of one validation. Together with a document of 1 MiB, it fits into the default heap of 64 MB.
+   * The memory limit of one validation. Together with a document of 1 MiB, it fits into the default
+   * heap of 64 MB.
    */
   private static final long MAX_BYTES = 16 << 20;
 
@@ -29,14 +30,16 @@ final class SchemaLimits {
   private static final int CHECK_INTERVAL = 1024;
 
   /**
-   * The library collects errors and annotations without a limit and exposes neither count, so they are read by reflection.
+   * The library collects errors and annotations without a limit and exposes neither count, so they
+   * are read by reflection.
    */
   private static final Field ERRORS = field("errors");
 
   private static final Field ANNOTATIONS = field("annotations");
 
   /**
-   * Null until the first validation starts, so that no limits apply to compiling the operator's schema.
+   * Null until the first validation starts, so that no limits apply to compiling the operator's
+   * schema.
    */
   private @Nullable CpuTimeLimit time;
 
@@ -63,9 +66,7 @@ final class SchemaLimits {
     steps = 0;
   }
 
-  /**
-   * Accounts for bytes that stay allocated until the validation ends.
-   */
+  /** Accounts for bytes that stay allocated until the validation ends. */
   void use(long count) {
     bytes += count;
     if (time != null && bytes > MAX_BYTES) {
@@ -73,9 +74,7 @@ final class SchemaLimits {
     }
   }
 
-  /**
-   * Counts one unit of work, and periodically checks for a timeout or an interrupt.
-   */
+  /** Counts one unit of work, and periodically checks for a timeout or an interrupt. */
   void step() {
     if (++steps % CHECK_INTERVAL == 0 && time != null) {
       if (time.isReachedAfter(System.nanoTime() - begin)) {
@@ -100,9 +99,7 @@ final class SchemaLimits {
     }
   }
 
-  /**
-   * Returns the library's evaluator for a keyword, wrapped so that it enforces these limits.
-   */
+  /** Returns the library's evaluator for a keyword, wrapped so that it enforces these limits. */
   Optional<Evaluator> evaluator(SchemaParsingContext context, String keyword, JsonNode node) {
     List<Pattern> patterns = new ArrayList<>();
     if (keyword.equals("pattern") && node.isString()) {
@@ -118,7 +115,9 @@ final class SchemaLimits {
   }
 
   /**
-   * Wraps a keyword evaluator of the library and enforces the limits. Java's regular expressions can take exponential time and ignore interrupts, so each pattern is first run on a {@code CharSequence} that checks the time limit, before the library matches it again.
+   * Wraps a keyword evaluator of the library and enforces the limits. Java's regular expressions
+   * can take exponential time and ignore interrupts, so each pattern is first run on a {@code
+   * CharSequence} that checks the time limit, before the library matches it again.
    */
   private record LimitedEvaluator(Evaluator evaluator, List<Pattern> patterns, SchemaLimits limits)
       implements Evaluator {
@@ -171,7 +170,8 @@ final class SchemaLimits {
   }
 
   /**
-   * Thrown when a validation exceeds a limit. An empty reason means that the thread was interrupted.
+   * Thrown when a validation exceeds a limit. An empty reason means that the thread was
+   * interrupted.
    */
   static final class LimitException extends RuntimeException {
     private static final long serialVersionUID = 1L;

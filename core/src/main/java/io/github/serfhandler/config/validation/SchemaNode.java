@@ -18,7 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Adapts a JSON value to the node interface of the schema library. Numbers are exact, up to an exponent of 10,000.
+ * Adapts a JSON value to the node interface of the schema library. Numbers are exact, up to an
+ * exponent of 10,000.
  */
 final class SchemaNode extends AbstractJsonNode<JsonValue> {
   static final JsonNodeFactory FACTORY = new Factory();
@@ -94,7 +95,8 @@ final class SchemaNode extends AbstractJsonNode<JsonValue> {
   }
 
   /**
-   * Passes existing nodes through. Only the meta-schema of the JSON Schema draft is parsed from text.
+   * Passes existing nodes through. Only the meta-schema of the JSON Schema draft is parsed from
+   * text.
    */
   private static final class Factory implements JsonNodeFactory {
     @Override

@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Validates JSON documents with the schema library, within limits on time and memory. Thread-safe: the process runs one validation at a time, because each may need a lot of memory.
+ * Validates JSON documents with the schema library, within limits on time and memory. Thread-safe:
+ * the process runs one validation at a time, because each may need a lot of memory.
  */
 final class SchemaValidator {
   private static final Object LOCK = new Object();
@@ -34,6 +35,7 @@ final class SchemaValidator {
 
   /**
    * Compiles a schema.
+   *
    * @throws SchemaException if it is not a valid JSON Schema
    */
   static SchemaValidator compile(Path file, JsonValue schema) {
@@ -97,7 +99,9 @@ final class SchemaValidator {
           throw new InterruptedException("interrupted in a validation");
         }
         return Optional.of(
-            e.pointer == null ? e.reason : shown.redactedPointer(e.pointer, content) + ": " + e.reason);
+            e.pointer == null
+                ? e.reason
+                : shown.redactedPointer(e.pointer, content) + ": " + e.reason);
       } catch (StackOverflowError e) {
         return Optional.of("it takes too deep a stack to validate");
       } catch (JsonSchemaException e) {

@@ -22,7 +22,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads version 1 of the {@link GuardStateFile} format, written by commit 67d2ff01. Addresses are hexadecimal, and special characters in node names are escaped as in JSON:
+ * Reads version 1 of the {@link GuardStateFile} format, written by commit 67d2ff01. Addresses are
+ * hexadecimal, and special characters in node names are escaped as in JSON:
+ *
  * <pre>
  * serf-handler-guard 1
  * service  shop  web

@@ -1,6 +1,4 @@
-/**
- * Readers for discovery state files in the formats of older releases.
- */
+/** Readers for discovery state files in the formats of older releases. */
 @NullMarked
 package io.github.serfhandler.discovery.legacy;
 

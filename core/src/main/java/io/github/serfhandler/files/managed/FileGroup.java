@@ -29,32 +29,41 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files and rules that share one command, as a file's reload or a rule's {@code run}; or a single file without a command. Confined to the thread that runs {@link #step}, except where noted.
- * <p>Changes are debounced as the files specify. Then each {@link GroupFile file} is rendered, checked and replaced, running programs are {@link LiveProgram updated}, and the {@link GroupCommand command} runs. A failure is retried with exponential backoff from 1 s to 1 min, and on the next change.
+ * The files and rules that share one command, as a file's reload or a rule's {@code run}; or a
+ * single file without a command. Confined to the thread that runs {@link #step}, except where
+ * noted.
+ *
+ * <p>Changes are debounced as the files specify. Then each {@link GroupFile file} is rendered,
+ * checked and replaced, running programs are {@link LiveProgram updated}, and the {@link
+ * GroupCommand command} runs. A failure is retried with exponential backoff from 1 s to 1 min, and
+ * on the next change.
  */
 final class FileGroup {
-  /**
-   * The maximum retry delay for files. {@link GroupCommand} has its own for commands.
-   */
+  /** The maximum retry delay for files. {@link GroupCommand} has its own for commands. */
   private static final Duration MAX_RETRY = Duration.ofMinutes(1);
 
   /**
-   * How long a discovery pass waits for files that involve no external program. A file that takes longer is not waited for until an update is fast again.
+   * How long a discovery pass waits for files that involve no external program. A file that takes
+   * longer is not waited for until an update is fast again.
    */
   static final Duration SYNC_WAIT = Duration.ofMillis(300);
 
   /**
-   * How long to wait for a pooled buffer, which is cheaper than allocating one. If the groups that hold the buffers hang, only the first waiter is delayed, because it adds its new buffer to the pool.
+   * How long to wait for a pooled buffer, which is cheaper than allocating one. If the groups that
+   * hold the buffers hang, only the first waiter is delayed, because it adds its new buffer to the
+   * pool.
    */
   private static final Duration BUFFER_WAIT = Duration.ofMillis(200);
 
   /**
    * The dependencies that all groups share. Immutable.
+   *
    * @param ownFolder the state directory of serf-handler
    * @param nanos a clock like {@link System#nanoTime}
    * @param log receives one message per state change
    * @param once whether this process runs only one step and leaves retries to the next process
-   * @param buffers the pool of idle render buffers; with ten thousand instances, one buffer per group would exhaust the heap
+   * @param buffers the pool of idle render buffers; with ten thousand instances, one buffer per
+   *     group would exhaust the heap
    * @param groups the registry of all groups; the caller adds each group to it
    */
   record Context(
@@ -66,9 +75,7 @@ final class FileGroup {
       boolean once,
       BlockingQueue<Utf8Buffer> buffers,
       FileGroups groups) {
-    /**
-     * Returns a buffer pool that lets two large files be rendered at a time.
-     */
+    /** Returns a buffer pool that lets two large files be rendered at a time. */
     static BlockingQueue<Utf8Buffer> twoBuffers() {
       return new ArrayBlockingQueue<>(2, false, List.of(new Utf8Buffer(), new Utf8Buffer()));
     }
@@ -89,43 +96,32 @@ final class FileGroup {
   private final @Nullable GroupCommand command;
   private final RetrySchedule updates;
 
-  /**
-   * Whether each change is written immediately, without any external program.
-   */
+  /** Whether each change is written immediately, without any external program. */
   private final boolean isSimple;
 
-  /**
-   * The latest snapshot, which a step may not have processed yet.
-   */
+  /** The latest snapshot, which a step may not have processed yet. */
   private volatile @Nullable Snapshot offered;
 
-  /**
-   * The number of times the group was asked to re-examine its files.
-   */
+  /** The number of times the group was asked to re-examine its files. */
   private final AtomicLong requests = new AtomicLong();
 
-  /**
-   * The request count that the last step saw; {@link #wanted} is the corresponding snapshot.
-   */
+  /** The request count that the last step saw; {@link #wanted} is the corresponding snapshot. */
   private long received;
 
   private @Nullable Snapshot wanted;
 
-  /**
-   * The result of the last step, published for other threads.
-   */
+  /** The result of the last step, published for other threads. */
   private volatile Step last;
 
   /** Whether the last update took longer than {@link #SYNC_WAIT}. */
   private volatile boolean isSlow;
 
-  /**
-   * Whether file I/O was hanging at the last {@link #reportHanging}.
-   */
+  /** Whether file I/O was hanging at the last {@link #reportHanging}. */
   private volatile boolean isHanging;
 
   /**
    * The state at the end of a step.
+   *
    * @param requests the number of requests handled
    * @param services the progress of the files and their programs in applying the step's snapshot
    */
@@ -133,9 +129,11 @@ final class FileGroup {
 
   /**
    * Creates a group.
+   *
    * @param specs the files, all with the same reload command
    * @param followUp the rules with that command; null if there are none
-   * @param worker runs the steps, and interrupts external programs when it is closed; need not be started
+   * @param worker runs the steps, and interrupts external programs when it is closed; need not be
+   *     started
    */
   FileGroup(
       List<FileSpec> specs, @Nullable FollowUp followUp, Context context, WorkerThread worker) {
@@ -170,8 +168,10 @@ final class FileGroup {
 
   /**
    * Performs all work that is due.
+   *
    * @return the nanoseconds until the next step; {@link WorkerThread#NEVER} if nothing is pending
-   * @throws InterruptedException if the worker was closed; external programs have then been terminated
+   * @throws InterruptedException if the worker was closed; external programs have then been
+   *     terminated
    */
   long step() throws InterruptedException {
     try {
@@ -222,9 +222,7 @@ final class FileGroup {
     wanted = next;
   }
 
-  /**
-   * Updates the files if an update is due, and returns whether it was.
-   */
+  /** Updates the files if an update is due, and returns whether it was. */
   private boolean updateFiles() throws InterruptedException {
     Snapshot snapshot = wanted;
     long begin = context.now();
@@ -261,9 +259,7 @@ final class FileGroup {
     }
   }
 
-  /**
-   * Keeps the files up to date while the group's command is running or hanging.
-   */
+  /** Keeps the files up to date while the group's command is running or hanging. */
   private void updateMeanwhile() throws InterruptedException {
     receive();
     if (updateFiles()) {
@@ -331,34 +327,26 @@ final class FileGroup {
             programs.stream().mapToLong(LiveProgram::updates).sum()));
   }
 
-  /**
-   * Returns the files that have been replaced at least once.
-   */
+  /** Returns the files that have been replaced at least once. */
   List<Path> updated() {
     return files.stream().filter(file -> file.updates() > 0).map(GroupFile::path).toList();
   }
 
   // The remaining methods are thread-safe.
 
-  /**
-   * Submits a snapshot. If nothing has changed, the caller must pass the same object as before.
-   */
+  /** Submits a snapshot. If nothing has changed, the caller must pass the same object as before. */
   void offer(Snapshot snapshot) {
     offered = snapshot;
     requestRecheck();
   }
 
-  /**
-   * Makes the next step check whether the files are out of date with the configuration.
-   */
+  /** Makes the next step check whether the files are out of date with the configuration. */
   void requestRecheck() {
     requests.incrementAndGet();
     worker.signal();
   }
 
-  /**
-   * Wakes this group if its command is waiting for a file of any group.
-   */
+  /** Wakes this group if its command is waiting for a file of any group. */
   void fileUpdated() {
     if (command != null && command.waitsForFile()) {
       worker.signal();
@@ -369,41 +357,44 @@ final class FileGroup {
     return files;
   }
 
-  /**
-   * Returns whether any file of the group may depend on a key, given as {@code PRODUCT/KEY}.
-   */
+  /** Returns whether any file of the group may depend on a key, given as {@code PRODUCT/KEY}. */
   boolean dependsOn(String key) {
     return files.stream().anyMatch(file -> file.dependsOn(key));
   }
 
   /**
-   * Returns whether the group is about to write the latest snapshot, is fast, and needs no external program for it.
+   * Returns whether the group is about to write the latest snapshot, is fast, and needs no external
+   * program for it.
    */
   boolean isWorthWaiting() {
     return isSimple && !isSlow && last.requests != requests.get();
   }
 
   /**
-   * Records that waiting for this group timed out. Callers skip the wait until an update is fast again.
+   * Records that waiting for this group timed out. Callers skip the wait until an update is fast
+   * again.
    */
   void markSlow() {
     isSlow = true;
   }
 
   /**
-   * Returns whether the group's single file has failed and involves no external program, so that there is no point in waiting for it.
+   * Returns whether the group's single file has failed and involves no external program, so that
+   * there is no point in waiting for it.
    */
   private boolean isBroken() {
     return isSimple && files.get(0).isStuck();
   }
 
   /**
-   * Returns the progress of the files and their programs in applying the services of the latest snapshot.
+   * Returns the progress of the files and their programs in applying the services of the latest
+   * snapshot.
    */
   Progress progress() {
     if (files.stream().noneMatch(GroupFile::dependsOnServices)
         || (command != null && command.isAwaitingDrain())) {
-      // Waiting would deadlock: the command may be restarting a service, which waits until every node has taken it out of rotation.
+      // Waiting would deadlock: the command may be restarting a service, which waits until every
+      // node has taken it out of rotation.
       return Progress.DONE;
     }
     Step step = last;
@@ -412,9 +403,7 @@ final class FileGroup {
         : Progress.inProgress("updating " + this);
   }
 
-  /**
-   * Returns the progress in applying the latest change of a key.
-   */
+  /** Returns the progress in applying the latest change of a key. */
   Progress progress(String key) {
     Progress all = Progress.DONE;
     for (GroupFile file : files) {
@@ -426,14 +415,16 @@ final class FileGroup {
   }
 
   /**
-   * Returns whether no command is running, ignoring a command that failed last time or has exceeded its timeout.
+   * Returns whether no command is running, ignoring a command that failed last time or has exceeded
+   * its timeout.
    */
   boolean isIdle() {
     return command == null || command.isIdle();
   }
 
   /**
-   * Logs one warning when a disk or network share stops responding. Only one thread at a time may call this.
+   * Logs one warning when a disk or network share stops responding. Only one thread at a time may
+   * call this.
    */
   void reportHanging() {
     boolean hangs = files.stream().anyMatch(GroupFile::isHanging);
@@ -452,15 +443,14 @@ final class FileGroup {
   }
 
   /**
-   * Describes the command that would still be pending if this process exited; empty if there is none.
+   * Describes the command that would still be pending if this process exited; empty if there is
+   * none.
    */
   String pendingCommand() {
     return command != null && command.hasPendingWork() ? command.toString() : "";
   }
 
-  /**
-   * Returns the names of the files or, if there are none, a description of the rules' command.
-   */
+  /** Returns the names of the files or, if there are none, a description of the rules' command. */
   @Override
   public String toString() {
     return files.isEmpty()

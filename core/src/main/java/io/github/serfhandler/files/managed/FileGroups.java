@@ -12,46 +12,38 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry of all file groups in a process. It coordinates the command of one group with the files of the others. Thread-safe.
+ * The registry of all file groups in a process. It coordinates the command of one group with the
+ * files of the others. Thread-safe.
  */
 final class FileGroups {
   /**
-   * The longest time that commands wait for the plain files. Writing those takes less unless the disk hangs.
+   * The longest time that commands wait for the plain files. Writing those takes less unless the
+   * disk hangs.
    */
   private static final long MAX_HOLD = Duration.ofSeconds(5).toNanos();
 
   private final List<FileGroup> all = new CopyOnWriteArrayList<>();
 
-  /**
-   * The keys that are being distributed by a rolling update.
-   */
+  /** The keys that are being distributed by a rolling update. */
   private final Set<String> rollingKeys = ConcurrentHashMap.newKeySet();
 
   /** See {@link ManagedFiles#start}; null while nobody knows. */
   private volatile @Nullable LongSupplier drainedAt;
 
-  /**
-   * The deadline until which commands wait for the plain files; null if they are not waiting.
-   */
+  /** The deadline until which commands wait for the plain files; null if they are not waiting. */
   private volatile @Nullable Long heldUntil;
 
   private volatile boolean isFinishing;
 
-  /**
-   * The total number of steps that all groups have completed.
-   */
+  /** The total number of steps that all groups have completed. */
   private final AtomicLong steps = new AtomicLong();
 
-  /**
-   * Holds back all commands until {@link #release}, because they may read the plain files.
-   */
+  /** Holds back all commands until {@link #release}, because they may read the plain files. */
   void hold() {
     heldUntil = System.nanoTime() + MAX_HOLD;
   }
 
-  /**
-   * Ends a {@link #hold}.
-   */
+  /** Ends a {@link #hold}. */
   void release() {
     if (heldUntil != null) {
       heldUntil = null;
@@ -68,9 +60,7 @@ final class FileGroups {
     drainedAt = time;
   }
 
-  /**
-   * Returns whether a local service was drained or put back in rotation after the given time.
-   */
+  /** Returns whether a local service was drained or put back in rotation after the given time. */
   boolean hasDrainedSince(long time) {
     LongSupplier known = drainedAt;
     return known != null && known.getAsLong() - time > 0;
@@ -84,9 +74,7 @@ final class FileGroups {
     return all;
   }
 
-  /**
-   * Stops starting commands that only rules have requested. Reloads of files still run.
-   */
+  /** Stops starting commands that only rules have requested. Reloads of files still run. */
   void finish() {
     isFinishing = true;
   }
@@ -95,25 +83,19 @@ final class FileGroups {
     return isFinishing;
   }
 
-  /**
-   * Returns the files that may depend on any of the keys, given as {@code PRODUCT/KEY}.
-   */
+  /** Returns the files that may depend on any of the keys, given as {@code PRODUCT/KEY}. */
   private Stream<GroupFile> files(Set<String> keys) {
     return all.stream()
         .flatMap(group -> group.files().stream())
         .filter(file -> keys.stream().anyMatch(file::dependsOn));
   }
 
-  /**
-   * Returns whether a file that depends on any of the keys is being updated or is about to be.
-   */
+  /** Returns whether a file that depends on any of the keys is being updated or is about to be. */
   boolean areUpdating(Set<String> keys) {
     return files(keys).anyMatch(GroupFile::isUpdating);
   }
 
-  /**
-   * Returns those keys whose current value has not yet reached every file that depends on them.
-   */
+  /** Returns those keys whose current value has not yet reached every file that depends on them. */
   Set<String> outdated(Set<String> keys) {
     List<GroupFile> old = files(keys).filter(GroupFile::hasOutdatedValues).toList();
     return keys.stream()
@@ -122,36 +104,32 @@ final class FileGroups {
   }
 
   /**
-   * Records whether a key is being distributed by a rolling update; see {@link ManagedFiles#setRolling}.
+   * Records whether a key is being distributed by a rolling update; see {@link
+   * ManagedFiles#setRolling}.
    */
   void setRolling(String key, boolean takes) {
     boolean unused = takes ? rollingKeys.add(key) : rollingKeys.remove(key);
   }
 
-  /**
-   * Returns whether any of the keys is being distributed by a rolling update.
-   */
+  /** Returns whether any of the keys is being distributed by a rolling update. */
   boolean isAnyRolling(Set<String> keys) {
     return keys.stream().anyMatch(rollingKeys::contains);
   }
 
-  /**
-   * Wakes the commands that are waiting for a file. Called after a file was updated.
-   */
+  /** Wakes the commands that are waiting for a file. Called after a file was updated. */
   void updated() {
     all.forEach(FileGroup::fileUpdated);
   }
 
-  /**
-   * Wakes waiting threads. Called after each step of a group.
-   */
+  /** Wakes waiting threads. Called after each step of a group. */
   synchronized void stepped() {
     steps.incrementAndGet();
     notifyAll();
   }
 
   /**
-   * Waits until the files that involve no external program reflect the latest snapshot, so that a handler that runs next finds them up to date. Groups that were too slow last time are skipped.
+   * Waits until the files that involve no external program reflect the latest snapshot, so that a
+   * handler that runs next finds them up to date. Groups that were too slow last time are skipped.
    */
   void awaitSimpleFiles() throws InterruptedException {
     long end = System.nanoTime() + FileGroup.SYNC_WAIT.toNanos();
@@ -166,7 +144,8 @@ final class FileGroups {
   }
 
   /**
-   * Waits until the latest change of a key has been fully applied or the timeout expires, and returns the progress.
+   * Waits until the latest change of a key has been fully applied or the timeout expires, and
+   * returns the progress.
    */
   Progress await(String key, Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
@@ -181,7 +160,8 @@ final class FileGroups {
   }
 
   /**
-   * Waits until the step count exceeds {@code seen}, at most until the deadline. Returns false if the deadline had already passed.
+   * Waits until the step count exceeds {@code seen}, at most until the deadline. Returns false if
+   * the deadline had already passed.
    */
   @SuppressWarnings("WaitNotInLoop") // The callers loop.
   private synchronized boolean awaitStep(long seen, long end) throws InterruptedException {
@@ -192,9 +172,7 @@ final class FileGroups {
     return left > 0;
   }
 
-  /**
-   * Returns the progress of all groups in applying the latest change of a key.
-   */
+  /** Returns the progress of all groups in applying the latest change of a key. */
   Progress progress(String key) {
     return all.stream().map(group -> group.progress(key)).reduce(Progress.DONE, Progress::and);
   }

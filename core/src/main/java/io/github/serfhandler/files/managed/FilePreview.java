@@ -14,7 +14,9 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The result of a dry run for one file: its current content and the content after an update. Immutable.
+ * The result of a dry run for one file: its current content and the content after an update.
+ * Immutable.
+ *
  * @param before the current content; empty if the file does not exist
  * @param after the content after an update
  * @param accessChanges whether the mode or owner would change

@@ -30,20 +30,33 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules and runs the command of a {@link FileGroup}: the reload of its files, the {@code run} command of rules, or both if they are the same command. Confined to the group's thread, except where noted.
+ * Schedules and runs the command of a {@link FileGroup}: the reload of its files, the {@code run}
+ * command of rules, or both if they are the same command. Confined to the group's thread, except
+ * where noted.
+ *
  * <p>These rules apply to every command:
+ *
  * <ul>
- * <li>A burst of changes is coalesced into one run. Restart commands keep a minimum interval between runs.
- * <li>Files that depend on the same configuration are updated before the command runs.
- * <li>If such a file cannot be updated, rules are not notified of its keys until it can, but they are notified of all other keys. The reload of another file does not wait, because it may also carry membership changes.
- * <li>A command with a {@code spread} waits for this node's {@link TimeSlot}, unless the change is part of a rolling update.
- * <li>A file that changes during a run is replaced immediately, and the command runs again.
- * <li>A failure is logged as one warning. The command is retried with exponential backoff from 1 s to 1 min, and on the next change.
- * <li>A command that exceeds its timeout is logged and keeps running, but new settings stop waiting for it.
- * <li>A command that exceeds its timeout by {@link #GRACE} is killed and counts as failed.
- * <li>If this process exits before the command has succeeded, the command runs at the next start.
+ *   <li>A burst of changes is coalesced into one run. Restart commands keep a minimum interval
+ *       between runs.
+ *   <li>Files that depend on the same configuration are updated before the command runs.
+ *   <li>If such a file cannot be updated, rules are not notified of its keys until it can, but they
+ *       are notified of all other keys. The reload of another file does not wait, because it may
+ *       also carry membership changes.
+ *   <li>A command with a {@code spread} waits for this node's {@link TimeSlot}, unless the change
+ *       is part of a rolling update.
+ *   <li>A file that changes during a run is replaced immediately, and the command runs again.
+ *   <li>A failure is logged as one warning. The command is retried with exponential backoff from 1
+ *       s to 1 min, and on the next change.
+ *   <li>A command that exceeds its timeout is logged and keeps running, but new settings stop
+ *       waiting for it.
+ *   <li>A command that exceeds its timeout by {@link #GRACE} is killed and counts as failed.
+ *   <li>If this process exits before the command has succeeded, the command runs at the next start.
  * </ul>
- * <p>A command may restart an application and wait until it is healthy. Killing and retrying such a command would stop the application repeatedly. The timeout therefore limits how long others wait for the command, and not how long it may run.
+ *
+ * <p>A command may restart an application and wait until it is healthy. Killing and retrying such a
+ * command would stop the application repeatedly. The timeout therefore limits how long others wait
+ * for the command, and not how long it may run.
  */
 final class GroupCommand {
   /** How long a command may exceed its timeout. */
@@ -52,7 +65,8 @@ final class GroupCommand {
   private static final Duration MAX_RETRY = Duration.ofMinutes(1);
 
   /**
-   * The fallback interval for rechecking a blocked command. A file update wakes the command immediately, but the wait can also end for other reasons.
+   * The fallback interval for rechecking a blocked command. A file update wakes the command
+   * immediately, but the wait can also end for other reasons.
    */
   private static final long RECHECK_NANOS = Duration.ofSeconds(5).toNanos();
 
@@ -61,13 +75,12 @@ final class GroupCommand {
    */
   private static final long RESTART_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /**
-   * How long to wait for a restarted service to be back in rotation.
-   */
+  /** How long to wait for a restarted service to be back in rotation. */
   private static final long RETURN_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
-   * The minimum interval between restarts. systemd refuses the sixth start of a service within 10 s, and by then it has already stopped the service.
+   * The minimum interval between restarts. systemd refuses the sixth start of a service within 10
+   * s, and by then it has already stopped the service.
    */
   private static final Duration BETWEEN_RESTARTS = Duration.ofSeconds(3);
 
@@ -89,50 +102,47 @@ final class GroupCommand {
   private volatile boolean reported;
 
   /**
-   * The keys, as {@code PRODUCT/KEY}, for which the files or their program need a reload. Empty if they need one for another reason; null if they need none.
+   * The keys, as {@code PRODUCT/KEY}, for which the files or their program need a reload. Empty if
+   * they need one for another reason; null if they need none.
    */
   private @Nullable Set<String> request;
 
   private volatile boolean waitsForFile;
 
-  /**
-   * The start of this node's time slot; null if the command is not waiting for one.
-   */
+  /** The start of this node's time slot; null if the command is not waiting for one. */
   private volatile @Nullable Long slot;
 
-  /**
-   * The start of the current run; null if the command is not running.
-   */
+  /** The start of the current run; null if the command is not running. */
   private volatile @Nullable Long begun;
 
   /**
-   * The time at which the current run exceeds its timeout; null if the command is not running or the previous run failed.
+   * The time at which the current run exceeds its timeout; null if the command is not running or
+   * the previous run failed.
    */
   private volatile @Nullable Long deadline;
 
   private volatile Run last = new Run("", Progress.DONE);
 
-  /**
-   * The restart of a local service that the last run caused; null if it caused none.
-   */
+  /** The restart of a local service that the last run caused; null if it caused none. */
   private @Nullable Restart restart;
 
   private long runs;
   private long failures;
 
-  /**
-   * The outcome of a run: how the program ended, and the progress reported to waiting callers.
-   */
+  /** The outcome of a run: how the program ended, and the progress reported to waiting callers. */
   private record Run(String result, Progress progress) {}
 
   /**
-   * A restart of a local service by the command. The service leaves the files and then returns, which must not trigger another run.
+   * A restart of a local service by the command. The service leaves the files and then returns,
+   * which must not trigger another run.
+   *
    * @param before the hashes of the files before the restart
    */
   private record Restart(List<String> before, long ended) {}
 
   /**
    * Creates the command, and schedules any run that an earlier process left pending.
+   *
    * @param specs the files that the command reloads; at least one if there are no rules
    * @param followUp the rules with this command; null if there are none
    * @param filesWillChange returns whether an update of the files is scheduled
@@ -190,15 +200,14 @@ final class GroupCommand {
     return context.now();
   }
 
-  /**
-   * Persists that a file needs a reload, in case this process exits before the reload.
-   */
+  /** Persists that a file needs a reload, in case this process exits before the reload. */
   void mark(FileSpec file) {
     markers.add(file);
   }
 
   /**
    * Schedules a reload.
+   *
    * @param keys the changed keys that cause the reload, as {@code PRODUCT/KEY}; may be empty
    */
   void request(Set<String> keys) {
@@ -217,7 +226,8 @@ final class GroupCommand {
   }
 
   /**
-   * Schedules another reload with backoff, because the last one did not bring the program up to date.
+   * Schedules another reload with backoff, because the last one did not bring the program up to
+   * date.
    */
   void requestAgain() {
     addRequest(Set.of());
@@ -225,9 +235,7 @@ final class GroupCommand {
     schedule.failed(now());
   }
 
-  /**
-   * Resets the backoff, because the last reload brought the program up to date.
-   */
+  /** Resets the backoff, because the last reload brought the program up to date. */
   void resetBackoff() {
     schedule.succeeded();
   }
@@ -238,8 +246,10 @@ final class GroupCommand {
 
   /**
    * Runs the command if it is due.
+   *
    * @param snapshot this node's current snapshot; null before the first one
-   * @param meanwhile keeps the files up to date during the run; a file that it replaces causes another run
+   * @param meanwhile keeps the files up to date during the run; a file that it replaces causes
+   *     another run
    * @return whether the command ran and succeeded
    */
   boolean step(@Nullable Snapshot snapshot, ProgramRunner.Meanwhile meanwhile)
@@ -265,7 +275,8 @@ final class GroupCommand {
     if (followUp != null && !outdated.isEmpty()) {
       changes = followUp.without(outdated, changes);
     }
-    // Before new settings are applied, skip runs for rules, which those settings may change. A file that has already changed still needs its reload.
+    // Before new settings are applied, skip runs for rules, which those settings may change. A file
+    // that has already changed still needs its reload.
     boolean isNeeded = request != null || (!changes.isEmpty() && !context.groups().isFinishing());
     boolean succeeded = isNeeded && run(changes, meanwhile);
     if (!outdated.isEmpty() && (succeeded || !isNeeded)) {
@@ -309,9 +320,7 @@ final class GroupCommand {
     return isDown || filesWillChange.getAsBoolean();
   }
 
-  /**
-   * Returns the hashes of the files; empty while an update of the files is scheduled.
-   */
+  /** Returns the hashes of the files; empty while an update of the files is scheduled. */
   private List<String> hashes() {
     return filesWillChange.getAsBoolean()
         ? List.of()
@@ -340,7 +349,7 @@ final class GroupCommand {
     try {
       result = runProgram(changes, meanwhile);
       succeeded = result.succeeded();
-    // This also runs after an Error, such as a failure to create a thread, which the worker logs.
+      // This also runs after an Error, such as a failure to create a thread, which the worker logs.
     } finally {
       boolean hasRestarted = succeeded && !before.isEmpty() && isAwaitingDrain();
       restart = hasRestarted ? new Restart(before, now()) : null;
@@ -372,7 +381,8 @@ final class GroupCommand {
   }
 
   /**
-   * Runs the program and reports a failure or an exceeded timeout. Closing the worker kills the program.
+   * Runs the program and reports a failure or an exceeded timeout. Closing the worker kills the
+   * program.
    */
   private ProgramResult runProgram(FollowUp.Changes changes, ProgramRunner.Meanwhile meanwhile)
       throws InterruptedException {
@@ -406,7 +416,8 @@ final class GroupCommand {
   }
 
   /**
-   * Clears the persistent reload markers if no reload is scheduled, for example because no file was replaced or a live update sufficed.
+   * Clears the persistent reload markers if no reload is scheduled, for example because no file was
+   * replaced or a live update sufficed.
    */
   void clearIfIdle() {
     if (!schedule.isPending()) {
@@ -428,7 +439,8 @@ final class GroupCommand {
   }
 
   /**
-   * Returns whether the command is not running. A run that follows a failure or has exceeded its timeout also counts as idle. Thread-safe.
+   * Returns whether the command is not running. A run that follows a failure or has exceeded its
+   * timeout also counts as idle. Thread-safe.
    */
   boolean isIdle() {
     Long end = deadline;
@@ -436,7 +448,9 @@ final class GroupCommand {
   }
 
   /**
-   * Returns whether the command is probably restarting a service whose systemd unit is waiting for this node to acknowledge a drain. This is assumed if the command has been running for a while and a local service was drained or put back in rotation during the run. Thread-safe.
+   * Returns whether the command is probably restarting a service whose systemd unit is waiting for
+   * this node to acknowledge a drain. This is assumed if the command has been running for a while
+   * and a local service was drained or put back in rotation during the run. Thread-safe.
    */
   boolean isAwaitingDrain() {
     Long start = begun;
@@ -445,29 +459,27 @@ final class GroupCommand {
         && context.groups().hasDrainedSince(start);
   }
 
-  /**
-   * Returns whether the command is waiting for a file to be updated. Thread-safe.
-   */
+  /** Returns whether the command is waiting for a file to be updated. Thread-safe. */
   boolean waitsForFile() {
     return waitsForFile;
   }
 
   /**
-   * Returns whether a reload marker exists, so that the next process would reload if this one exited. Thread-safe.
+   * Returns whether a reload marker exists, so that the next process would reload if this one
+   * exited. Thread-safe.
    */
   boolean isMarked() {
     return markers.exist();
   }
 
-  /**
-   * Returns whether the last run failed. Thread-safe.
-   */
+  /** Returns whether the last run failed. Thread-safe. */
   boolean hasFailed() {
     return last.progress.hasFailed();
   }
 
   /**
-   * Returns whether the next process would have to run the command, for a reload or for rules. Thread-safe.
+   * Returns whether the next process would have to run the command, for a reload or for rules.
+   * Thread-safe.
    */
   boolean hasPendingWork() {
     return markers.exist() || !pendingKeys().isEmpty();
@@ -479,6 +491,7 @@ final class GroupCommand {
 
   /**
    * Returns the command's progress in applying the latest change of a key. Thread-safe.
+   *
    * @param isShown whether any of the command's files may depend on the key
    */
   Progress progress(String key, boolean isShown) {
@@ -486,9 +499,7 @@ final class GroupCommand {
     return follows ? progress() : Progress.DONE;
   }
 
-  /**
-   * Returns the progress of a run that the caller knows to be pending. Thread-safe.
-   */
+  /** Returns the progress of a run that the caller knows to be pending. Thread-safe. */
   Progress progress() {
     String reason = cause();
     if (reason.isEmpty()) {
@@ -500,15 +511,14 @@ final class GroupCommand {
     return last.progress.and(Progress.inProgress(reason));
   }
 
-  /**
-   * Returns the last failure with the command's output; empty if there is no failure.
-   */
+  /** Returns the last failure with the command's output; empty if there is no failure. */
   String problem() {
     return problem.toString();
   }
 
   /**
-   * Returns one line for other nodes that says why the command failed or is overdue; otherwise empty. The output of a rule's command is omitted, because it may contain configuration values.
+   * Returns one line for other nodes that says why the command failed or is overdue; otherwise
+   * empty. The output of a rule's command is omitted, because it may contain configuration values.
    */
   String cause() {
     return followUp == null ? problem.reason() : problem.text();
@@ -523,9 +533,7 @@ final class GroupCommand {
     return last.result;
   }
 
-  /**
-   * Returns the number of successful runs.
-   */
+  /** Returns the number of successful runs. */
   long runs() {
     return runs;
   }
@@ -534,9 +542,7 @@ final class GroupCommand {
     return failures;
   }
 
-  /**
-   * Describes the command for use in messages.
-   */
+  /** Describes the command for use in messages. */
   @Override
   public String toString() {
     return specs.isEmpty() ? "the command for changes of " + followUp : "the reload of " + names();

@@ -33,12 +33,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file of a {@link FileGroup}. It validates each new content, notifies the program that reads the file, and tracks its {@link Progress}. Confined to the group's thread, except where noted.
+ * One file of a {@link FileGroup}. It validates each new content, notifies the program that reads
+ * the file, and tracks its {@link Progress}. Confined to the group's thread, except where noted.
  */
 final class GroupFile extends ManagedFile {
-  /**
-   * How long a write may take before it is reported as hanging.
-   */
+  /** How long a write may take before it is reported as hanging. */
   static final Duration HANGING = Duration.ofSeconds(30);
 
   private final FileSpec spec;
@@ -50,48 +49,41 @@ final class GroupFile extends ManagedFile {
   private final WriteConflict conflict = new WriteConflict();
 
   /**
-   * Whether the content depends on cluster membership. Otherwise the file contains only published configuration.
+   * Whether the content depends on cluster membership. Otherwise the file contains only published
+   * configuration.
    */
   private final boolean dependsOnServices;
 
-  /**
-   * The snapshot of the last successful update; null before the first.
-   */
+  /** The snapshot of the last successful update; null before the first. */
   private @Nullable Snapshot renderedSnapshot;
 
-  /**
-   * The result of the last update attempt.
-   */
+  /** The result of the last update attempt. */
   private volatile Result last = Result.MADE;
 
-  /**
-   * The update attempt in progress; null if there is none.
-   */
+  /** The update attempt in progress; null if there is none. */
   private volatile @Nullable Attempt attempt;
 
   /**
-   * The configuration keys that the file contains, plus those that failed attempts have read since; null while they are unknown.
+   * The configuration keys that the file contains, plus those that failed attempts have read since;
+   * null while they are unknown.
    */
   private volatile @Nullable Set<String> keys;
 
   private long updates;
   private long rejections;
 
-  /**
-   * The outcome of an update attempt, and whether the check command rejected the file.
-   */
+  /** The outcome of an update attempt, and whether the check command rejected the file. */
   private record Result(Progress progress, boolean isRejected) {
     static final Result MADE = new Result(Progress.DONE, /* isRejected= */ false);
   }
 
   /**
-   * The current phase of an update attempt, either checking or rendering and writing, and its start time.
+   * The current phase of an update attempt, either checking or rendering and writing, and its start
+   * time.
    */
   private record Attempt(long since, boolean isChecking) {}
 
-  /**
-   * Thrown when the check command rejects a new file.
-   */
+  /** Thrown when the check command rejects a new file. */
   private static final class RejectedFileException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -105,6 +97,7 @@ final class GroupFile extends ManagedFile {
 
   /**
    * Creates the instance without reading or writing the file.
+   *
    * @param command the group's command; null if it has none
    */
   GroupFile(
@@ -128,9 +121,7 @@ final class GroupFile extends ManagedFile {
     this.keys = fixed.isEmpty() && spec.renderer().isSecret() ? null : fixed;
   }
 
-  /**
-   * Schedules an update if another program has modified the file.
-   */
+  /** Schedules an update if another program has modified the file. */
   void noticeEdit(RetrySchedule schedule) {
     long now = context.now();
     if (conflict.isNew(externalEdit())) {
@@ -139,7 +130,8 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Renders, checks and replaces the file. A failure is logged and reported through {@link #progress}.
+   * Renders, checks and replaces the file. A failure is logged and reported through {@link
+   * #progress}.
    */
   void refresh(Snapshot snapshot, Utf8Buffer buffer) throws InterruptedException {
     FileFingerprint foreign = externalEdit();
@@ -150,7 +142,8 @@ final class GroupFile extends ManagedFile {
     try {
       boolean isReplaced = write(snapshot, buffer) == WriteResult.UPDATED;
       // An edit outside the managed block is not a conflict if the block had to change anyway.
-      boolean isOurChange = spec.isBlock() && (isForConfiguration || !snapshot.equals(renderedSnapshot));
+      boolean isOurChange =
+          spec.isBlock() && (isForConfiguration || !snapshot.equals(renderedSnapshot));
       if (isReplaced && foreign != null && !isOurChange) {
         overwroteEdit();
       }
@@ -178,7 +171,7 @@ final class GroupFile extends ManagedFile {
           Stage.BLOCKED, context.once() ? Level.ERROR : Level.INFO, String.valueOf(e.getMessage()));
     } catch (StoreException | RenderException e) {
       fail(Stage.FAILED, Level.ERROR, String.valueOf(e.getMessage()));
-    // A bug or a failure to create a thread must not stop the other files.
+      // A bug or a failure to create a thread must not stop the other files.
     } catch (RuntimeException | Error e) {
       String reason = "internal error while making " + path() + ": " + WorkerThread.describe(e);
       fail(Stage.FAILED, Level.ERROR, reason);
@@ -202,9 +195,7 @@ final class GroupFile extends ManagedFile {
     return result;
   }
 
-  /**
-   * Renders the file. Closing the worker interrupts a slow template.
-   */
+  /** Renders the file. Closing the worker interrupts a slow template. */
   @Override
   ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
       throws InterruptedException {
@@ -237,9 +228,7 @@ final class GroupFile extends ManagedFile {
     }
   }
 
-  /**
-   * Runs the check command. In messages, the target's path replaces that of the temporary file.
-   */
+  /** Runs the check command. In messages, the target's path replaces that of the temporary file. */
   private void runCheck(Program check, Path file, Path candidate) throws InterruptedException {
     ProgramResult result;
     attempt = new Attempt(context.now(), /* isChecking= */ true);
@@ -285,7 +274,8 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Records the keys that the file depends on. After a failed update the old keys are kept too, because the file still has its old content.
+   * Records the keys that the file depends on. After a failed update the old keys are kept too,
+   * because the file still has its old content.
    */
   private void rememberKeys(boolean isMade) {
     Set<String> known = keys;
@@ -295,7 +285,8 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Warns that a world-readable file has become private because it contains a secret for the first time.
+   * Warns that a world-readable file has become private because it contains a secret for the first
+   * time.
    */
   private void warnOfMode() {
     if (spec.renderer().isSecret() && FileAccess.isPrivate(path())) {
@@ -324,7 +315,9 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Applies a live update to the running program, which tracks the cluster even while its file is out of date.
+   * Applies a live update to the running program, which tracks the cluster even while its file is
+   * out of date.
+   *
    * @param isScheduled whether the group has scheduled an update of its files
    */
   void updateProgram(Snapshot newest, boolean isScheduled) throws InterruptedException {
@@ -343,7 +336,8 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Returns whether the file has a program with live updates and that program is known to be stopped.
+   * Returns whether the file has a program with live updates and that program is known to be
+   * stopped.
    */
   boolean isStopped() {
     return program != null && program.isStopped();
@@ -351,15 +345,19 @@ final class GroupFile extends ManagedFile {
 
   /**
    * Returns whether an update of this file is pending.
+   *
    * @param scheduled the snapshot of the next update; null if none is scheduled
    */
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   private boolean waitsFor(@Nullable Snapshot scheduled) {
-    return renderedSnapshot == null || (scheduled != null && (scheduled != renderedSnapshot || isStale()));
+    return renderedSnapshot == null
+        || (scheduled != null && (scheduled != renderedSnapshot || isStale()));
   }
 
   /**
-   * Returns the progress of the file, or of its running program, in applying the services of the latest snapshot.
+   * Returns the progress of the file, or of its running program, in applying the services of the
+   * latest snapshot.
+   *
    * @param isScheduled whether the group has scheduled an update of its files
    */
   Progress progress(Snapshot newest, boolean isScheduled) {
@@ -387,6 +385,7 @@ final class GroupFile extends ManagedFile {
 
   /**
    * Returns the file's status for display.
+   *
    * @param scheduled the snapshot of the next update; null if none is scheduled
    */
   GroupStatus.FileStatus status(@Nullable Snapshot scheduled) {
@@ -400,16 +399,12 @@ final class GroupFile extends ManagedFile {
         program == null ? GroupStatus.Contact.POSSIBLE : program.contact());
   }
 
-  /**
-   * Returns how many times the file was replaced.
-   */
+  /** Returns how many times the file was replaced. */
   long updates() {
     return updates;
   }
 
-  /**
-   * Returns how many times the check command rejected the file.
-   */
+  /** Returns how many times the check command rejected the file. */
   long rejections() {
     return rejections;
   }
@@ -417,15 +412,14 @@ final class GroupFile extends ManagedFile {
   // The remaining methods are thread-safe.
 
   /**
-   * Returns whether the content depends on cluster membership and not only on published configuration.
+   * Returns whether the content depends on cluster membership and not only on published
+   * configuration.
    */
   boolean dependsOnServices() {
     return dependsOnServices;
   }
 
-  /**
-   * Returns whether the file may depend on a key, given as {@code PRODUCT/KEY}.
-   */
+  /** Returns whether the file may depend on a key, given as {@code PRODUCT/KEY}. */
   boolean dependsOn(String key) {
     Set<String> known = keys;
     return known == null
@@ -434,7 +428,8 @@ final class GroupFile extends ManagedFile {
   }
 
   /**
-   * Returns the file's progress in applying the configuration. A failure is reported until an update succeeds.
+   * Returns the file's progress in applying the configuration. A failure is reported until an
+   * update succeeds.
    */
   Progress progress() {
     // Read this before the result, which an attempt sets just before it ends.
@@ -442,16 +437,15 @@ final class GroupFile extends ManagedFile {
     return last.progress.and(work);
   }
 
-  /**
-   * Returns whether an update is in progress or a configuration change requires one.
-   */
+  /** Returns whether an update is in progress or a configuration change requires one. */
   boolean isUpdating() {
     // The order matters, because the renderer stops being stale as soon as an attempt begins.
     return keys == null || spec.renderer().isStale() || attempt != null;
   }
 
   /**
-   * Returns whether a command could read outdated configuration from the file. A file that does not exist yet and is blocked on missing input does not count.
+   * Returns whether a command could read outdated configuration from the file. A file that does not
+   * exist yet and is blocked on missing input does not count.
    */
   boolean hasOutdatedValues() {
     Progress progress = progress();
@@ -460,16 +454,12 @@ final class GroupFile extends ManagedFile {
         : !progress.isDone();
   }
 
-  /**
-   * Returns whether the last update attempt failed or was blocked.
-   */
+  /** Returns whether the last update attempt failed or was blocked. */
   boolean isStuck() {
     return last.progress.isStuck();
   }
 
-  /**
-   * Returns whether the file's disk or network share is not responding.
-   */
+  /** Returns whether the file's disk or network share is not responding. */
   boolean isHanging() {
     Attempt running = attempt;
     return running != null

@@ -41,25 +41,15 @@ public record GroupStatus(
     unreached = List.copyOf(unreached);
   }
 
-  /**
-   * Whether a file is up to date.
-   */
+  /** Whether a file is up to date. */
   public enum State {
-    /**
-     * The file is up to date.
-     */
+    /** The file is up to date. */
     CURRENT,
-    /**
-     * A change is being debounced, or an input such as the member list is not available yet.
-     */
+    /** A change is being debounced, or an input such as the member list is not available yet. */
     WAITING,
-    /**
-     * The check command rejected the new file; the old file is kept.
-     */
+    /** The check command rejected the new file; the old file is kept. */
     REJECTED,
-    /**
-     * The file could not be rendered or written; the old file is kept.
-     */
+    /** The file could not be rendered or written; the old file is kept. */
     FAILED
   }
 
@@ -67,23 +57,19 @@ public record GroupStatus(
    * The result of connecting to the socket of the program that receives live updates for a file.
    */
   public enum Contact {
-    /**
-     * The program is running, or its state is unknown.
-     */
+    /** The program is running, or its state is unknown. */
     POSSIBLE,
-    /**
-     * The program has exited.
-     */
+    /** The program has exited. */
     STOPPED,
-    /**
-     * The program has not started, or is running without this socket.
-     */
+    /** The program has not started, or is running without this socket. */
     NO_SOCKET
   }
 
   /**
    * The status of one file. Immutable.
-   * @param reason why the file was rejected or failed, including the output of its check command; otherwise empty
+   *
+   * @param reason why the file was rejected or failed, including the output of its check command;
+   *     otherwise empty
    * @param cause a one-line summary of {@code reason}
    * @param isDisputed whether another program also writes the file
    * @param contact whether the program that receives live updates for the file is running
@@ -143,6 +129,7 @@ public record GroupStatus(
 
   /**
    * Counters since the process started. Immutable.
+   *
    * @param updates file replacements
    * @param checksFailed rejections by the check command, counting each attempt
    * @param reloads successful reloads
@@ -152,9 +139,7 @@ public record GroupStatus(
   public record Counters(
       long updates, long checksFailed, long reloads, long reloadsFailed, long liveUpdates) {}
 
-  /**
-   * Returns a copy with {@code isHanging} set.
-   */
+  /** Returns a copy with {@code isHanging} set. */
   GroupStatus hanging() {
     return new GroupStatus(
         name,

@@ -17,19 +17,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a running program in sync with the cluster through a {@link LiveUpdate}, so that it need not reload each time its file changes. Confined to the thread of the file's group.
- * <p>The program is updated before and after its file is written, and keeps tracking the cluster even while the file cannot be updated. A reload is requested if a live update is not sufficient, or if the program does not respond after its file has changed.
+ * Keeps a running program in sync with the cluster through a {@link LiveUpdate}, so that it need
+ * not reload each time its file changes. Confined to the thread of the file's group.
+ *
+ * <p>The program is updated before and after its file is written, and keeps tracking the cluster
+ * even while the file cannot be updated. A reload is requested if a live update is not sufficient,
+ * or if the program does not respond after its file has changed.
  */
 final class LiveProgram {
   private static final Duration MAX_RETRY = Duration.ofSeconds(30);
 
   /**
-   * The retry delay for a stopped program. It is short because such a program is usually restarted soon, and a refused connection is cheap.
+   * The retry delay for a stopped program. It is short because such a program is usually restarted
+   * soon, and a refused connection is cheap.
    */
   private static final Duration STOPPED_RETRY = Duration.ofSeconds(1);
 
   /**
-   * The number of ineffective reloads after which a slow start is ruled out and a warning is logged.
+   * The number of ineffective reloads after which a slow start is ruled out and a warning is
+   * logged.
    */
   private static final int MAX_INEFFECTIVE_RELOADS = 3;
 
@@ -46,9 +52,7 @@ final class LiveProgram {
   private Contact contact = Contact.POSSIBLE;
   private boolean needsReload;
 
-  /**
-   * The number of successful reloads since the program began to need one.
-   */
+  /** The number of successful reloads since the program began to need one. */
   private int reloads;
 
   private long updates;
@@ -56,6 +60,7 @@ final class LiveProgram {
 
   /**
    * Creates an updater for the program that reads a file.
+   *
    * @param file the file's name, for messages
    * @param reload the command that makes the program reload the file; null if there is none
    * @param mark persists that a reload is pending
@@ -80,16 +85,17 @@ final class LiveProgram {
     return context.now();
   }
 
-  /**
-   * Records that the file has new content, which the program has not read yet.
-   */
+  /** Records that the file has new content, which the program has not read yet. */
   void fileReplaced() {
     fileReplaced = true;
   }
 
   /**
-   * Applies a snapshot to the running program if the snapshot is new, the file was replaced, or a retry is due.
-   * @param isFileOutdated whether the file does not reflect the snapshot because it cannot be updated at the moment
+   * Applies a snapshot to the running program if the snapshot is new, the file was replaced, or a
+   * retry is due.
+   *
+   * @param isFileOutdated whether the file does not reflect the snapshot because it cannot be
+   *     updated at the moment
    */
   void applySnapshot(Snapshot snapshot, boolean isFileOutdated) throws InterruptedException {
     if (!schedule.poll(now()) && !fileReplaced && snapshot.equals(sent)) {
@@ -109,7 +115,7 @@ final class LiveProgram {
       }
       reportUnreachable(String.valueOf(e.getMessage()));
       return;
-    // A bug or a failure to create a thread must not stop the other files.
+      // A bug or a failure to create a thread must not stop the other files.
     } catch (RuntimeException | Error e) {
       reportUnreachable("internal error while updating the program of " + file + ": " + e);
       return;
@@ -130,7 +136,8 @@ final class LiveProgram {
     if (reloadNeeded && reload == null) {
       problem.report(Level.ERROR, file + " needs a reload, and none is set; set one");
     } else if (reloads >= MAX_INEFFECTIVE_RELOADS) {
-      // The reload command exits before the program has read the file, so it cannot report that this failed.
+      // The reload command exits before the program has read the file, so it cannot report that
+      // this failed.
       problem.report(
           Level.WARNING,
           file
@@ -183,7 +190,7 @@ final class LiveProgram {
       // This is not a failure yet, because the reload is also how the program is first started.
       context.log().accept(Level.INFO, reason + "; reloading instead");
       reload.request(Set.of());
-    // A one-shot run does not warn, because the program reads its file when it starts.
+      // A one-shot run does not warn, because the program reads its file when it starts.
     } else if (!context.once()) {
       problem.report(Level.WARNING, reason);
     }
@@ -191,7 +198,8 @@ final class LiveProgram {
   }
 
   /**
-   * Records a successful reload and schedules another live update. Returns false if the last live update required a reload, whose effect still has to be verified.
+   * Records a successful reload and schedules another live update. Returns false if the last live
+   * update required a reload, whose effect still has to be verified.
    */
   boolean reloaded() {
     reloads++;
@@ -199,44 +207,32 @@ final class LiveProgram {
     return !needsReload;
   }
 
-  /**
-   * Returns whether the last live update attempt used this snapshot.
-   */
+  /** Returns whether the last live update attempt used this snapshot. */
   boolean hasApplied(Snapshot snapshot) {
     return snapshot.equals(sent);
   }
 
-  /**
-   * Returns whether the program was stopped at the last update.
-   */
+  /** Returns whether the program was stopped at the last update. */
   boolean isStopped() {
     return contact == Contact.STOPPED;
   }
 
-  /**
-   * Returns the state of the program's socket at the last update.
-   */
+  /** Returns the state of the program's socket at the last update. */
   Contact contact() {
     return contact;
   }
 
-  /**
-   * Returns the tracker of live update failures.
-   */
+  /** Returns the tracker of live update failures. */
   LastFailure problem() {
     return problem;
   }
 
-  /**
-   * Returns the instances that the program cannot reach.
-   */
+  /** Returns the instances that the program cannot reach. */
   List<Unreached> unreached() {
     return unreached;
   }
 
-  /**
-   * Returns the number of live updates that changed something.
-   */
+  /** Returns the number of live updates that changed something. */
   long updates() {
     return updates;
   }

@@ -23,13 +23,14 @@ import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A generated file that is rendered from a snapshot, compared with its current content and replaced if it differs. Confined to one thread.
- * <p>If neither the snapshot nor the file has changed, an update only reads the file's attributes. {@link GroupFile} adds the check and the reload.
+ * A generated file that is rendered from a snapshot, compared with its current content and replaced
+ * if it differs. Confined to one thread.
+ *
+ * <p>If neither the snapshot nor the file has changed, an update only reads the file's attributes.
+ * {@link GroupFile} adds the check and the reload.
  */
 public class ManagedFile {
-  /**
-   * The maximum size in bytes of a file that contains a managed block.
-   */
+  /** The maximum size in bytes of a file that contains a managed block. */
   public static final int MAX_BYTES_AROUND_BLOCK = 16 * 1024 * 1024;
 
   private static final int SMALL_BYTES = 16 * 1024;
@@ -40,31 +41,24 @@ public class ManagedFile {
   private final FileStore store;
   private final Originals originals;
 
-  /**
-   * The name of the managed block, if serf-handler manages only a block of the file.
-   */
+  /** The name of the managed block, if serf-handler manages only a block of the file. */
   private String block;
 
-  /**
-   * The file's fingerprint after the last update attempt; null before the first.
-   */
+  /** The file's fingerprint after the last update attempt; null before the first. */
   private @Nullable FileFingerprint known;
 
   private @Nullable Snapshot renderedSnapshot;
 
   /**
-   * The renderer's persistent state, which is stored separately from the file; null before the first rendering.
+   * The renderer's persistent state, which is stored separately from the file; null before the
+   * first rendering.
    */
   private @Nullable String memory;
 
-  /**
-   * Whether the last rendering contained no secrets; false before the first.
-   */
+  /** Whether the last rendering contained no secrets; false before the first. */
   private boolean wasPublic;
 
-  /**
-   * Creates the instance without reading or writing the file.
-   */
+  /** Creates the instance without reading or writing the file. */
   public ManagedFile(FileSpec spec, FileStore store, Originals originals) {
     this.spec = spec;
     this.store = store;
@@ -77,7 +71,8 @@ public class ManagedFile {
   }
 
   /**
-   * Returns the file's fingerprint if another program has modified it since the last update attempt; otherwise null.
+   * Returns the file's fingerprint if another program has modified it since the last update
+   * attempt; otherwise null.
    */
   final @Nullable FileFingerprint externalEdit() {
     FileFingerprint now = FileFingerprint.of(spec.path());
@@ -85,21 +80,21 @@ public class ManagedFile {
   }
 
   /**
-   * Returns whether the file was small enough at the last update attempt that allocating a new buffer is cheap.
+   * Returns whether the file was small enough at the last update attempt that allocating a new
+   * buffer is cheap.
    */
   final boolean isSmall() {
     return known != null && known.size() <= SMALL_BYTES;
   }
 
-  /**
-   * Returns whether an input of the renderer has changed since the last update attempt.
-   */
+  /** Returns whether an input of the renderer has changed since the last update attempt. */
   final boolean isStale() {
     return known != null && spec.renderer().isStale();
   }
 
   /**
    * Updates the file from a snapshot, or removes it if it is obsolete.
+   *
    * @param buffer scratch space for rendering
    * @param batch makes the change durable when the caller syncs it
    * @throws RenderException if the file cannot be rendered
@@ -113,13 +108,15 @@ public class ManagedFile {
     }
   }
 
-  /**
-   * Like {@link #update}, for subclasses whose check command can be interrupted.
-   */
+  /** Like {@link #update}, for subclasses whose check command can be interrupted. */
   final WriteResult updateChecked(Snapshot snapshot, Utf8Buffer buffer, WriteBatch batch)
       throws InterruptedException {
     FileFingerprint last = known;
-    if (last != null && last.exists() && snapshot.equals(renderedSnapshot) && externalEdit() == null && !isStale()) {
+    if (last != null
+        && last.exists()
+        && snapshot.equals(renderedSnapshot)
+        && externalEdit() == null
+        && !isStale()) {
       return WriteResult.UNCHANGED;
     }
     renderedSnapshot = null;
@@ -196,7 +193,8 @@ public class ManagedFile {
   }
 
   /**
-   * Saves the mode and owner of a removed file in case it is recreated, for example after a rollback.
+   * Saves the mode and owner of a removed file in case it is recreated, for example after a
+   * rollback.
    */
   private void saveAccess(String access) {
     try {
@@ -216,7 +214,9 @@ public class ManagedFile {
   }
 
   /**
-   * Returns the write options. A new file with secrets gets mode 0600, unless the settings specify a mode or a mode was saved when the file was removed. An existing file loses its permissions for others when it first contains a secret.
+   * Returns the write options. A new file with secrets gets mode 0600, unless the settings specify
+   * a mode or a mode was saved when the file was removed. An existing file loses its permissions
+   * for others when it first contains a secret.
    */
   private StagedFile.Options options(boolean exists) {
     FileAccess access = spec.access();
@@ -235,7 +235,9 @@ public class ManagedFile {
 
   /**
    * Returns the desired content of the file, which is valid until the buffer changes.
-   * @param isShared whether another serf-handler process may have overwritten this process's block with its own
+   *
+   * @param isShared whether another serf-handler process may have overwritten this process's block
+   *     with its own
    */
   ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
       throws InterruptedException {
@@ -244,22 +246,22 @@ public class ManagedFile {
         && block.isEmpty()
         && ManagedBlock.belongsToAnotherProcess(
             store.read(path(), MAX_BYTES_AROUND_BLOCK).orElse(EMPTY), buffer.bytes())) {
-      // The other process finds its own lines in the unnamed block and keeps it, so only one of the two switches to a named block.
+      // The other process finds its own lines in the unnamed block and keeps it, so only one of the
+      // two switches to a named block.
       block = originals.blockName();
       return render(spec, block, store, snapshot, buffer);
     }
     return content;
   }
 
-  /**
-   * Returns the name of the managed block; empty for the unnamed block.
-   */
+  /** Returns the name of the managed block; empty for the unnamed block. */
   final String block() {
     return block;
   }
 
   /**
-   * Renders the desired content of a file. For a file with a managed block, the output is merged into the existing content under the given block name.
+   * Renders the desired content of a file. For a file with a managed block, the output is merged
+   * into the existing content under the given block name.
    */
   static ByteBuffer render(
       FileSpec spec, String block, FileStore store, Snapshot snapshot, Utf8Buffer buffer) {

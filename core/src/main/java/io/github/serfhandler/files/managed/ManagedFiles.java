@@ -33,9 +33,18 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps generated files up to date and runs the commands that a change triggers. Thread-safe. {@link FileSpec#isPlain Plain} files are ignored.
- * <p>Files and rules with the same command form one {@link FileGroup}. A group with a slow template, program, disk or network share gets a {@link SharedThreads thread of its own}, so that it does not delay other groups. A group runs one program at a time; {@link GroupCommand} describes when.
- * <p>A configuration change is first written to all files that depend on it. Then the commands run, and finally {@link #progress(String)} reports completion. Files that are edited or deleted externally are rewritten with the next snapshot. A reload that is pending when this object is closed, or when the process crashes, runs at the next start.
+ * Keeps generated files up to date and runs the commands that a change triggers. Thread-safe.
+ * {@link FileSpec#isPlain Plain} files are ignored.
+ *
+ * <p>Files and rules with the same command form one {@link FileGroup}. A group with a slow
+ * template, program, disk or network share gets a {@link SharedThreads thread of its own}, so that
+ * it does not delay other groups. A group runs one program at a time; {@link GroupCommand}
+ * describes when.
+ *
+ * <p>A configuration change is first written to all files that depend on it. Then the commands run,
+ * and finally {@link #progress(String)} reports completion. Files that are edited or deleted
+ * externally are rewritten with the next snapshot. A reload that is pending when this object is
+ * closed, or when the process crashes, runs at the next start.
  */
 public final class ManagedFiles implements AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
@@ -49,7 +58,7 @@ public final class ManagedFiles implements AutoCloseable {
   private final System.Logger log;
   private final StateFile statusFile;
   private final int plainFiles;
-  private final KeyReaders readers;
+  private final KeyWatchers readers;
 
   @GuardedBy("this")
   private @Nullable Snapshot last;
@@ -57,21 +66,17 @@ public final class ManagedFiles implements AutoCloseable {
   @GuardedBy("this")
   private boolean closed;
 
-  /**
-   * Whether {@link #prepare} has already submitted a new snapshot.
-   */
+  /** Whether {@link #prepare} has already submitted a new snapshot. */
   private volatile boolean prepared;
 
   @GuardedBy("this")
   private long writtenAt = System.nanoTime() - MIN_STATUS_NANOS;
 
-  /**
-   * Creates the groups without starting their threads.
-   */
+  /** Creates the groups without starting their threads. */
   ManagedFiles(
       List<FileSpec> files,
       List<? extends FollowUp> followUps,
-      KeyReaders readers,
+      KeyWatchers readers,
       FileGroup.Context context,
       Path confDir,
       System.Logger log) {
@@ -124,13 +129,11 @@ public final class ManagedFiles implements AutoCloseable {
         new FileGroups());
   }
 
-  /**
-   * Starts keeping files up to date, without any commands from rules.
-   */
+  /** Starts keeping files up to date, without any commands from rules. */
   public static ManagedFiles start(
       List<FileSpec> files, FileStore store, Path confDir, System.Logger log) {
     long created = System.nanoTime();
-    return start(files, List.of(), KeyReaders.NONE, () -> created, store, confDir, log);
+    return start(files, List.of(), KeyWatchers.NONE, () -> created, store, confDir, log);
   }
 
   /**
@@ -147,7 +150,7 @@ public final class ManagedFiles implements AutoCloseable {
   public static ManagedFiles start(
       List<FileSpec> files,
       List<? extends FollowUp> followUps,
-      KeyReaders readers,
+      KeyWatchers readers,
       LongSupplier drainedAt,
       FileStore store,
       Path confDir,
@@ -175,7 +178,8 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Groups files by reload command, ignoring its timeout. Each file without a reload command forms its own group.
+   * Groups files by reload command, ignoring its timeout. Each file without a reload command forms
+   * its own group.
    */
   static List<List<FileSpec>> groups(List<FileSpec> files) {
     Map<Object, List<FileSpec>> groups = new LinkedHashMap<>();
@@ -187,14 +191,16 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Returns the program with a fixed timeout, so that commands that differ only in their timeouts are equal.
+   * Returns the program with a fixed timeout, so that commands that differ only in their timeouts
+   * are equal.
    */
   public static Program command(Program program) {
     return program.with(Duration.ofDays(1));
   }
 
   /**
-   * Submits a snapshot before the plain files have been written. Live updates are applied immediately, but commands wait until {@link #offer} is called.
+   * Submits a snapshot before the plain files have been written. Live updates are applied
+   * immediately, but commands wait until {@link #offer} is called.
    */
   public void prepare(Snapshot snapshot) {
     synchronized (this) {
@@ -207,7 +213,8 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Submits a snapshot and lets commands run. Waits at most {@link FileGroup#SYNC_WAIT} for the files that involve no external program, skipping those that were slow last time.
+   * Submits a snapshot and lets commands run. Waits at most {@link FileGroup#SYNC_WAIT} for the
+   * files that involve no external program, skipping those that were slow last time.
    */
   public void offer(Snapshot snapshot) {
     boolean isNew = prepared;
@@ -224,7 +231,8 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Submits a snapshot to all groups without waiting, and returns whether it differs from the previous one.
+   * Submits a snapshot to all groups without waiting, and returns whether it differs from the
+   * previous one.
    */
   boolean submit(Snapshot snapshot) {
     boolean changed;
@@ -242,22 +250,23 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Records whether a key is being distributed by a rolling update. The commands for such a key run immediately, because waiting for a time slot would delay all later nodes.
+   * Records whether a key is being distributed by a rolling update. The commands for such a key run
+   * immediately, because waiting for a time slot would delay all later nodes.
    */
   public void takesTurns(String key, boolean takes) {
     groups.setRolling(key, takes);
     readers.takesTurns(key, takes);
   }
 
-  /**
-   * Returns the names of the programs that directly watch a key, given as {@code PRODUCT/KEY}.
-   */
+  /** Returns the names of the programs that directly watch a key, given as {@code PRODUCT/KEY}. */
   public List<String> readers(String key) {
     return readers.names(key);
   }
 
   /**
-   * Schedules an update of the files that depend on a key whose change has already been stored. Does not block.
+   * Schedules an update of the files that depend on a key whose change has already been stored.
+   * Does not block.
+   *
    * @param key the key, as {@code PRODUCT/KEY}
    */
   public void configurationChanged(String key) {
@@ -285,15 +294,14 @@ public final class ManagedFiles implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the current status as compact JSON, with the structure of the status file.
-   */
+  /** Returns the current status as compact JSON, with the structure of the status file. */
   public String statusText() {
     return GroupStatus.json(status()).build().compact();
   }
 
   /**
-   * Returns the progress of the files, and of the programs that read them, in applying the latest snapshot.
+   * Returns the progress of the files, and of the programs that read them, in applying the latest
+   * snapshot.
    */
   public Progress progress() {
     return groups().stream()
@@ -303,9 +311,7 @@ public final class ManagedFiles implements AutoCloseable {
         .orElse(Progress.DONE);
   }
 
-  /**
-   * Returns the instances that the load balancers reading the files cannot reach.
-   */
+  /** Returns the instances that the load balancers reading the files cannot reach. */
   public List<Unreached> unreached() {
     return groups().stream()
         .flatMap(group -> group.status().unreached().stream())
@@ -314,21 +320,22 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Returns whether a file may depend on a key, given as {@code PRODUCT/KEY}, or a program watches it.
+   * Returns whether a file may depend on a key, given as {@code PRODUCT/KEY}, or a program watches
+   * it.
    */
   public boolean dependsOn(String key) {
     return groups().stream().anyMatch(group -> group.dependsOn(key)) || !readers(key).isEmpty();
   }
 
-  /**
-   * Returns the progress in applying the latest change of a key, given as {@code PRODUCT/KEY}.
-   */
+  /** Returns the progress in applying the latest change of a key, given as {@code PRODUCT/KEY}. */
   public Progress progress(String key) {
     return groups.progress(key).and(readers.progress(key));
   }
 
   /**
-   * Waits until the files and commands that depend on a key are done, and returns the key's {@link #progress(String) progress}.
+   * Waits until the files and commands that depend on a key are done, and returns the key's {@link
+   * #progress(String) progress}.
+   *
    * @param timeout the longest time to wait
    */
   public Progress await(String key, Duration timeout) throws InterruptedException {
@@ -336,8 +343,11 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Prepares for new settings or for shutdown: commands that only rules have requested are no longer started. Files are still updated, and their programs are still reloaded.
-   * @return whether no command is running, ignoring commands that failed last time or have exceeded their timeout
+   * Prepares for new settings or for shutdown: commands that only rules have requested are no
+   * longer started. Files are still updated, and their programs are still reloaded.
+   *
+   * @return whether no command is running, ignoring commands that failed last time or have exceeded
+   *     their timeout
    */
   public boolean finish() {
     groups.finish();
@@ -348,9 +358,7 @@ public final class ManagedFiles implements AutoCloseable {
     return groups.all();
   }
 
-  /**
-   * Returns the status of each group that has files, as of its last step.
-   */
+  /** Returns the status of each group that has files, as of its last step. */
   public List<GroupStatus> status() {
     return groups().stream()
         .map(FileGroup::status)
@@ -358,15 +366,14 @@ public final class ManagedFiles implements AutoCloseable {
         .toList();
   }
 
-  /**
-   * Returns a problem for each outdated file, outdated program and failing command.
-   */
+  /** Returns a problem for each outdated file, outdated program and failing command. */
   public List<Problem> problems() {
     return groups().stream().flatMap(group -> group.status().problems().stream()).toList();
   }
 
   /**
    * Adds the metrics of all files.
+   *
    * @param plainFailures the number of plain files that cannot be written
    * @param plainUpdates the number of writes of plain files since the start
    */
@@ -412,9 +419,7 @@ public final class ManagedFiles implements AutoCloseable {
     return groups.stream().map(GroupStatus::counters).mapToLong(count).sum();
   }
 
-  /**
-   * Stops the groups and terminates running commands, which takes at most 5 s.
-   */
+  /** Stops the groups and terminates running commands, which takes at most 5 s. */
   @Override
   public void close() {
     synchronized (this) {
@@ -439,9 +444,11 @@ public final class ManagedFiles implements AutoCloseable {
 
   /**
    * The result of {@link #updateOnce}. Immutable.
+   *
    * @param updated the files that were replaced
    * @param failures one line per failure
-   * @param warnings failed reloads, which stay pending; they are not errors, because the program may not be running yet
+   * @param warnings failed reloads, which stay pending; they are not errors, because the program
+   *     may not be running yet
    */
   public record Result(List<Path> updated, List<String> failures, List<String> warnings) {
     public Result {
@@ -452,7 +459,10 @@ public final class ManagedFiles implements AutoCloseable {
   }
 
   /**
-   * Updates files once on the calling thread, without debouncing. This is for a short-lived process; the next process retries whatever failed. It is safe to call while a daemon manages the same files.
+   * Updates files once on the calling thread, without debouncing. This is for a short-lived
+   * process; the next process retries whatever failed. It is safe to call while a daemon manages
+   * the same files.
+   *
    * @param files the files, which must pass {@link #requireDistinct}
    */
   public static Result updateOnce(

@@ -1,28 +1,26 @@
 package io.github.serfhandler.files.managed;
 
 /**
- * This node's progress in applying a change. A change is fully applied when the files reflect it, the programs have read the files, and the commands have run. Immutable.
- * @param reason one line that says what is outstanding and why; it contains no configuration values, because other nodes display it; empty if the change is fully applied
+ * This node's progress in applying a change. A change is fully applied when the files reflect it,
+ * the programs have read the files, and the commands have run. Immutable.
+ *
+ * @param reason one line that says what is outstanding and why; it contains no configuration
+ *     values, because other nodes display it; empty if the change is fully applied
  */
 public record Progress(Stage stage, String reason) {
   /** Nothing is left to do. */
   public static final Progress DONE = new Progress(Stage.DONE, "");
 
-  /**
-   * The stages of applying a change, from best to worst.
-   */
+  /** The stages of applying a change, from best to worst. */
   public enum Stage {
-    /**
-     * The change is fully applied.
-     */
+    /** The change is fully applied. */
     DONE,
     /**
-     * The change is in progress: a file is being updated, or a command is running or waiting for its time slot.
+     * The change is in progress: a file is being updated, or a command is running or waiting for
+     * its time slot.
      */
     UNDER_WAY,
-    /**
-     * A file depends on a key that has not been published.
-     */
+    /** A file depends on a key that has not been published. */
     BLOCKED,
     /**
      * A file cannot be updated or a command fails. The work is retried until the cause is fixed.
@@ -30,9 +28,7 @@ public record Progress(Stage stage, String reason) {
     FAILED
   }
 
-  /**
-   * Returns the progress of work that is still in progress.
-   */
+  /** Returns the progress of work that is still in progress. */
   public static Progress inProgress(String reason) {
     return new Progress(Stage.UNDER_WAY, reason);
   }
@@ -42,9 +38,7 @@ public record Progress(Stage stage, String reason) {
     return new Progress(Stage.FAILED, reason);
   }
 
-  /**
-   * Combines two results by returning the worse one, or this one if both have the same stage.
-   */
+  /** Combines two results by returning the worse one, or this one if both have the same stage. */
   public Progress and(Progress other) {
     return other.stage.compareTo(stage) > 0 ? other : this;
   }
@@ -54,9 +48,7 @@ public record Progress(Stage stage, String reason) {
     return stage == Stage.DONE;
   }
 
-  /**
-   * Returns whether the work is blocked or has failed.
-   */
+  /** Returns whether the work is blocked or has failed. */
   public boolean isStuck() {
     return stage == Stage.BLOCKED || stage == Stage.FAILED;
   }

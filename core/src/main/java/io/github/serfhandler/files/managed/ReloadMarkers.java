@@ -18,7 +18,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Empty marker files that tell the next process about a pending reload, one for each replaced file of a group. Confined to the group's thread, except for {@link #exist}.
+ * Empty marker files that tell the next process about a pending reload, one for each replaced file
+ * of a group. Confined to the group's thread, except for {@link #exist}.
  */
 final class ReloadMarkers {
   private static final String PREFIX = "reload-files-";
@@ -28,9 +29,7 @@ final class ReloadMarkers {
   private final List<Path> markers;
   private volatile boolean exist;
 
-  /**
-   * Looks for markers that an earlier process left behind.
-   */
+  /** Looks for markers that an earlier process left behind. */
   ReloadMarkers(List<FileSpec> specs, FileGroup.Context context) {
     this.context = context;
     this.markers = specs.stream().map(this::marker).toList();
@@ -41,7 +40,8 @@ final class ReloadMarkers {
   }
 
   /**
-   * Returns the path of a file's marker. The name depends neither on the command nor on the group's other files, because the user may change those.
+   * Returns the path of a file's marker. The name depends neither on the command nor on the group's
+   * other files, because the user may change those.
    */
   private Path marker(FileSpec spec) {
     int hash = spec.path().toAbsolutePath().normalize().toString().hashCode();
@@ -49,7 +49,8 @@ final class ReloadMarkers {
   }
 
   /**
-   * Renames a marker in the legacy format of commit 67d2ff01, which had one marker per command, named after a hash of its arguments.
+   * Renames a marker in the legacy format of commit 67d2ff01, which had one marker per command,
+   * named after a hash of its arguments.
    */
   private void migrateLegacyMarker(Program reload, Path marker) {
     byte[] arguments = (String.join("\0", reload.argv()) + "\0").getBytes(UTF_8);
@@ -62,7 +63,8 @@ final class ReloadMarkers {
   }
 
   /**
-   * Creates the marker of a file. No fsync is needed, because after a machine crash the program reads the file anyway.
+   * Creates the marker of a file. No fsync is needed, because after a machine crash the program
+   * reads the file anyway.
    */
   void add(FileSpec spec) {
     exist = true;
@@ -74,9 +76,7 @@ final class ReloadMarkers {
     }
   }
 
-  /**
-   * Removes all markers.
-   */
+  /** Removes all markers. */
   void clear() {
     if (!exist) {
       return;
@@ -91,9 +91,7 @@ final class ReloadMarkers {
     }
   }
 
-  /**
-   * Returns whether the next process must reload if this one exits. Thread-safe.
-   */
+  /** Returns whether the next process must reload if this one exits. Thread-safe. */
   boolean exist() {
     return exist;
   }

@@ -12,22 +12,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when to rewrite a file that another program has modified. Confined to one thread.
- * <p>A manual edit is overwritten immediately. However, the other program may be a second serf-handler or a tool that writes the file repeatedly. The two would then overwrite each other's file forever, with a reload each time. The delay therefore grows:
+ *
+ * <p>A manual edit is overwritten immediately. However, the other program may be a second
+ * serf-handler or a tool that writes the file repeatedly. The two would then overwrite each other's
+ * file forever, with a reload each time. The delay therefore grows:
+ *
  * <pre>
  *   change by the other program   1   2   3     4     5     ...
  *   rewritten after               0   0   10 s  20 s  40 s  ... at most 1 h
  * </pre>
- * <p>The backoff is reset when the file has been left alone for 5 min or four times the last delay, whichever is longer. A change in the cluster is written without this delay.
+ *
+ * <p>The backoff is reset when the file has been left alone for 5 min or four times the last delay,
+ * whichever is longer. A change in the cluster is written without this delay.
  */
 final class WriteConflict {
-  /**
-   * The number of overwritten edits within one day that triggers a warning.
-   */
+  /** The number of overwritten edits within one day that triggers a warning. */
   static final int WARNING_THRESHOLD = 3;
 
-  /**
-   * The serf-handler commands that keep files up to date.
-   */
+  /** The serf-handler commands that keep files up to date. */
   private static final List<String> DAEMON_COMMANDS = List.of("agent", "render");
 
   private static final int IMMEDIATE_REWRITES = 2;
@@ -41,34 +43,27 @@ final class WriteConflict {
   private Duration pause = Duration.ZERO;
   private int count;
 
-  /**
-   * The fingerprint of the last external edit that was noticed.
-   */
+  /** The fingerprint of the last external edit that was noticed. */
   private @Nullable FileFingerprint edit;
 
-  /**
-   * Records an external edit, or null for none, and returns whether it was not seen before.
-   */
+  /** Records an external edit, or null for none, and returns whether it was not seen before. */
   boolean isNew(@Nullable FileFingerprint found) {
     boolean isNew = found != null && !found.equals(edit);
     edit = found;
     return isNew;
   }
 
-  /**
-   * Records that the file has serf-handler's content again.
-   */
+  /** Records that the file has serf-handler's content again. */
   void written() {
     edit = null;
   }
 
-  /**
-   * Returns how long to wait before overwriting the edit that was just noticed.
-   */
+  /** Returns how long to wait before overwriting the edit that was just noticed. */
   Duration pause(long now) {
     Long last = replacements.peekLast();
     Duration peace = pause.multipliedBy(4);
-    if (last == null || now - last >= (peace.compareTo(RESET_AFTER) < 0 ? RESET_AFTER : peace).toNanos()) {
+    if (last == null
+        || now - last >= (peace.compareTo(RESET_AFTER) < 0 ? RESET_AFTER : peace).toNanos()) {
       count = 0;
       pauses.reset();
     }
@@ -76,9 +71,7 @@ final class WriteConflict {
     return pause;
   }
 
-  /**
-   * Records that an external edit was overwritten.
-   */
+  /** Records that an external edit was overwritten. */
   void replaced(long now) {
     count++;
     replacements.add(now);
@@ -87,23 +80,20 @@ final class WriteConflict {
     }
   }
 
-  /**
-   * Returns whether external edits were overwritten often enough to warrant a warning.
-   */
+  /** Returns whether external edits were overwritten often enough to warrant a warning. */
   boolean isDisputed() {
     return replacements.size() == WARNING_THRESHOLD
         && replacements.getLast() - replacements.getFirst() < DAY;
   }
 
-  /**
-   * Returns whether another serf-handler process that manages files is running on this machine.
-   */
+  /** Returns whether another serf-handler process that manages files is running on this machine. */
   static boolean hasOthers() {
     return !otherProcesses().isEmpty();
   }
 
   /**
-   * Describes the other writer for a message, including the IDs of any other serf-handler processes on this machine.
+   * Describes the other writer for a message, including the IDs of any other serf-handler processes
+   * on this machine.
    */
   static String others() {
     List<Long> found = otherProcesses();

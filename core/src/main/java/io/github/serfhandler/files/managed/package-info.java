@@ -1,5 +1,6 @@
 /**
- * Keeps generated files up to date: renders, validates and replaces them, and then reloads the programs that read them.
+ * Keeps generated files up to date: renders, validates and replaces them, and then reloads the
+ * programs that read them.
  */
 @NullMarked
 package io.github.serfhandler.files.managed;

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to the Serf agent with its single event stream. Thread-safe.
- * <p>The stream stays open while handlers are replaced, because a Serf agent can crash when a stream's client disconnects (see {@link EventStream}). Events that arrive in the meantime are buffered for the next handlers, and the record of handled events is kept for deduplication.
+ *
+ * <p>The stream stays open while handlers are replaced, because a Serf agent can crash when a
+ * stream's client disconnects (see {@link EventStream}). Events that arrive in the meantime are
+ * buffered for the next handlers, and the record of handled events is kept for deduplication.
  */
 public final class AgentConnection implements AutoCloseable {
   private static final EventFilter FILTER =
@@ -41,15 +44,14 @@ public final class AgentConnection implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
   /**
-   * How long an event waits for discovery to see this node's new tags. Discovery pauses for at most 2 s, even under continuous change.
+   * How long an event waits for discovery to see this node's new tags. Discovery pauses for at most
+   * 2 s, even under continuous change.
    */
   private static final Duration TAGS_TIMEOUT = Duration.ofSeconds(3);
 
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /**
-   * The maximum number of events buffered for handlers. Further events wait in the stream.
-   */
+  /** The maximum number of events buffered for handlers. Further events wait in the stream. */
   private static final int MAX_BUFFERED = 512;
 
   private final SerfClient client;
@@ -65,9 +67,7 @@ public final class AgentConnection implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable EventStream stream;
 
-  /**
-   * The thread that closes the last stream.
-   */
+  /** The thread that closes the last stream. */
   @GuardedBy("this")
   private @Nullable Thread streamCloser;
 
@@ -75,13 +75,12 @@ public final class AgentConnection implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Deduplicated events that are waiting for handlers. When handlers are replaced, the new ones receive the remaining events.
+   * Deduplicated events that are waiting for handlers. When handlers are replaced, the new ones
+   * receive the remaining events.
    */
   private final Queue<SerfEvent> buffered = new ArrayBlockingQueue<>(MAX_BUFFERED);
 
-  /**
-   * Creates a connection that owns the client and closes it in {@link #close}.
-   */
+  /** Creates a connection that owns the client and closes it in {@link #close}. */
   public AgentConnection(SerfClient client, Logger log) {
     this.client = client;
     this.log = log;
@@ -93,21 +92,25 @@ public final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Sets the action that runs after each member event, on the event thread. Serf delays these events by a second or more, so handlers receive membership changes from discovery instead.
+   * Sets the action that runs after each member event, on the event thread. Serf delays these
+   * events by a second or more, so handlers receive membership changes from discovery instead.
    */
   public void onMemberEvent(Runnable action) {
     memberAction = action;
   }
 
   /**
-   * Sets an observer that receives each user event, including configuration events, before the handlers do. It must not block.
+   * Sets an observer that receives each user event, including configuration events, before the
+   * handlers do. It must not block.
    */
   public void onUserEvent(Consumer<UserEvent> action) {
     observer = action;
   }
 
   /**
-   * Sets the receiver of {@link DirectMessages#NAME} payloads, which bypass the buffered events. Neither callback may block.
+   * Sets the receiver of {@link DirectMessages#NAME} payloads, which bypass the buffered events.
+   * Neither callback may block.
+   *
    * @param connected runs when the event stream is opened, including after a reconnection
    */
   public void onDirectMessage(Runnable connected, Consumer<byte[]> action) {
@@ -120,9 +123,7 @@ public final class AgentConnection implements AutoCloseable {
     return counters;
   }
 
-  /**
-   * Returns the event stream, opening one if necessary. Called by one thread at a time.
-   */
+  /** Returns the event stream, opening one if necessary. Called by one thread at a time. */
   private EventStream stream() {
     synchronized (this) {
       if (stream != null) {
@@ -140,9 +141,7 @@ public final class AgentConnection implements AutoCloseable {
     return next;
   }
 
-  /**
-   * Discards a stream that has failed.
-   */
+  /** Discards a stream that has failed. */
   private void drop() {
     EventStream ended;
     synchronized (this) {
@@ -155,7 +154,9 @@ public final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Starts closing the stream, if there is one, and returns whether closing has finished. Does not block. Closing takes seconds while the Serf agent is running a script; see {@link EventStream#close}. The next reader opens a new stream.
+   * Starts closing the stream, if there is one, and returns whether closing has finished. Does not
+   * block. Closing takes seconds while the Serf agent is running a script; see {@link
+   * EventStream#close}. The next reader opens a new stream.
    */
   public synchronized boolean finish() {
     EventStream open = stream;
@@ -189,7 +190,10 @@ public final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Moves events from the stream to the handler queues. One thread only reads, so that nothing delays messages from other nodes. A second thread waits until this node is ready for an event and delivers it. If the Serf agent rejects the stream, for example because its auth key has changed, a new stream is opened after a delay.
+   * Moves events from the stream to the handler queues. One thread only reads, so that nothing
+   * delays messages from other nodes. A second thread waits until this node is ready for an event
+   * and delivers it. If the Serf agent rejects the stream, for example because its auth key has
+   * changed, a new stream is opened after a delay.
    */
   final class Reader {
     private final AgentHandlers handlers;
@@ -199,9 +203,7 @@ public final class AgentConnection implements AutoCloseable {
     private volatile boolean holding;
     private String lastReason = "";
 
-    /**
-     * The stream being read; null before the first is opened.
-     */
+    /** The stream being read; null before the first is opened. */
     private @Nullable EventStream current;
 
     /** Why there is no stream; empty if there is one. */
@@ -212,38 +214,34 @@ public final class AgentConnection implements AutoCloseable {
       this.answerDelay = answerDelay;
     }
 
-    /**
-     * Starts the threads. Later calls have no effect.
-     */
+    /** Starts the threads. Later calls have no effect. */
     void start() {
       reading.start("handler-events", () -> reading.interruptibly(this::read), log);
       delivering.start("handler-delivery", () -> delivering.interruptibly(this::deliver), log);
     }
 
     /**
-     * Sets whether user events and queries are buffered for the next set of handlers instead of being delivered.
+     * Sets whether user events and queries are buffered for the next set of handlers instead of
+     * being delivered.
      */
     void holdForNextHandlers(boolean keep) {
       holding = keep;
       delivering.signal();
     }
 
-    /**
-     * Returns why the event stream is unavailable; empty if it is open. Thread-safe.
-     */
+    /** Returns why the event stream is unavailable; empty if it is open. Thread-safe. */
     String problem() {
       return problem;
     }
 
-    /**
-     * Returns whether the event buffer is empty.
-     */
+    /** Returns whether the event buffer is empty. */
     boolean hasDeliveredAll() {
       return buffered.isEmpty();
     }
 
     /**
      * Stops reading and delivering events. Later events wait in the stream.
+     *
      * @return false if a thread is still blocked on an unresponsive Serf agent
      */
     boolean stop() throws InterruptedException {
@@ -254,9 +252,7 @@ public final class AgentConnection implements AutoCloseable {
       return !reading.isAlive() && !delivering.isAlive();
     }
 
-    /**
-     * Reads the next event, and returns the nanoseconds until the next call.
-     */
+    /** Reads the next event, and returns the nanoseconds until the next call. */
     private long read() {
       try {
         EventStream open = stream();
@@ -312,9 +308,7 @@ public final class AgentConnection implements AutoCloseable {
       }
     }
 
-    /**
-     * Delivers the oldest buffered event, and returns the nanoseconds until the next call.
-     */
+    /** Delivers the oldest buffered event, and returns the nanoseconds until the next call. */
     private long deliver() {
       SerfEvent event = holding ? null : buffered.peek();
       if (event == null) {
@@ -348,7 +342,8 @@ public final class AgentConnection implements AutoCloseable {
     }
 
     /**
-     * Waits until discovery has seen this node's current tags. The next event may be meant for a new role, and scripts read the tags.
+     * Waits until discovery has seen this node's current tags. The next event may be meant for a
+     * new role, and scripts read the tags.
      */
     void awaitOwnTags() {
       try {
@@ -364,9 +359,7 @@ public final class AgentConnection implements AutoCloseable {
       }
     }
 
-    /**
-     * Sends the response to a query on the stream that delivered the query.
-     */
+    /** Sends the response to a query on the stream that delivered the query. */
     private void answer(EventStream open, QueryEvent query, Payload answer, String handler) {
       String what = "the answer of " + handler + " to the " + Messages.of(query);
       try {
@@ -374,7 +367,8 @@ public final class AgentConnection implements AutoCloseable {
         try {
           open.respond(query, answer);
         } catch (SerfCommandException | IllegalArgumentException e) {
-          // IllegalArgumentException means that the client itself rejected a response that exceeds the maximum request size.
+          // IllegalArgumentException means that the client itself rejected a response that exceeds
+          // the maximum request size.
           if (e instanceof SerfCommandException command
               && command.reason() != SerfCommandException.Reason.TOO_LARGE) {
             throw e;
@@ -383,7 +377,9 @@ public final class AgentConnection implements AutoCloseable {
           open.respond(query, Payload.ofText("error: " + Messages.tooLong(answer)));
         }
       } catch (SerfException e) {
-        // A failure is expected with an answer delay, because Serf rejects this node's second response if another process responded first. Node-to-node queries are retried by their senders.
+        // A failure is expected with an answer delay, because Serf rejects this node's second
+        // response if another process responded first. Node-to-node queries are retried by their
+        // senders.
         boolean isExpected = !answerDelay.isZero() || NodeQueries.contains(query);
         log.log(
             isExpected ? Level.DEBUG : Level.WARNING,
@@ -405,9 +401,7 @@ public final class AgentConnection implements AutoCloseable {
     /** User events and queries that were received again and ignored. */
     final AtomicLong duplicates = new AtomicLong();
 
-    /**
-     * Lost connections and overflows, during which events may have been missed.
-     */
+    /** Lost connections and overflows, during which events may have been missed. */
     final AtomicLong gaps = new AtomicLong();
 
     /** Events lost by an overflow. */

@@ -55,35 +55,40 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dispatches events to the handlers of {@code agent}, each of which has a {@link HandlerQueue}. Only the queues of handlers for the node's current roles are open; the tag {@code role} may change at any time. Confined to the thread that polls the Serf agent, except for {@link #deliver} and where noted.
- * <p>Delivery starts with the first discovery pass. User events and queries come from the connection's event stream, and member events are derived by comparing member lists. The files of a pass are written before its member events are delivered.
+ * Dispatches events to the handlers of {@code agent}, each of which has a {@link HandlerQueue}.
+ * Only the queues of handlers for the node's current roles are open; the tag {@code role} may
+ * change at any time. Confined to the thread that polls the Serf agent, except for {@link #deliver}
+ * and where noted.
+ *
+ * <p>Delivery starts with the first discovery pass. User events and queries come from the
+ * connection's event stream, and member events are derived by comparing member lists. The files of
+ * a pass are written before its member events are delivered.
  */
 public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private static final long STATUS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * The maximum total size of the payloads in all queues. The heap of {@code agent} is 64 MiB.
-   */
+  /** The maximum total size of the payloads in all queues. The heap of {@code agent} is 64 MiB. */
   private static final long MAX_BYTES = 8 << 20;
 
   /**
-   * The minimum byte limit of one queue: enough for 256 events with the largest payload that Serf allows by default.
+   * The minimum byte limit of one queue: enough for 256 events with the largest payload that Serf
+   * allows by default.
    */
   private static final long MIN_QUEUE_BYTES = 128 * 1024;
 
   /**
-   * How long to wait for interrupted handlers. A script and its child processes are terminated within three seconds.
+   * How long to wait for interrupted handlers. A script and its child processes are terminated
+   * within three seconds.
    */
   private static final Duration AFTER_INTERRUPT = Duration.ofMillis(3500);
 
   /**
-   * How long a script waits for published configuration to be applied. This suffices for files; scripts do not wait for slower commands.
+   * How long a script waits for published configuration to be applied. This suffices for files;
+   * scripts do not wait for slower commands.
    */
   private static final Duration PUBLICATION_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * How long an event waits for an earlier script that may change the node's role.
-   */
+  /** How long an event waits for an earlier script that may change the node's role. */
   private static final Duration ROLE_TIMEOUT = Duration.ofSeconds(3);
 
   private static final Delivery.Wait NO_WAIT = (delivery, queue) -> true;
@@ -99,38 +104,39 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private final Logger log;
   private final Duration stopLimit;
 
-  /**
-   * All queues by handler name, in order of registration. Duplicate names get a numeric suffix.
-   */
+  /** All queues by handler name, in order of registration. Duplicate names get a numeric suffix. */
   private final Map<String, HandlerQueue> queues = new LinkedHashMap<>();
 
   /**
-   * The members of the last pass. The object is reused if neither the members nor the view have changed.
+   * The members of the last pass. The object is reused if neither the members nor the view have
+   * changed.
    */
   private volatile Map<String, Member> newest = new HashMap<>();
 
   /**
-   * The members as of {@link #finish}, after which these handlers receive no further changes; null before that.
+   * The members as of {@link #finish}, after which these handlers receive no further changes; null
+   * before that.
    */
   private @Nullable Map<String, Member> finalMembers;
 
   /**
-   * Whether these are the last handlers of the process and have been idle at least once during shutdown.
+   * Whether these are the last handlers of the process and have been idle at least once during
+   * shutdown.
    */
   private boolean ending;
 
   /**
-   * The {@link System#nanoTime} at which shutdown stops waiting for handlers; null until {@link #stopAt} is called.
+   * The {@link System#nanoTime} at which shutdown stops waiting for handlers; null until {@link
+   * #stopAt} is called.
    */
   private @Nullable Long stopTime;
 
-  /**
-   * Responds to node-to-node queries; set by {@link #answerQueries}.
-   */
+  /** Responds to node-to-node queries; set by {@link #answerQueries}. */
   private final NodeQueries queries = new NodeQueries();
 
   /**
-   * The last user event that was delivered to a script, which may change the role; null before the first.
+   * The last user event that was delivered to a script, which may change the role; null before the
+   * first.
    */
   private volatile @Nullable Delivery lastScript;
 
@@ -140,6 +146,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   /**
    * Creates the queues, which stay closed until the first pass.
+   *
    * @param agent the connection; the caller closes it after closing this object
    * @param proxy the handlers; no more may be registered afterwards
    * @param replica this node's replica of the configuration
@@ -209,7 +216,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   /**
    * Starts responding to node-to-node queries about services.
-   * @param pending returns why a file or program does not yet reflect the state that a query asks about; empty if all do
+   *
+   * @param pending returns why a file or program does not yet reflect the state that a query asks
+   *     about; empty if all do
    * @param reasons returns the response to {@link DownReasons#QUERY}; empty to send none
    * @param status returns the response to another node's {@link NodeStatus#QUERY}
    * @param reach returns the response to a query about this node's view of other nodes
@@ -251,7 +260,9 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Waits until a discovery pass has seen the given tags on this node, and returns false on a timeout.
+   * Waits until a discovery pass has seen the given tags on this node, and returns false on a
+   * timeout.
+   *
    * @param timeout the longest time to wait
    */
   boolean awaitTags(Map<String, String> tags, Duration timeout) throws InterruptedException {
@@ -315,9 +326,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     wanting.forEach(queue -> queue.add(delivery));
   }
 
-  /**
-   * Returns the queues of the handlers that match the node's current roles and want the event.
-   */
+  /** Returns the queues of the handlers that match the node's current roles and want the event. */
   private List<HandlerQueue> wanting(SerfEvent event) {
     List<Handler> handlers = proxy.handlersFor(node.self().roles());
     return queues.values().stream()
@@ -326,7 +335,11 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns a precondition that delays an event until an earlier script has finished. Serf runs scripts sequentially, so an event sent after one that changes the role is meant for the new role. If the node loses a handler's role during the wait, the event moves to the handlers of the new role that want it.
+   * Returns a precondition that delays an event until an earlier script has finished. Serf runs
+   * scripts sequentially, so an event sent after one that changes the role is meant for the new
+   * role. If the node loses a handler's role during the wait, the event moves to the handlers of
+   * the new role that want it.
+   *
    * @param first the queues that received the event when it arrived
    */
   private Delivery.Wait afterScript(Delivery earlier, List<HandlerQueue> first) {
@@ -347,7 +360,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns why the configuration handler is too busy to report the configuration status; empty if it is available.
+   * Returns why the configuration handler is too busy to report the configuration status; empty if
+   * it is available.
    */
   private static String delay(List<HandlerQueue> wanting) {
     return wanting.stream()
@@ -359,7 +373,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Delivers a configuration update so that it is stored, and the files are written, before other handlers run.
+   * Delivers a configuration update so that it is stored, and the files are written, before other
+   * handlers run.
    */
   private void publish(
       SerfEvent event, List<HandlerQueue> wanting, String self, Delivery.Responder responder) {
@@ -441,7 +456,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the status of each handler that matches the node's roles or is still running. Thread-safe.
+   * Returns the status of each handler that matches the node's roles or is still running.
+   * Thread-safe.
    */
   public List<HandlerStatus> statuses() {
     List<HandlerStatus> statuses = new ArrayList<>();
@@ -451,6 +467,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   /**
    * Returns problems with failing handlers and with the event stream. Thread-safe.
+   *
    * @return the problems; the event stream is omitted while the Serf agent does not respond at all
    */
   public List<Problem> problems() {
@@ -470,9 +487,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     isAgentReachable = false;
   }
 
-  /**
-   * Returns the members last delivered to each handler, keyed by its unique name.
-   */
+  /** Returns the members last delivered to each handler, keyed by its unique name. */
   private Map<String, Map<String, Member>> known() {
     Map<String, Map<String, Member>> known = new HashMap<>();
     queues.forEach((name, queue) -> known.put(name, queue.known()));
@@ -481,8 +496,14 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Drains the handlers and returns whether they are done; call it repeatedly until it returns true. File updates and responses to other nodes continue in the meantime. Handlers that ignore their interrupt are not waited for.
-   * <p>If new handlers with new settings take over, they receive all later events and membership changes. Otherwise these handlers keep receiving them while any of them is busy, so that a slow handler does not make the others miss events.
+   * Drains the handlers and returns whether they are done; call it repeatedly until it returns
+   * true. File updates and responses to other nodes continue in the meantime. Handlers that ignore
+   * their interrupt are not waited for.
+   *
+   * <p>If new handlers with new settings take over, they receive all later events and membership
+   * changes. Otherwise these handlers keep receiving them while any of them is busy, so that a slow
+   * handler does not make the others miss events.
+   *
    * @param last whether no new handlers take over
    */
   public boolean finish(boolean last) throws InterruptedException {
@@ -497,22 +518,23 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     return isIdle() && reader.stop() && isIdle();
   }
 
-  /**
-   * Sets the deadline at which {@link #close} interrupts handlers that are still running.
-   */
+  /** Sets the deadline at which {@link #close} interrupts handlers that are still running. */
   public void stopAt(long nanoTime) {
     stopTime = nanoTime;
   }
 
   /**
-   * Returns whether no handler is running or has a queued event, not counting handlers that ignore their interrupt.
+   * Returns whether no handler is running or has a queued event, not counting handlers that ignore
+   * their interrupt.
    */
   boolean isIdle() {
     return queues.values().stream().allMatch(HandlerQueue::isIdle);
   }
 
   /**
-   * Stops reading events and lets the handlers finish within {@link HandlerLimits#stop}, or until the deadline set by {@link #stopAt}. Then drops the remaining events with a warning, interrupts running calls, and writes the final status. Idempotent.
+   * Stops reading events and lets the handlers finish within {@link HandlerLimits#stop}, or until
+   * the deadline set by {@link #stopAt}. Then drops the remaining events with a warning, interrupts
+   * running calls, and writes the final status. Idempotent.
    */
   @Override
   public void close() {
@@ -565,9 +587,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     return idle;
   }
 
-  /**
-   * The local node as of the latest discovery pass. Thread-safe.
-   */
+  /** The local node as of the latest discovery pass. Thread-safe. */
   private final class LiveNode implements LocalNode {
     private volatile PassResult pass = PassResult.NONE;
 
@@ -611,19 +631,20 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
 
   /**
    * The limits for handlers in {@code agent}. Immutable.
+   *
    * @param timeout the maximum duration of a call, after which it is interrupted
    * @param stuckAfter the time after the interrupt at which a call counts as stuck
-   * @param queue the maximum number of user events and queries queued for one handler; when the queue is full, the oldest is dropped
-   * @param answerDelay how long responses are delayed so that another process on this node can respond first, since Serf accepts only one response per node
+   * @param queue the maximum number of user events and queries queued for one handler; when the
+   *     queue is full, the oldest is dropped
+   * @param answerDelay how long responses are delayed so that another process on this node can
+   *     respond first, since Serf accepts only one response per node
    * @param stop how long shutdown waits for running calls and queued events
    */
   public record HandlerLimits(
       Duration timeout, Duration stuckAfter, int queue, Duration answerDelay, Duration stop) {
     private static final Duration STUCK_AFTER = Duration.ofSeconds(5);
 
-    /**
-     * Creates limits whose shutdown timeout equals the timeout of one call.
-     */
+    /** Creates limits whose shutdown timeout equals the timeout of one call. */
     public static HandlerLimits of(Duration timeout, int queue, Duration answerDelay) {
       return new HandlerLimits(timeout, STUCK_AFTER, queue, answerDelay, timeout);
     }

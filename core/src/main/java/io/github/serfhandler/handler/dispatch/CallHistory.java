@@ -9,7 +9,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Statistics of one handler's completed calls; {@link HandlerStatus} describes the fields. Immutable.
+ * Statistics of one handler's completed calls; {@link HandlerStatus} describes the fields.
+ * Immutable.
  */
 record CallHistory(
     Map<Outcome, Long> outcomes,
@@ -22,9 +23,7 @@ record CallHistory(
 
   private static final int MAX_FAILURE_LENGTH = 300;
 
-  /**
-   * Returns a copy that includes one more call.
-   */
+  /** Returns a copy that includes one more call. */
   CallHistory with(HandlerCall call) {
     Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
     counts.putAll(outcomes);
@@ -42,9 +41,7 @@ record CallHistory(
     return SafeText.replace(SafeText.shorten(Messages.of(failure), MAX_FAILURE_LENGTH), ' ');
   }
 
-  /**
-   * Returns the number of calls with the given outcome.
-   */
+  /** Returns the number of calls with the given outcome. */
   long count(Outcome outcome) {
     return outcomes.getOrDefault(outcome, 0L);
   }

@@ -10,27 +10,24 @@ import io.github.serfhandler.handler.Messages;
 import java.time.Duration;
 
 /**
- * Tracks one user event or query across the queues of its handlers. Each queue reports completion once. The first response to a query is sent immediately. If no handler responds and one has failed or dropped the query, an error is sent after the last handler. Thread-safe.
+ * Tracks one user event or query across the queues of its handlers. Each queue reports completion
+ * once. The first response to a query is sent immediately. If no handler responds and one has
+ * failed or dropped the query, an error is sent after the last handler. Thread-safe.
  */
 final class Delivery {
-  /**
-   * Sends responses to queries.
-   */
+  /** Sends responses to queries. */
   @FunctionalInterface
   interface Responder {
-    /**
-     * Sends the response of a handler.
-     */
+    /** Sends the response of a handler. */
     void send(QueryEvent query, Payload answer, String handler);
   }
 
-  /**
-   * A precondition that a handler waits for before it is called.
-   */
+  /** A precondition that a handler waits for before it is called. */
   @FunctionalInterface
   interface Wait {
     /**
      * Blocks until the precondition holds, or for at most a few seconds.
+     *
      * @return false if the event has moved from this queue to other queues
      */
     boolean run(Delivery delivery, HandlerQueue queue) throws InterruptedException;
@@ -48,9 +45,7 @@ final class Delivery {
   @GuardedBy("this")
   private boolean answered;
 
-  /**
-   * The error response that is sent if no handler responds; empty to send none.
-   */
+  /** The error response that is sent if no handler responds; empty to send none. */
   @GuardedBy("this")
   private Payload error = Payload.EMPTY;
 
@@ -70,21 +65,21 @@ final class Delivery {
   }
 
   /**
-   * Waits until the queue's handler may be called. Returns false if the handler must skip the event.
+   * Waits until the queue's handler may be called. Returns false if the handler must skip the
+   * event.
    */
   boolean awaitPrecondition(HandlerQueue queue) throws InterruptedException {
     return before.run(this, queue);
   }
 
-  /**
-   * Waits until all handlers have finished or the timeout expires.
-   */
+  /** Waits until all handlers have finished or the timeout expires. */
   void await(Duration timeout) throws InterruptedException {
     awaitUntil(System.nanoTime() + timeout.toNanos());
   }
 
   /**
-   * Waits until all handlers have finished or the timeout, counted from the event's arrival, expires.
+   * Waits until all handlers have finished or the timeout, counted from the event's arrival,
+   * expires.
    */
   void awaitSinceBegin(Duration timeout) throws InterruptedException {
     awaitUntil(begin + timeout.toNanos());
@@ -98,16 +93,12 @@ final class Delivery {
     }
   }
 
-  /**
-   * Returns whether all handlers have finished.
-   */
+  /** Returns whether all handlers have finished. */
   synchronized boolean isDone() {
     return open == 0;
   }
 
-  /**
-   * Records that one queue has handed the event over to the given number of other queues.
-   */
+  /** Records that one queue has handed the event over to the given number of other queues. */
   synchronized void moved(int queues) {
     open += queues - 1;
     notifyAll();
@@ -127,16 +118,16 @@ final class Delivery {
 
   /**
    * Records that a handler has finished.
-   * @param answersFailure whether the handler failed and the sender of a query should receive an error
+   *
+   * @param answersFailure whether the handler failed and the sender of a query should receive an
+   *     error
    */
   void called(String handler, Payload answer, boolean answersFailure) {
     boolean fails = answersFailure && event instanceof QueryEvent;
     end(handler, answer, fails ? Messages.failedAnswer((QueryEvent) event, node) : Payload.EMPTY);
   }
 
-  /**
-   * Records that the event was dropped because a handler's queue was full.
-   */
+  /** Records that the event was dropped because a handler's queue was full. */
   void dropped(String handler) {
     end(handler, Payload.EMPTY, Payload.ofText(ConfigMessage.BUSY));
   }

@@ -22,10 +22,23 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Drops user events and queries that the Serf agent delivers a second time. Used by one thread at a time.
- * <p>A running Serf agent never delivers an event twice. After a restart it has forgotten what it delivered, and the other nodes send it the recent user events again. An event is therefore a duplicate if an event with the same Lamport time, name and payload arrived over an earlier connection. Serf compares the same three values ({@code handleUserEvent} in {@code serf.go}, 0.9.4).
- * <p>After all Serf agents have restarted, the Lamport clocks begin at 1 again, and the same time identifies a different event. After each reconnection, the agent's clocks are therefore compared with the newest events seen. If the agent has joined other nodes and its clocks are still behind, the cluster was restarted, and the history is cleared. An agent that knows no other node can receive old events only during the first seconds, while they are still being gossiped.
- * <p>{@link NodeQueries} are never dropped. Responding twice is harmless, and after a restart they often repeat the time, name and payload of an earlier query.
+ * Drops user events and queries that the Serf agent delivers a second time. Used by one thread at a
+ * time.
+ *
+ * <p>A running Serf agent never delivers an event twice. After a restart it has forgotten what it
+ * delivered, and the other nodes send it the recent user events again. An event is therefore a
+ * duplicate if an event with the same Lamport time, name and payload arrived over an earlier
+ * connection. Serf compares the same three values ({@code handleUserEvent} in {@code serf.go},
+ * 0.9.4).
+ *
+ * <p>After all Serf agents have restarted, the Lamport clocks begin at 1 again, and the same time
+ * identifies a different event. After each reconnection, the agent's clocks are therefore compared
+ * with the newest events seen. If the agent has joined other nodes and its clocks are still behind,
+ * the cluster was restarted, and the history is cleared. An agent that knows no other node can
+ * receive old events only during the first seconds, while they are still being gossiped.
+ *
+ * <p>{@link NodeQueries} are never dropped. Responding twice is harmless, and after a restart they
+ * often repeat the time, name and payload of an earlier query.
  */
 final class EventDeduplicator {
   private static final int MAX_EVENTS = 4096;
@@ -59,6 +72,7 @@ final class EventDeduplicator {
 
   /**
    * Creates a deduplicator with an empty history.
+   *
    * @param agent requests the Lamport clocks from the Serf agent; may throw {@link SerfException}
    * @param nanoTime a monotonic clock in nanoseconds
    */
@@ -140,9 +154,7 @@ final class EventDeduplicator {
         Level.WARNING, Incident.loss(ProblemCode.EVENTS_LOST, summary, gap.lost() + " " + summary));
   }
 
-  /**
-   * Returns whether other nodes may still be gossiping events from before this connection.
-   */
+  /** Returns whether other nodes may still be gossiping events from before this connection. */
   private boolean isInGossipWindow() {
     return hasSeenPeers && nanoTime.getAsLong() - connectedAt < GOSSIP.toNanos();
   }
@@ -167,7 +179,9 @@ final class EventDeduplicator {
   }
 
   /**
-   * Checks whether the whole cluster was restarted. Call this periodically; it does nothing once the result for the current connection is known.
+   * Checks whether the whole cluster was restarted. Call this periodically; it does nothing once
+   * the result for the current connection is known.
+   *
    * @return true if the result is still unknown because the Serf agent knows no other node
    */
   boolean checkClocks() {
@@ -189,7 +203,7 @@ final class EventDeduplicator {
             || Long.compareUnsigned(now.queryTime(), newestQuery) <= 0;
     if (!behind) {
       clocksChecked = true;
-    // The Serf agent has joined other nodes, so its clocks are those of the cluster.
+      // The Serf agent has joined other nodes, so its clocks are those of the cluster.
     } else if (now.memberTime() > 1) {
       clocksChecked = true;
       log.log(Level.INFO, "the Serf cluster was restarted: its Lamport clocks began again");

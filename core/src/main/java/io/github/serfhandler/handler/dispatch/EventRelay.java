@@ -14,15 +14,18 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Forwards user events directly to other nodes, so that a published value or a script's event reaches all nodes within milliseconds. Gossip, which takes up to a second, delivers whatever is lost. Thread-safe.
- * <p>Each node that receives an event forwards it to the members 1, 2, 4, 8, … positions after itself in the member list. An event therefore reaches a thousand nodes in ten hops from any origin, and each node receives it from ten others. Serf agents discard duplicates.
+ * Forwards user events directly to other nodes, so that a published value or a script's event
+ * reaches all nodes within milliseconds. Gossip, which takes up to a second, delivers whatever is
+ * lost. Thread-safe.
+ *
+ * <p>Each node that receives an event forwards it to the members 1, 2, 4, 8, … positions after
+ * itself in the member list. An event therefore reaches a thousand nodes in ten hops from any
+ * origin, and each node receives it from ten others. Serf agents discard duplicates.
  */
 public final class EventRelay implements SnapshotListener {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-  /**
-   * Events above this rate are left to gossip, which batches many events into one packet.
-   */
+  /** Events above this rate are left to gossip, which batches many events into one packet. */
   private static final int MAX_EVENTS_PER_SECOND = 50;
 
   private final DirectMessages messages;
@@ -45,9 +48,7 @@ public final class EventRelay implements SnapshotListener {
     next = relayTargets(snapshot.self(), snapshot.catalog().nodes());
   }
 
-  /**
-   * Returns the members to which the given node forwards events.
-   */
+  /** Returns the members to which the given node forwards events. */
   static List<Member> relayTargets(String self, List<Node> nodes) {
     List<Member> alive =
         nodes.stream()
@@ -62,12 +63,13 @@ public final class EventRelay implements SnapshotListener {
     return next;
   }
 
-  /**
-   * Forwards a received event. Does not block.
-   */
+  /** Forwards a received event. Does not block. */
   public void received(UserEvent event) {
-    // Skip coalescable events, which Serf agents hold back for seconds anyway, and digests, whose loss is harmless.
-    if (!event.coalesce() && !event.name().equals(ConfigEvent.DIGEST.wireName()) && !exceedsRateLimit()) {
+    // Skip coalescable events, which Serf agents hold back for seconds anyway, and digests, whose
+    // loss is harmless.
+    if (!event.coalesce()
+        && !event.name().equals(ConfigEvent.DIGEST.wireName())
+        && !exceedsRateLimit()) {
       messages.forward(next, event);
     }
   }

@@ -21,13 +21,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event as Serf passes it to an event handler process, in the environment and on standard input ({@code invokeEventScript} in {@code invoke.go}, 0.9.4). Immutable.
+ * An event as Serf passes it to an event handler process, in the environment and on standard input
+ * ({@code invokeEventScript} in {@code invoke.go}, 0.9.4). Immutable.
+ *
  * <p>Serf's format loses information:
+ *
  * <ul>
- * <li>The payload {@code "a\n"} cannot be distinguished from {@code "a"}, so one trailing newline is removed.
- * <li>Tag names are in upper case, with {@code _} for special characters; see {@link Self#tag}.
- * <li>Members have no port, status or versions, so the status is derived from the event type. Tags are ambiguous: a part without {@code =} is appended to the preceding value, and {@code \t} and {@code \n} in names and tags are read as a tab and a newline. For exact member data, ask the Serf agent.
+ *   <li>The payload {@code "a\n"} cannot be distinguished from {@code "a"}, so one trailing newline
+ *       is removed.
+ *   <li>Tag names are in upper case, with {@code _} for special characters; see {@link Self#tag}.
+ *   <li>Members have no port, status or versions, so the status is derived from the event type.
+ *       Tags are ambiguous: a part without {@code =} is appended to the preceding value, and {@code
+ *       \t} and {@code \n} in names and tags are read as a tab and a newline. For exact member
+ *       data, ask the Serf agent.
  * </ul>
+ *
  * @param event the event; an {@link UnknownEvent} for a type that this version does not know
  * @param self the local node; its name is empty if the environment has none
  * @param notes problems found in the input, one line each
@@ -108,9 +116,7 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
     return name;
   }
 
-  /**
-   * Parses a Lamport time as an unsigned number; 0 if the variable is missing or invalid.
-   */
+  /** Parses a Lamport time as an unsigned number; 0 if the variable is missing or invalid. */
   private static long ltime(Map<String, String> environment, String variable) {
     try {
       return Long.parseUnsignedLong(environment.getOrDefault(variable, "0"));
@@ -189,9 +195,7 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
     return new Member(unescaped(fields[0]), Addresses.parse(fields[1]), 0, tags, status);
   }
 
-  /**
-   * Parses a list of tags; null if the text does not begin with {@code KEY=VALUE}.
-   */
+  /** Parses a list of tags; null if the text does not begin with {@code KEY=VALUE}. */
   private static @Nullable Map<String, String> tags(String text) {
     Map<String, String> tags = new HashMap<>();
     if (text.isEmpty()) {

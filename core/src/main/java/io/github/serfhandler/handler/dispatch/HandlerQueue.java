@@ -34,24 +34,31 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the events of one handler and calls the handler for one event at a time. Thread-safe.
- * <p>User events and queries wait in a bounded queue; when it is full, the oldest is dropped. Member events are not queued. Instead, the queue keeps the {@link KnownMembers members last delivered to the handler} and the latest members, and delivers the difference. Member events therefore cannot overflow, and changes that cancel each other out are not delivered. When both kinds are pending, member events alternate with the others.
- * <p>Each queue has one thread, which exits when idle. A call that exceeds its timeout is interrupted. If it ignores the interrupt, only this handler is blocked.
+ *
+ * <p>User events and queries wait in a bounded queue; when it is full, the oldest is dropped.
+ * Member events are not queued. Instead, the queue keeps the {@link KnownMembers members last
+ * delivered to the handler} and the latest members, and delivers the difference. Member events
+ * therefore cannot overflow, and changes that cancel each other out are not delivered. When both
+ * kinds are pending, member events alternate with the others.
+ *
+ * <p>Each queue has one thread, which exits when idle. A call that exceeds its timeout is
+ * interrupted. If it ignores the interrupt, only this handler is blocked.
  */
 final class HandlerQueue {
   private static final long KEEP_SECONDS = 10;
 
-  /**
-   * How long a call may run before {@link #delay} reports the handler as busy.
-   */
+  /** How long a call may run before {@link #delay} reports the handler as busy. */
   private static final Duration BUSY_THRESHOLD = Duration.ofSeconds(1);
 
   /**
-   * The stack size of a handler thread. Every touched page costs memory, but users' libraries need some depth.
+   * The stack size of a handler thread. Every touched page costs memory, but users' libraries need
+   * some depth.
    */
   private static final long STACK_BYTES = 512 * 1024;
 
   /**
    * The dependencies that all queues share.
+   *
    * @param maxBytes the maximum total size of the payloads queued for one handler
    */
   record Context(HandlerLimits limits, long maxBytes, LocalNode node, Logger log) {}
@@ -72,7 +79,8 @@ final class HandlerQueue {
   private final Context context;
 
   /**
-   * Runs the handler's thread. One pending task is enough, because {@link #work} drains the whole queue.
+   * Runs the handler's thread. One pending task is enough, because {@link #work} drains the whole
+   * queue.
    */
   private final ThreadPoolExecutor executor =
       new ThreadPoolExecutor(
@@ -96,9 +104,7 @@ final class HandlerQueue {
   @GuardedBy("this")
   private long dropped;
 
-  /**
-   * Whether an event has been dropped since the queue was last empty.
-   */
+  /** Whether an event has been dropped since the queue was last empty. */
   @GuardedBy("this")
   private boolean overflowed;
 
@@ -138,13 +144,11 @@ final class HandlerQueue {
     return thread;
   }
 
-  /**
-   * Starts the thread unless it is running. If that fails, the next event or pass retries.
-   */
+  /** Starts the thread unless it is running. If that fails, the next event or pass retries. */
   private void start() {
     try {
       executor.execute(this::work);
-    // This error also means that the process has reached its thread limit.
+      // This error also means that the process has reached its thread limit.
     } catch (OutOfMemoryError e) {
       log(Level.ERROR, " cannot start and gets its events later: " + e.getMessage());
     }
@@ -156,7 +160,8 @@ final class HandlerQueue {
   }
 
   /**
-   * Retries the last member event if it failed. Otherwise it would be retried only with the next change.
+   * Retries the last member event if it failed. Otherwise it would be retried only with the next
+   * change.
    */
   void retryFailed() {
     synchronized (this) {
@@ -167,26 +172,24 @@ final class HandlerQueue {
     start();
   }
 
-  /**
-   * Returns whether the handler has successfully processed the change to the given members.
-   */
+  /** Returns whether the handler has successfully processed the change to the given members. */
   synchronized boolean hasProcessed(Map<String, Member> newest) {
     return members.hasProcessed(newest);
   }
 
-  /**
-   * Returns the members as of the handler's last member event; empty if the queue is closed.
-   */
+  /** Returns the members as of the handler's last member event; empty if the queue is closed. */
   synchronized Map<String, Member> known() {
     return members.known();
   }
 
   /**
-   * Opens the queue if it is closed, and schedules member events for any changes in the given members.
+   * Opens the queue if it is closed, and schedules member events for any changes in the given
+   * members.
    */
   void update(Map<String, Member> newest) {
     synchronized (this) {
-      // If work is pending, call start() anyway, because the thread may have failed to start earlier.
+      // If work is pending, call start() anyway, because the thread may have failed to start
+      // earlier.
       if (!members.update(newest) && isIdle()) {
         return;
       }
@@ -195,15 +198,14 @@ final class HandlerQueue {
   }
 
   /**
-   * Closes the queue because the node has lost the handler's role. Events that are already queued are still delivered. When the queue reopens, the handler receives all members as joined.
+   * Closes the queue because the node has lost the handler's role. Events that are already queued
+   * are still delivered. When the queue reopens, the handler receives all members as joined.
    */
   synchronized void close() {
     members.forget();
   }
 
-  /**
-   * Drops all queued events at shutdown, and returns their number.
-   */
+  /** Drops all queued events at shutdown, and returns their number. */
   synchronized int stop() {
     int count = waiting.size();
     waiting.clear();
@@ -319,7 +321,8 @@ final class HandlerQueue {
   }
 
   /**
-   * Describes the call that has been blocking the handler for more than a second; empty if there is none. The text contains no times, so that it is identical on all nodes with the same fault.
+   * Describes the call that has been blocking the handler for more than a second; empty if there is
+   * none. The text contains no times, so that it is identical on all nodes with the same fault.
    */
   synchronized String delay() {
     Call call = current;
@@ -332,7 +335,8 @@ final class HandlerQueue {
   }
 
   /**
-   * Returns whether nothing is running or pending. A stuck call, which ignores its interrupt, also counts as idle.
+   * Returns whether nothing is running or pending. A stuck call, which ignores its interrupt, also
+   * counts as idle.
    */
   synchronized boolean isIdle() {
     return current == null ? waiting.isEmpty() && newMembers() == null : current.stuck;
@@ -345,6 +349,7 @@ final class HandlerQueue {
 
   /**
    * Waits until nothing is running or pending.
+   *
    * @return false after the timeout, or immediately if the running call ignores its interrupt
    */
   synchronized boolean awaitIdle(Duration timeout) throws InterruptedException {
@@ -366,9 +371,7 @@ final class HandlerQueue {
     }
   }
 
-  /**
-   * Calls the handler until no events are pending.
-   */
+  /** Calls the handler until no events are pending. */
   private void work() {
     while (true) {
       Delivery delivery;
@@ -401,7 +404,8 @@ final class HandlerQueue {
   private void deliverMembers(KnownMembers.Change change) {
     List<MemberEvent> events = MemberDifference.between(change.before(), change.after());
     if (events.isEmpty() && handler instanceof ConsumerHandler) {
-      // The view can change without a membership change, when the mass-loss guard releases an instance.
+      // The view can change without a membership change, when the mass-loss guard releases an
+      // instance.
       events = List.of(new MemberEvent(MemberEvent.Type.UPDATE, List.of()));
     }
     boolean failed = false;
@@ -421,7 +425,8 @@ final class HandlerQueue {
   }
 
   /**
-   * Calls the handler and returns whether the call failed. For a member event, {@code delivery} is null.
+   * Calls the handler and returns whether the call failed. For a member event, {@code delivery} is
+   * null.
    */
   private boolean call(SerfEvent event, @Nullable Delivery delivery) {
     Call call = new Call(event);
@@ -447,9 +452,7 @@ final class HandlerQueue {
     return result.failed();
   }
 
-  /**
-   * Runs a short task after a delay, unless the returned future is cancelled first.
-   */
+  /** Runs a short task after a delay, unless the returned future is cancelled first. */
   private static Future<?> after(Duration delay, Runnable task) {
     CompletableFuture<Void> end =
         new CompletableFuture<Void>()

@@ -9,6 +9,7 @@ import java.util.Locale;
 
 /**
  * The status of one handler of {@code agent}, with counters since the process started. Immutable.
+ *
  * @param name the handler's name, which need not be unique
  * @param state the handler's current state
  * @param since the start of the current call in ISO 8601 format; empty if none is running
@@ -42,30 +43,21 @@ public record HandlerStatus(
     String lastFailure,
     boolean isTooSlow) {
   /**
-   * The number of consecutive failures that points to a broken handler and not to a single bad event.
+   * The number of consecutive failures that points to a broken handler and not to a single bad
+   * event.
    */
   private static final int FAILURE_THRESHOLD = 3;
 
-  /**
-   * The execution state of a handler.
-   */
+  /** The execution state of a handler. */
   public enum State {
-    /**
-     * The handler is waiting for an event.
-     */
+    /** The handler is waiting for an event. */
     IDLE,
-    /**
-     * The handler is processing an event.
-     */
+    /** The handler is processing an event. */
     RUNNING,
-    /**
-     * The handler ignored its interrupt, and receives no further events until the call returns.
-     */
+    /** The handler ignored its interrupt, and receives no further events until the call returns. */
     STUCK;
 
-    /**
-     * Returns the name of this state in {@code handlers.json}.
-     */
+    /** Returns the name of this state in {@code handlers.json}. */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }

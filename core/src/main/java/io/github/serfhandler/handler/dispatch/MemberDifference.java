@@ -13,7 +13,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the member events that lead from one member list to another.
- * <p>There is at most one event of each type, in this order: join, update, leave, failed, reap. Joins come first, so that a list of servers does not become empty when one node replaces another. The members of an event are sorted by name and have their new state. A member that the Serf agent no longer lists has its old data and the status {@link MemberStatus#NONE}.
+ *
+ * <p>There is at most one event of each type, in this order: join, update, leave, failed, reap.
+ * Joins come first, so that a list of servers does not become empty when one node replaces another.
+ * The members of an event are sorted by name and have their new state. A member that the Serf agent
+ * no longer lists has its old data and the status {@link MemberStatus#NONE}.
  */
 public final class MemberDifference {
   private static final List<MemberEvent.Type> ORDER =
@@ -36,9 +40,7 @@ public final class MemberDifference {
 
   private MemberDifference() {}
 
-  /**
-   * Returns the events between two member lists, which are keyed by node name.
-   */
+  /** Returns the events between two member lists, which are keyed by node name. */
   public static List<MemberEvent> between(Map<String, Member> before, Map<String, Member> after) {
     Map<MemberEvent.Type, List<Member>> changed = new EnumMap<>(MemberEvent.Type.class);
     for (Member now : after.values()) {

@@ -21,7 +21,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Persists the members last delivered to each handler, so that the next process can deliver the changes that happened in between. Confined to one thread.
+ * Persists the members last delivered to each handler, so that the next process can deliver the
+ * changes that happened in between. Confined to one thread.
  */
 final class MembersFile {
   private static final String NAME = "members.json";
@@ -71,7 +72,9 @@ final class MembersFile {
   }
 
   /**
-   * Writes the file if anything has changed. Writes are throttled to at most 2% of a core, even in a large cluster that changes constantly.
+   * Writes the file if anything has changed. Writes are throttled to at most 2% of a core, even in
+   * a large cluster that changes constantly.
+   *
    * @param known the members by handler; all handlers that are up to date share the same map object
    * @param last whether to bypass the throttle because the process is exiting
    */

@@ -22,11 +22,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the handlers of a node sequentially for one event, and collects the results.
- * <p>Each handler runs on a daemon thread, which is interrupted at the timeout. If it ignores the interrupt, it is abandoned, and the next handler runs concurrently with it. For a query, all handlers run, as in Serf, and the first non-empty response is sent.
+ *
+ * <p>Each handler runs on a daemon thread, which is interrupted at the timeout. If it ignores the
+ * interrupt, it is abandoned, and the next handler runs concurrently with it. For a query, all
+ * handlers run, as in Serf, and the first non-empty response is sent.
  */
 public final class OneShotRun {
   /**
-   * How long a handler has to return after an interrupt. A script needs up to 3 s to terminate its processes.
+   * How long a handler has to return after an interrupt. A script needs up to 3 s to terminate its
+   * processes.
    */
   public static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(4);
 
@@ -37,6 +41,7 @@ public final class OneShotRun {
 
   /**
    * The results of handling one event. Immutable.
+   *
    * @param event the event
    * @param roles the roles of this node
    * @param calls the calls in order; empty if no handler is registered for the roles
@@ -77,15 +82,15 @@ public final class OneShotRun {
     }
 
     /**
-     * Returns whether the process should exit with a failure status. It must not do so if there is a response, because Serf ignores the output of a failed process ({@code invokeEventScript} in {@code invoke.go}).
+     * Returns whether the process should exit with a failure status. It must not do so if there is
+     * a response, because Serf ignores the output of a failed process ({@code invokeEventScript} in
+     * {@code invoke.go}).
      */
     public boolean shouldExitWithFailure() {
       return failed() && answer.isEmpty();
     }
 
-    /**
-     * Returns the level at which to log the {@link #summary}.
-     */
+    /** Returns the level at which to log the {@link #summary}. */
     public Level level() {
       if (failed()) {
         return Level.WARNING;
@@ -124,10 +129,12 @@ public final class OneShotRun {
 
   /**
    * Runs the handlers.
+   *
    * @param timeout the maximum duration of a call, unless the handler has its own
    * @param interruptTimeout how long to wait after an interrupt; see {@link #INTERRUPT_TIMEOUT}
    * @param answerLimit the Serf agent's {@code query_response_size_limit}, in bytes
-   * @throws InterruptedException if the thread was interrupted; the running handler is interrupted too
+   * @throws InterruptedException if the thread was interrupted; the running handler is interrupted
+   *     too
    */
   public static Report run(
       SerfHandlerProxy proxy,
@@ -145,9 +152,7 @@ public final class OneShotRun {
     return report(event, node, handlers, calls, answerLimit);
   }
 
-  /**
-   * Builds the report for the given calls and, for a query, selects the response.
-   */
+  /** Builds the report for the given calls and, for a query, selects the response. */
   public static Report report(
       SerfEvent event,
       LocalNode node,
@@ -179,7 +184,9 @@ public final class OneShotRun {
   }
 
   /**
-   * Returns the maximum size of a response payload. Serf's limit applies to the whole message ({@code checkResponseSize} in {@code event.go}, 0.9.4). The overhead is up to 49 bytes plus the node name, and two more bytes if the name has 32 bytes or more.
+   * Returns the maximum size of a response payload. Serf's limit applies to the whole message
+   * ({@code checkResponseSize} in {@code event.go}, 0.9.4). The overhead is up to 49 bytes plus the
+   * node name, and two more bytes if the name has 32 bytes or more.
    */
   private static int maxAnswer(int limit, String self) {
     int name = self.getBytes(StandardCharsets.UTF_8).length;
@@ -213,9 +220,7 @@ public final class OneShotRun {
             Duration.ofNanos(System.nanoTime() - begin));
   }
 
-  /**
-   * Returns at least 1, because {@link Thread#join(long)} waits forever for 0.
-   */
+  /** Returns at least 1, because {@link Thread#join(long)} waits forever for 0. */
   private static long millis(Duration duration) {
     return Math.max(1, TimeUnit.MILLISECONDS.convert(duration));
   }

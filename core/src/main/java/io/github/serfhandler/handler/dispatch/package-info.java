@@ -1,5 +1,8 @@
 /**
- * Delivers Serf events to handlers. Under {@code agent}, {@link io.github.serfhandler.handler.dispatch.AgentHandlers} keeps a queue for each handler. Under {@code event}, {@link io.github.serfhandler.handler.dispatch.OneShotRun} calls the handlers for the single event for which Serf started the process.
+ * Delivers Serf events to handlers. Under {@code agent}, {@link
+ * io.github.serfhandler.handler.dispatch.AgentHandlers} keeps a queue for each handler. Under
+ * {@code event}, {@link io.github.serfhandler.handler.dispatch.OneShotRun} calls the handlers for
+ * the single event for which Serf started the process.
  */
 @NullMarked
 package io.github.serfhandler.handler.dispatch;

@@ -26,7 +26,8 @@ import java.util.function.Supplier;
  */
 final class AgentEndpoints {
   /**
-   * The Consul version reported to clients. With a newer one, clients would request features that serf-handler lacks.
+   * The Consul version reported to clients. With a newer one, clients would request features that
+   * serf-handler lacks.
    */
   private static final String CONSUL_VERSION = "1.16.0";
 
@@ -36,6 +37,7 @@ final class AgentEndpoints {
 
   /**
    * Creates the endpoints.
+   *
    * @param present returns the current catalog, or throws before the first snapshot
    */
   AgentEndpoints(Supplier<CatalogData> present) {
@@ -57,9 +59,7 @@ final class AgentEndpoints {
         plain((data, out) -> ResponseWriter.texts(out, data.names())));
   }
 
-  /**
-   * Writes the response body for a request without parameters.
-   */
+  /** Writes the response body for a request without parameters. */
   private interface Writer {
     void write(CatalogData data, Utf8Buffer out);
   }
@@ -134,7 +134,8 @@ final class AgentEndpoints {
   }
 
   /**
-   * Returns the address of a live member as a stand-in leader. Serf has no leader, but some clients require one.
+   * Returns the address of a live member as a stand-in leader. Serf has no leader, but some clients
+   * require one.
    */
   private static String leader(CatalogData data) {
     for (Member member : data.snapshot().catalog().members()) {

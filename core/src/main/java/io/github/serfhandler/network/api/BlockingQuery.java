@@ -2,8 +2,8 @@ package io.github.serfhandler.network.api;
 
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.util.http.HttpException;
+import io.github.serfhandler.util.http.LongPolls;
 import io.github.serfhandler.util.http.ServerRequest;
-import io.github.serfhandler.util.http.WaitingRequests;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 
 /**
  * The parameters of a Consul blocking query, which waits until its result changes. Immutable.
+ *
  * @param index the last index that the client has seen; 0 to respond immediately
  * @param max the maximum wait, including random jitter so that clients do not all return at once
  * @param request the request, through which the query is registered as waiting
@@ -51,16 +52,12 @@ public record BlockingQuery(long index, Duration max, ServerRequest request) {
         index.isEmpty() ? 0 : Long.parseLong(index), wait.plusNanos(random), request);
   }
 
-  /**
-   * Returns a copy with a different index.
-   */
+  /** Returns a copy with a different index. */
   BlockingQuery withIndex(long other) {
     return new BlockingQuery(other, max, request);
   }
 
-  /**
-   * Registers the request as waiting; see {@link WaitingRequests#start}.
-   */
+  /** Registers the request as waiting; see {@link LongPolls#start}. */
   CompletableFuture<Boolean> start(Duration longest) {
     return request.waiting().start(request.sender(), longest);
   }

@@ -34,7 +34,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * A snapshot in the form of Consul's catalog, in which each product is a datacenter. Immutable, except for a cache of responses.
+ * A snapshot in the form of Consul's catalog, in which each product is a datacenter. Immutable,
+ * except for a cache of responses.
  */
 final class CatalogData {
   private static final long MAX_CACHE_BYTES = 2 * 1024 * 1024;
@@ -44,9 +45,7 @@ final class CatalogData {
   private static final String ALIVE = "Agent alive and reachable";
   private static final Weights EVEN = new Weights(1, 1);
 
-  /**
-   * The check output for an instance whose node has given no reason.
-   */
+  /** The check output for an instance whose node has given no reason. */
   private static final String DOWN = "out of service: a check on its node fails, or it is drained";
 
   private static final String ALL_DOWN =
@@ -54,6 +53,7 @@ final class CatalogData {
 
   /**
    * The cache key of a response. Requests with equal keys get the same response.
+   *
    * @param datacenter the key of the datacenter
    * @param path the request path
    * @param passing whether only instances whose checks all pass are included
@@ -72,9 +72,7 @@ final class CatalogData {
       Set<String> tags,
       Map<String, String> nodeMeta,
       String filter) {
-    /**
-     * Returns the key of a response that depends only on the path and a filter.
-     */
+    /** Returns the key of a response that depends only on the path and a filter. */
     static AnswerKey of(String path, String filter) {
       return new AnswerKey("", path, false, false, false, Set.of(), Map.of(), filter);
     }
@@ -101,16 +99,17 @@ final class CatalogData {
   @GuardedBy("this")
   private long cachedBytes;
 
-  /**
-   * Responses that do not fit into the main cache, held by soft references, oldest first.
-   */
+  /** Responses that do not fit into the main cache, held by soft references, oldest first. */
   @GuardedBy("this")
   private final Map<AnswerKey, SoftReference<ServerResponse>> large = new LinkedHashMap<>();
 
   /**
    * Creates the catalog.
-   * @param reasons the known reasons why instances are down, for instances whose registration gives none
-   * @param joined whether requests that name no datacenter get the services of all products, named {@code PRODUCT-SERVICE}
+   *
+   * @param reasons the known reasons why instances are down, for instances whose registration gives
+   *     none
+   * @param joined whether requests that name no datacenter get the services of all products, named
+   *     {@code PRODUCT-SERVICE}
    */
   CatalogData(Snapshot snapshot, DownReasons reasons, boolean joined) {
     this.snapshot = snapshot;
@@ -143,9 +142,7 @@ final class CatalogData {
     }
   }
 
-  /**
-   * Concatenates the entries of services whose names collide, such as a-b/c and a/b-c.
-   */
+  /** Concatenates the entries of services whose names collide, such as a-b/c and a/b-c. */
   private static <T> List<T> joined(List<? extends T> first, List<? extends T> second) {
     List<T> both = new ArrayList<>(first);
     both.addAll(second);
@@ -243,7 +240,9 @@ final class CatalogData {
   }
 
   /**
-   * Appends a suffix to a registered ID that collides with the generated ID of another instance on the node. Clients keep one instance per ID and node, so one application could otherwise hide another.
+   * Appends a suffix to a registered ID that collides with the generated ID of another instance on
+   * the node. Clients keep one instance per ID and node, so one application could otherwise hide
+   * another.
    */
   private Listing.Entry withUniqueId(Listing.Entry entry, Instance instance) {
     Node node =
@@ -267,7 +266,8 @@ final class CatalogData {
   }
 
   /**
-   * Returns the nodes of a product's datacenter: those that belong to the product or run one of its services, and those without any product or service.
+   * Returns the nodes of a product's datacenter: those that belong to the product or run one of its
+   * services, and those without any product or service.
    */
   private List<NodeEntry> members(
       String product,
@@ -287,9 +287,7 @@ final class CatalogData {
     return members;
   }
 
-  /**
-   * Returns the parts of the catalog that blocking queries can watch, by name.
-   */
+  /** Returns the parts of the catalog that blocking queries can watch, by name. */
   Map<String, Object> parts() {
     Map<String, Object> parts = new HashMap<>();
     datacenters.forEach(
@@ -308,15 +306,14 @@ final class CatalogData {
   }
 
   /**
-   * Returns the suffix that, appended to a datacenter key, names a service's entry in {@link #parts}.
+   * Returns the suffix that, appended to a datacenter key, names a service's entry in {@link
+   * #parts}.
    */
   static String part(String service) {
     return "/" + NameRules.legalFor(service).toLowerCase(Locale.ROOT);
   }
 
-  /**
-   * Returns the nodes that have a service down for which no reason is known.
-   */
+  /** Returns the nodes that have a service down for which no reason is known. */
   Set<String> withoutReason() {
     return withoutReason;
   }
@@ -330,9 +327,7 @@ final class CatalogData {
     return snapshot;
   }
 
-  /**
-   * Returns the name of the default datacenter, which applies to requests that name none.
-   */
+  /** Returns the name of the default datacenter, which applies to requests that name none. */
   String defaultName() {
     return defaultName;
   }
@@ -343,7 +338,8 @@ final class CatalogData {
   }
 
   /**
-   * Resolves the {@code dc} parameter of a request to a datacenter key, which is also the prefix of names in {@link #parts}.
+   * Resolves the {@code dc} parameter of a request to a datacenter key, which is also the prefix of
+   * names in {@link #parts}.
    */
   String key(Optional<String> name) {
     String asked = name.orElse("");
@@ -360,6 +356,7 @@ final class CatalogData {
 
   /**
    * Returns the datacenter with the given key.
+   *
    * @throws HttpException if this node does not see that product
    */
   Datacenter datacenter(String key) {
@@ -373,18 +370,18 @@ final class CatalogData {
     return datacenter;
   }
 
-  /**
-   * Returns a cached response, or builds it and caches it if memory permits.
-   */
+  /** Returns a cached response, or builds it and caches it if memory permits. */
   ServerResponse answer(AnswerKey key, Supplier<ServerResponse> writer) {
     ServerResponse known = responseCache.get(key);
     return known != null ? known : buildResponse(key, writer);
   }
 
   /**
-   * Builds one response at a time, because building a response about thousands of nodes needs many megabytes.
+   * Builds one response at a time, because building a response about thousands of nodes needs many
+   * megabytes.
    */
-  private synchronized ServerResponse buildResponse(AnswerKey key, Supplier<ServerResponse> writer) {
+  private synchronized ServerResponse buildResponse(
+      AnswerKey key, Supplier<ServerResponse> writer) {
     ServerResponse known = responseCache.get(key);
     if (known == null && large.containsKey(key)) {
       known = large.get(key).get();

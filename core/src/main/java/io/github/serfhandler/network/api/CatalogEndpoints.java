@@ -22,7 +22,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The endpoints of Consul's catalog and health API. All of them support filters and blocking queries. Thread-safe.
+ * The endpoints of Consul's catalog and health API. All of them support filters and blocking
+ * queries. Thread-safe.
  */
 final class CatalogEndpoints {
   private final IndexedData<CatalogData> catalog;
@@ -42,6 +43,7 @@ final class CatalogEndpoints {
 
   /**
    * Creates the endpoints.
+   *
    * @param present returns the current catalog, or throws before the first snapshot
    * @param asked receives the name of each service whose instances a client requests
    */
@@ -81,9 +83,7 @@ final class CatalogEndpoints {
     server.route("GET", "/v1/health/state/", checks(request -> " all", CatalogQuery::stateChecks));
   }
 
-  /**
-   * Returns the name of the catalog part for the service in the request path.
-   */
+  /** Returns the name of the catalog part for the service in the request path. */
   private static String service(ServerRequest request) {
     return CatalogData.part(name(request));
   }
@@ -130,7 +130,9 @@ final class CatalogEndpoints {
 
   /**
    * Returns the handler of an endpoint.
-   * @param part returns the catalog part that the response contains, and whose changes wake a blocking query
+   *
+   * @param part returns the catalog part that the response contains, and whose changes wake a
+   *     blocking query
    * @param fields the fields that a filter can select
    */
   private <T> RequestHandler answer(
@@ -146,7 +148,8 @@ final class CatalogEndpoints {
   }
 
   /**
-   * Wraps a handler so that it also asks other nodes why their instances are down. The reasons appear in a later response.
+   * Wraps a handler so that it also asks other nodes why their instances are down. The reasons
+   * appear in a later response.
    */
   private RequestHandler withReasonLookup(RequestHandler handler) {
     return request -> {
@@ -159,7 +162,8 @@ final class CatalogEndpoints {
 
   private static <T> ServerResponse answer(
       IndexedPart<CatalogData> version, CatalogQuery query, Predicate<T> filter, Writer<T> writer) {
-    // The index belongs to the data and is the same for equal requests, so it can be cached with the body.
+    // The index belongs to the data and is the same for equal requests, so it can be cached with
+    // the body.
     return version
         .data()
         .answer(
@@ -173,7 +177,8 @@ final class CatalogEndpoints {
   }
 
   /**
-   * Returns the response headers. Every response comes from this node's memory, so a {@code cached} request is reported as a hit in Consul's agent cache.
+   * Returns the response headers. Every response comes from this node's memory, so a {@code cached}
+   * request is reported as a hit in Consul's agent cache.
    */
   private static Map<String, String> headers(long index, boolean cached) {
     Map<String, String> headers = new HashMap<>(ConsulApi.headers(index));

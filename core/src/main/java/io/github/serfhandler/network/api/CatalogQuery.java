@@ -19,9 +19,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/**
- * A parsed catalog request together with the data from which it is served. Immutable.
- */
+/** A parsed catalog request together with the data from which it is served. Immutable. */
 final class CatalogQuery {
   private static final Set<String> YES = Set.of("", "1", "t", "T", "true", "True", "TRUE");
   private static final Set<String> NO = Set.of("0", "f", "F", "false", "False", "FALSE");
@@ -33,6 +31,7 @@ final class CatalogQuery {
 
   /**
    * Parses a request.
+   *
    * @throws HttpException if a parameter is invalid, or this node does not see the datacenter
    */
   CatalogQuery(CatalogData data, ServerRequest request) {
@@ -57,30 +56,26 @@ final class CatalogQuery {
     this.in = data.datacenter(key.datacenter());
   }
 
-  /**
-   * Returns this query applied to data that may be newer.
-   */
+  /** Returns this query applied to data that may be newer. */
   @SuppressWarnings("ReferenceEquality") // Unchanged data are the same object.
   CatalogQuery of(CatalogData newer) {
     return newer == data ? this : new CatalogQuery(newer, request, key);
   }
 
-  /**
-   * Returns whether a parameter is present with no value or with one of Go's spellings of true.
-   */
+  /** Returns whether a parameter is present with no value or with one of Go's spellings of true. */
   static boolean isTrue(ServerRequest request, String parameter) {
     return request.parameter(parameter).filter(YES::contains).isPresent();
   }
 
-  /**
-   * Returns whether the request asks only for instances whose checks all pass.
-   */
+  /** Returns whether the request asks only for instances whose checks all pass. */
   static boolean isPassing(ServerRequest request) {
     return flag(request, "passing");
   }
 
   /**
-   * Parses a boolean parameter in any of Go's spellings. A parameter without a value is true, and a missing one is false.
+   * Parses a boolean parameter in any of Go's spellings. A parameter without a value is true, and a
+   * missing one is false.
+   *
    * @throws HttpException if the value is not a boolean
    */
   static boolean flag(ServerRequest request, String parameter) {
@@ -102,9 +97,7 @@ final class CatalogQuery {
     return tags == null ? Set.of() : inLowerCase(tags);
   }
 
-  /**
-   * Normalizes tags for comparison, which is case-insensitive, as it is for names and in DNS.
-   */
+  /** Normalizes tags for comparison, which is case-insensitive, as it is for names and in DNS. */
   private static Set<String> inLowerCase(List<String> tags) {
     return tags.stream()
         .filter(tag -> !tag.isEmpty())
@@ -128,6 +121,7 @@ final class CatalogQuery {
 
   /**
    * Returns the node name, service name or check state at the end of the request path.
+   *
    * @throws HttpException if it is empty
    */
   static String name(ServerRequest request) {
@@ -150,9 +144,7 @@ final class CatalogQuery {
     return in;
   }
 
-  /**
-   * Returns whether a node matches the {@code node-meta} parameters.
-   */
+  /** Returns whether a node matches the {@code node-meta} parameters. */
   boolean matchesNodeMeta(NodeEntry node) {
     return key.nodeMeta().isEmpty()
         || node.meta().entrySet().containsAll(key.nodeMeta().entrySet());
@@ -181,9 +173,7 @@ final class CatalogQuery {
     return sorted(shown, entry -> entry.node().name());
   }
 
-  /**
-   * Returns the service-level checks of the service in the path.
-   */
+  /** Returns the service-level checks of the service in the path. */
   List<CheckEntry> serviceChecks() {
     return instances().stream()
         .flatMap(one -> one.checks().stream())
@@ -191,9 +181,7 @@ final class CatalogQuery {
         .toList();
   }
 
-  /**
-   * Returns the checks of the node in the path, including those of its services.
-   */
+  /** Returns the checks of the node in the path, including those of its services. */
   List<CheckEntry> nodeChecks() {
     return node()
         .map(
@@ -214,7 +202,9 @@ final class CatalogQuery {
 
   /**
    * Returns all checks without duplicates.
-   * @param withUnchecked whether the service-level checks alone must reflect each instance's state, even if it has no checks or a node-level check fails; fabio reads nothing else
+   *
+   * @param withUnchecked whether the service-level checks alone must reflect each instance's state,
+   *     even if it has no checks or a node-level check fails; fabio reads nothing else
    */
   private List<CheckEntry> checks(boolean withUnchecked) {
     Map<List<String>, CheckEntry> ofNodes = new LinkedHashMap<>();
@@ -226,7 +216,8 @@ final class CatalogQuery {
           if (check.service() != null) {
             ofServices.add(check);
           } else {
-            // Prefer the non-critical copy: a node check is shown as passing for a service that fails open.
+            // Prefer the non-critical copy: a node check is shown as passing for a service that
+            // fails open.
             ofNodes.merge(
                 List.of(one.node().name(), check.check().id()),
                 check,
@@ -257,9 +248,7 @@ final class CatalogQuery {
     return checks;
   }
 
-  /**
-   * Sorts by distance from this node if the request has a matching {@code near} parameter.
-   */
+  /** Sorts by distance from this node if the request has a matching {@code near} parameter. */
   private <T> List<T> sorted(List<T> entries, Function<T, String> node) {
     if (!key.near()) {
       return entries;

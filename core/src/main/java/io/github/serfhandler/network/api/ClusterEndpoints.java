@@ -34,8 +34,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Consul API endpoints that map to Serf commands: events, join, leave and coordinates. Thread-safe.
- * <p>An event can start programs on all nodes, and its payload can be secret. Join and leave change the whole cluster. The Serf agent allows these commands only to clients that have its RPC auth key. These endpoints therefore require the API token; otherwise every user of the machine could call them.
+ * The Consul API endpoints that map to Serf commands: events, join, leave and coordinates.
+ * Thread-safe.
+ *
+ * <p>An event can start programs on all nodes, and its payload can be secret. Join and leave change
+ * the whole cluster. The Serf agent allows these commands only to clients that have its RPC auth
+ * key. These endpoints therefore require the API token; otherwise every user of the machine could
+ * call them.
  */
 public final class ClusterEndpoints implements AutoCloseable {
   private static final int MAX_COMMANDS = 20;
@@ -45,21 +50,15 @@ public final class ClusterEndpoints implements AutoCloseable {
   private final Supplier<SerfClient> agent;
   private final Supplier<@Nullable Snapshot> snapshot;
 
-  /**
-   * Runs Serf commands one at a time; a join can take 10 s.
-   */
+  /** Runs Serf commands one at a time; a join can take 10 s. */
   private final ExecutorService commands = WorkerThread.executor("api-commands", MAX_COMMANDS);
 
-  /**
-   * Completes blocking queries when their wait ends. Its queue is unbounded.
-   */
+  /** Completes blocking queries when their wait ends. Its queue is unbounded. */
   private final ExecutorService answers = WorkerThread.executor("api-fleet", Integer.MAX_VALUE);
 
   private final ReceivedEvents events = new ReceivedEvents(answers);
 
-  /**
-   * The most recently fetched coordinates of the live nodes.
-   */
+  /** The most recently fetched coordinates of the live nodes. */
   private final IndexedData<Map<String, Coordinate>> coordinates =
       new IndexedData<>(Map.of(), System.currentTimeMillis(), answers);
 
@@ -69,6 +68,7 @@ public final class ClusterEndpoints implements AutoCloseable {
 
   /**
    * Creates the endpoints.
+   *
    * @param agent returns a new connection to the Serf agent, which is closed after use
    * @param snapshot returns the latest snapshot; null before the first
    */
@@ -89,9 +89,7 @@ public final class ClusterEndpoints implements AutoCloseable {
     server.route("GET", "/v1/coordinate/datacenters", this::datacenters);
   }
 
-  /**
-   * Records a user event that this node has received. Does not block.
-   */
+  /** Records a user event that this node has received. Does not block. */
   public void received(UserEvent event) {
     events.add(event);
   }
@@ -246,7 +244,8 @@ public final class ClusterEndpoints implements AutoCloseable {
   }
 
   /**
-   * Returns the coordinates of all live nodes. They are fetched again if the nodes have changed or the last fetch was more than a minute ago.
+   * Returns the coordinates of all live nodes. They are fetched again if the nodes have changed or
+   * the last fetch was more than a minute ago.
    */
   private Map<String, Coordinate> fetchCoordinates(SerfClient client) {
     List<String> names = nodes("");
@@ -263,9 +262,7 @@ public final class ClusterEndpoints implements AutoCloseable {
     return coordinates.read(ALL).data();
   }
 
-  /**
-   * Returns the coordinates. A blocking query waits until they change.
-   */
+  /** Returns the coordinates. A blocking query waits until they change. */
   private CompletionStage<IndexedPart<Map<String, Coordinate>>> await(ServerRequest request) {
     BlockingQuery wait = BlockingQuery.of(request);
     return command(this::fetchCoordinates).thenCompose(known -> coordinates.await(ALL, wait));
@@ -299,7 +296,8 @@ public final class ClusterEndpoints implements AutoCloseable {
   }
 
   /**
-   * Lists the coordinates by datacenter. All products share one cluster, so their coordinates are comparable.
+   * Lists the coordinates by datacenter. All products share one cluster, so their coordinates are
+   * comparable.
    */
   private CompletionStage<ServerResponse> datacenters(ServerRequest request) {
     List<String> products = List.copyOf(latest().view().products().keySet());
@@ -334,9 +332,7 @@ public final class ClusterEndpoints implements AutoCloseable {
         });
   }
 
-  /**
-   * Wakes all blocking queries and shuts down the executors.
-   */
+  /** Wakes all blocking queries and shuts down the executors. */
   @Override
   public void close() {
     events.close();

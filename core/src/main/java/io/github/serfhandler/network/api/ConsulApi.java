@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The read-only endpoints of Consul's catalog, health, agent and status API. Thread-safe.
- * <p>Each product appears as a datacenter. A blocking query wakes up when its part of the snapshot changes. A single thread applies new snapshots and completes the blocking queries.
+ *
+ * <p>Each product appears as a datacenter. A blocking query wakes up when its part of the snapshot
+ * changes. A single thread applies new snapshots and completes the blocking queries.
  */
 public final class ConsulApi implements AutoCloseable {
   private final boolean joined;
@@ -34,18 +36,15 @@ public final class ConsulApi implements AutoCloseable {
   private volatile boolean ready;
   private volatile Consumer<String> asked = service -> {};
 
-  /**
-   * A snapshot that the executor thread has not processed yet.
-   */
+  /** A snapshot that the executor thread has not processed yet. */
   private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
 
-  /**
-   * The snapshot from which the current catalog was built. Confined to the executor thread.
-   */
+  /** The snapshot from which the current catalog was built. Confined to the executor thread. */
   private @Nullable Snapshot shown;
 
   /**
    * Creates an API that has no snapshot yet.
+   *
    * @param joined whether requests that name no datacenter get the services of all products
    * @param configuration the configuration keys on this node; closed with this object
    * @param showsKeys whether the configuration is readable through the key-value API
@@ -69,16 +68,15 @@ public final class ConsulApi implements AutoCloseable {
     reasons.onChange(() -> executor.execute(this::updateCatalog));
   }
 
-  /**
-   * Starts serving a new snapshot. Does not block.
-   */
+  /** Starts serving a new snapshot. Does not block. */
   public void updateSnapshot(Snapshot snapshot) {
     keyValues.cluster(snapshot.catalog().products(), snapshot.defaultProduct().orElse(""));
     keyValues.products(
         snapshot.view().products().keySet(),
         snapshot.node(snapshot.self()).map(Node::products).orElse(List.of()),
         snapshot.subscription().products());
-    // While a catalog is being built, only the latest snapshot is queued, because each may have thousands of nodes.
+    // While a catalog is being built, only the latest snapshot is queued, because each may have
+    // thousands of nodes.
     if (next.getAndSet(snapshot) == null) {
       executor.execute(this::applyNextSnapshot);
     }
@@ -101,35 +99,41 @@ public final class ConsulApi implements AutoCloseable {
   }
 
   /**
-   * Triggers an immediate scan for configuration changes, which otherwise runs every 5 s. Does not block.
+   * Triggers an immediate scan for configuration changes, which otherwise runs every 5 s. Does not
+   * block.
    */
   public void configurationChanged() {
     keyValues.changed();
   }
 
   /**
-   * Sets a listener that receives this node's configuration and its changes. It is called every five seconds on the thread that reads the files.
+   * Sets a listener that receives this node's configuration and its changes. It is called every
+   * five seconds on the thread that reads the files.
    */
   public void onConfiguration(BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener) {
     keyValues.listener(listener);
   }
 
   /**
-   * Returns whether a client may read the configuration of a product. A client without the token may read only the products that this node belongs to, because every user of the machine can send such requests.
+   * Returns whether a client may read the configuration of a product. A client without the token
+   * may read only the products that this node belongs to, because every user of the machine can
+   * send such requests.
    */
   public boolean isReadable(String product, Sender sender) {
     return keyValues.isReadable(product, sender);
   }
 
   /**
-   * Sets the supplier of the publisher for keys that requests write. The supplier returns null while publishing is unavailable.
+   * Sets the supplier of the publisher for keys that requests write. The supplier returns null
+   * while publishing is unavailable.
    */
   public void publisher(Supplier<@Nullable LocalPublisher> publisher) {
     keyValues.publisher(publisher);
   }
 
   /**
-   * Sets a listener that receives the name of each service whose instances a client requests, for example {@code shop/web}.
+   * Sets a listener that receives the name of each service whose instances a client requests, for
+   * example {@code shop/web}.
    */
   public void onServiceRequested(Consumer<String> listener) {
     asked = listener;
@@ -153,9 +157,7 @@ public final class ConsulApi implements AutoCloseable {
     return catalog.read("").data();
   }
 
-  /**
-   * Returns the headers of every response that has an index.
-   */
+  /** Returns the headers of every response that has an index. */
   public static Map<String, String> headers(long index) {
     return Map.of(
         "X-Consul-Index", Long.toString(index),
@@ -163,9 +165,7 @@ public final class ConsulApi implements AutoCloseable {
         "X-Consul-LastContact", "0");
   }
 
-  /**
-   * Wakes all blocking queries and shuts down the executor.
-   */
+  /** Wakes all blocking queries and shuts down the executor. */
   @Override
   public void close() {
     keyValues.close();

@@ -28,16 +28,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A product as it appears to Consul clients. Immutable.
- * <p>Service and node names are matched case-insensitively, as in DNS. Services whose names differ only in case are merged. Among such nodes, an exact match takes precedence.
+ *
+ * <p>Service and node names are matched case-insensitively, as in DNS. Services whose names differ
+ * only in case are merged. Among such nodes, an exact match takes precedence.
+ *
  * @param name the datacenter name in responses
  * @param nodes the nodes that belong to the datacenter, in order
- * @param services the instances by the legal name of their service, in order, including those that are down or on failed nodes
+ * @param services the instances by the legal name of their service, in order, including those that
+ *     are down or on failed nodes
  */
 record Datacenter(
     String name, List<NodeEntry> nodes, SortedMap<String, List<ServiceEntry>> services) {
 
   /**
    * A node in the catalog. Immutable.
+   *
    * @param passing false if the node has failed
    * @param note the node's state, or the reason why it is {@code passing} although it has failed
    * @param meta the node's Serf tags, except those that serf-handler uses itself
@@ -52,9 +57,7 @@ record Datacenter(
       return nodeId(name);
     }
 
-    /**
-     * Returns the node's tagged addresses. Serf has only one network, so they are all the same.
-     */
+    /** Returns the node's tagged addresses. Serf has only one network, so they are all the same. */
     Map<String, String> taggedAddresses() {
       String text = addr == null ? "" : Addresses.text(addr);
       Map<String, String> all = new TreeMap<>(Map.of("lan", text, "wan", text));
@@ -65,9 +68,7 @@ record Datacenter(
     }
   }
 
-  /**
-   * Returns the keys under which Consul repeats an address in the tagged addresses.
-   */
+  /** Returns the keys under which Consul repeats an address in the tagged addresses. */
   static List<String> networks(InetAddress address) {
     return address instanceof Inet4Address
         ? List.of("lan_ipv4", "wan_ipv4")
@@ -75,14 +76,16 @@ record Datacenter(
   }
 
   /**
-   * Returns the ID of a node, which is derived from its name and is therefore stable and identical on all nodes.
+   * Returns the ID of a node, which is derived from its name and is therefore stable and identical
+   * on all nodes.
    */
   static String nodeId(String node) {
     return UUID.nameUUIDFromBytes(node.getBytes(UTF_8)).toString();
   }
 
   /**
-   * Returns the tags of each service, collected from the instances that match the filter. Services without a matching instance are omitted.
+   * Returns the tags of each service, collected from the instances that match the filter. Services
+   * without a matching instance are omitted.
    */
   SortedMap<String, Set<String>> tags(Predicate<ServiceEntry> filter) {
     SortedMap<String, Set<String>> tags = new TreeMap<>();
@@ -129,9 +132,12 @@ record Datacenter(
 
   /**
    * A service instance in the catalog. Immutable.
+   *
    * @param service the service name as the application registered it
-   * @param source the instance's registration; it is a component so that changes to it wake blocking queries
-   * @param registered the entry registered through the API; null if only the settings or the tags of the node define the instance
+   * @param source the instance's registration; it is a component so that changes to it wake
+   *     blocking queries
+   * @param registered the entry registered through the API; null if only the settings or the tags
+   *     of the node define the instance
    * @param weights the instance's share of the load relative to the other instances
    * @param passing false if the instance is out of rotation or its node has failed
    * @param note the reason for the instance's state, or the state of its node
@@ -145,16 +151,12 @@ record Datacenter(
       Weights weights,
       boolean passing,
       String note) {
-    /**
-     * Returns the metadata that the application registered.
-     */
+    /** Returns the metadata that the application registered. */
     InstanceMetadata metadata() {
       return source.metadata();
     }
 
-    /**
-     * Returns the JSON fields of the registration that serf-handler stores but does not act on.
-     */
+    /** Returns the JSON fields of the registration that serf-handler stores but does not act on. */
     JsonObject unused() {
       return registered == null ? JsonObject.EMPTY : registered.unused();
     }
@@ -164,7 +166,8 @@ record Datacenter(
     }
 
     /**
-     * Returns the instance's tagged addresses. As in Consul, they include the instance's own address if it registered one.
+     * Returns the instance's tagged addresses. As in Consul, they include the instance's own
+     * address if it registered one.
      */
     Map<String, TaggedAddress> taggedAddresses() {
       if (registered == null || !registered.hasAddress()) {
@@ -185,6 +188,7 @@ record Datacenter(
 
     /**
      * Generates the ID of an instance that was not registered with one.
+     *
      * @param nodeAddr the address of the instance's node
      * @param addr the instance's own address
      */
@@ -209,9 +213,7 @@ record Datacenter(
                   .noneMatch(check -> check.status().equals(Check.WARNING)));
     }
 
-    /**
-     * Returns a synthetic check that represents the instance's state.
-     */
+    /** Returns a synthetic check that represents the instance's state. */
     CheckEntry summary() {
       String status = !passing ? Check.CRITICAL : isPassing() ? Check.PASSING : Check.WARNING;
       return new CheckEntry(
@@ -221,7 +223,9 @@ record Datacenter(
     }
 
     /**
-     * Returns the checks of the instance and of its node, except {@code serfHealth}. Clients aggregate these checks, so at least one is critical if and only if the instance is out of rotation.
+     * Returns the checks of the instance and of its node, except {@code serfHealth}. Clients
+     * aggregate these checks, so at least one is critical if and only if the instance is out of
+     * rotation.
      */
     List<CheckEntry> checks() {
       if (registered == null) {
@@ -235,13 +239,16 @@ record Datacenter(
         } else {
           all.add(
               new CheckEntry(
-                  node, this, lacksFailure ? check.with(Check.CRITICAL, note) : passingIfInRotation(check)));
+                  node,
+                  this,
+                  lacksFailure ? check.with(Check.CRITICAL, note) : passingIfInRotation(check)));
         }
       }
       if (lacksFailure && registered.checks().stream().allMatch(Check::isOfNode)) {
         all.add(summary());
       }
-      // Clients treat an instance with a maintenance check as being in maintenance, whatever the check's status.
+      // Clients treat an instance with a maintenance check as being in maintenance, whatever the
+      // check's status.
       all.removeIf(one -> passing && one.check().type().equals(Check.MAINTENANCE));
       return all;
     }
@@ -252,7 +259,9 @@ record Datacenter(
   }
 
   /**
-   * A check in the catalog: either a node's Serf membership or a check that applies to an instance. Immutable.
+   * A check in the catalog: either a node's Serf membership or a check that applies to an instance.
+   * Immutable.
+   *
    * @param service the instance; null for a node-level check
    */
   record CheckEntry(NodeEntry node, @Nullable ServiceEntry service, Check check) {
@@ -271,9 +280,7 @@ record Datacenter(
               /* isOfNode= */ true));
     }
 
-    /**
-     * Returns all checks that apply to an instance, including {@code serfHealth}.
-     */
+    /** Returns all checks that apply to an instance, including {@code serfHealth}. */
     static List<CheckEntry> allOf(ServiceEntry service) {
       List<CheckEntry> all = new ArrayList<>(List.of(of(service.node())));
       all.addAll(service.checks());

@@ -27,8 +27,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves the addresses of services that were registered with a host name. If a name moves to another machine, for example after a database failover, the service's address is updated within seconds. While a name cannot be resolved, its last address applies. A service whose name has never resolved is not announced. Thread-safe.
- * <p>A lookup can block for many seconds, so each user has separate queues: one for registrations, and one for refreshing the registered names.
+ * Resolves the addresses of services that were registered with a host name. If a name moves to
+ * another machine, for example after a database failover, the service's address is updated within
+ * seconds. While a name cannot be resolved, its last address applies. A service whose name has
+ * never resolved is not announced. Thread-safe.
+ *
+ * <p>A lookup can block for many seconds, so each user has separate queues: one for registrations,
+ * and one for refreshing the registered names.
  */
 final class HostNames implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -39,7 +44,9 @@ final class HostNames implements AutoCloseable {
 
   /**
    * The resolved address of a service. Immutable.
-   * @param address null if the service is reached at the node's address, or if the address is unknown
+   *
+   * @param address null if the service is reached at the node's address, or if the address is
+   *     unknown
    * @param isKnown false if the host name cannot be resolved at the moment
    */
   record ResolvedAddress(@Nullable InetAddress address, boolean isKnown) {}
@@ -51,7 +58,7 @@ final class HostNames implements AutoCloseable {
 
   private final LocalServices services;
   private final Supplier<@Nullable Snapshot> snapshot;
-  private final OpenAccess openAccess;
+  private final AnonymousAccessPolicy openAccess;
   private final Resolver resolver;
   private final UserQueues lookups = new UserQueues("api-names", HostNames::maxLookups, MAX_USERS);
 
@@ -61,15 +68,13 @@ final class HostNames implements AutoCloseable {
   private volatile boolean isClosed;
   private final WorkerThread refreshThread = new WorkerThread();
 
-  /**
-   * The last address that was refused for each service, by service ID.
-   */
+  /** The last address that was refused for each service, by service ID. */
   private final Map<String, InetAddress> refused = new ConcurrentHashMap<>();
 
   HostNames(
       LocalServices services,
       Supplier<@Nullable Snapshot> snapshot,
-      OpenAccess openAccess,
+      AnonymousAccessPolicy openAccess,
       Resolver resolver) {
     this.services = services;
     this.snapshot = snapshot;
@@ -79,6 +84,7 @@ final class HostNames implements AutoCloseable {
 
   /**
    * Resolves the address with which an application registers a service.
+   *
    * @param user the user who sent the registration
    */
   CompletionStage<ResolvedAddress> resolveAddress(String host, Owner user) {
@@ -125,9 +131,7 @@ final class HostNames implements AutoCloseable {
         : address;
   }
 
-  /**
-   * Starts refreshing host names periodically if any service has one.
-   */
+  /** Starts refreshing host names periodically if any service has one. */
   void startRefreshing() {
     if (!services.registrar().hostNames().isEmpty()) {
       refreshThread.start("host-names", this::refreshStep, LOG);
@@ -185,7 +189,8 @@ final class HostNames implements AutoCloseable {
   }
 
   /**
-   * Returns whether a service that any local user could have registered is allowed to use its new address.
+   * Returns whether a service that any local user could have registered is allowed to use its new
+   * address.
    */
   private boolean isAllowed(LocalService moved) {
     try {

@@ -11,19 +11,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Holds data whose parts each have a Consul-style index, and the blocking queries that wait for a part to change. Thread-safe.
- * <p>Indexes start at the current time in milliseconds since the epoch and increase with each change of their part, so they do not go backwards after a restart. A part that does not exist has an index too, which increases when that part appears or any part disappears.
- * <p>Indexes restart at a lower value only if a clock that was ahead has been corrected. A query whose index is higher than any issued so far therefore waits only briefly, because its client may have missed a change.
+ * Holds data whose parts each have a Consul-style index, and the blocking queries that wait for a
+ * part to change. Thread-safe.
+ *
+ * <p>Indexes start at the current time in milliseconds since the epoch and increase with each
+ * change of their part, so they do not go backwards after a restart. A part that does not exist has
+ * an index too, which increases when that part appears or any part disappears.
+ *
+ * <p>Indexes restart at a lower value only if a clock that was ahead has been corrected. A query
+ * whose index is higher than any issued so far therefore waits only briefly, because its client may
+ * have missed a change.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
 public final class IndexedData<T> {
-  /**
-   * The data together with the index of the requested part.
-   */
+  /** The data together with the index of the requested part. */
   public record IndexedPart<T>(T data, long index) {}
 
   /**
-   * The maximum wait of a query whose index was issued by another process. It is not zero, because a client that alternates between two nodes would then poll in a busy loop.
+   * The maximum wait of a query whose index was issued by another process. It is not zero, because
+   * a client that alternates between two nodes would then poll in a busy loop.
    */
   private static final Duration FOREIGN_WAIT = Duration.ofMillis(500);
 
@@ -44,14 +50,13 @@ public final class IndexedData<T> {
   @GuardedBy("this")
   private long missing;
 
-  /**
-   * The waiting queries, each with the name of the part that it watches.
-   */
+  /** The waiting queries, each with the name of the part that it watches. */
   @GuardedBy("this")
   private final Map<CompletableFuture<Boolean>, String> waiting = new HashMap<>();
 
   /**
    * Creates an instance with no parts.
+   *
    * @param startMillis the initial index, taken from {@link System#currentTimeMillis}
    * @param executor runs the continuations of queries whose wait has ended
    */
@@ -91,22 +96,19 @@ public final class IndexedData<T> {
     woken.forEach(query -> query.complete(true));
   }
 
-  /**
-   * Returns the data with the current index of a part.
-   */
+  /** Returns the data with the current index of a part. */
   public synchronized IndexedPart<T> read(String part) {
     return new IndexedPart<>(data, indexes.getOrDefault(part, missing));
   }
 
-  /**
-   * Returns a client's index, or 0 if it is higher than any index issued here.
-   */
+  /** Returns a client's index, or 0 if it is higher than any index issued here. */
   public synchronized long known(long index) {
     return index > last ? 0 : index;
   }
 
   /**
-   * Returns the data as soon as the part's index exceeds that of the query, or when the query times out.
+   * Returns the data as soon as the part's index exceeds that of the query, or when the query times
+   * out.
    */
   public CompletableFuture<IndexedPart<T>> await(String part, BlockingQuery query) {
     CompletableFuture<Boolean> woken;
@@ -127,9 +129,7 @@ public final class IndexedData<T> {
     return read(part);
   }
 
-  /**
-   * Wakes all waiting queries.
-   */
+  /** Wakes all waiting queries. */
   public void close() {
     List<CompletableFuture<Boolean>> all;
     synchronized (this) {

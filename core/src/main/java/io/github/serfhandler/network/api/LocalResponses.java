@@ -38,15 +38,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats this node's services and checks as Consul's agent API returns them. Maintenance mode appears as a failing check. Thread-safe.
- * <p>{@link ResponseWriter} writes them as it does for the catalog. This class adds the data that only the local node has, and sorts the JSON fields, because the hash of a service depends on their order.
+ * Formats this node's services and checks as Consul's agent API returns them. Maintenance mode
+ * appears as a failing check. Thread-safe.
+ *
+ * <p>{@link ResponseWriter} writes them as it does for the catalog. This class adds the data that
+ * only the local node has, and sorts the JSON fields, because the hash of a service depends on
+ * their order.
  */
 final class LocalResponses {
   private static final int HASH_BYTES = 8;
 
-  /**
-   * The check states, from best to worst.
-   */
+  /** The check states, from best to worst. */
   private static final List<String> STATES =
       List.of(Check.PASSING, Check.WARNING, Check.CRITICAL, Check.MAINTENANCE);
 
@@ -64,7 +66,9 @@ final class LocalResponses {
 
   /**
    * A check of this node. Immutable.
-   * @param definition the check as it was registered; null for the check that represents maintenance mode
+   *
+   * @param definition the check as it was registered; null for the check that represents
+   *     maintenance mode
    */
   private record OwnCheck(ShownCheck shown, @Nullable JsonObject definition) {
     JsonObject json() {
@@ -97,7 +101,8 @@ final class LocalResponses {
   }
 
   /**
-   * Maps an ID of the generated form {@code NODE:SERVICE:PORT} to the ID under which the service is registered locally. Other IDs are returned unchanged.
+   * Maps an ID of the generated form {@code NODE:SERVICE:PORT} to the ID under which the service is
+   * registered locally. Other IDs are returned unchanged.
    */
   String registeredId(String id) {
     Snapshot newest = snapshot.get();
@@ -118,9 +123,7 @@ final class LocalResponses {
     return id;
   }
 
-  /**
-   * Returns the name of the other node that owns a catalog service ID, if there is one.
-   */
+  /** Returns the name of the other node that owns a catalog service ID, if there is one. */
   Optional<String> otherNode(String id) {
     Snapshot newest = snapshot.get();
     if (newest == null) {
@@ -187,7 +190,9 @@ final class LocalResponses {
   }
 
   /**
-   * Returns the checks that a filter selects, by ID. If two checks have the same ID, the newer one takes precedence.
+   * Returns the checks that a filter selects, by ID. If two checks have the same ID, the newer one
+   * takes precedence.
+   *
    * @param hasSecrets whether the client may see the data that the checks send, which may be secret
    */
   JsonObject checks(Predicate<ShownCheck> filter, boolean hasSecrets) {
@@ -265,9 +270,7 @@ final class LocalResponses {
         .build();
   }
 
-  /**
-   * Returns the worst of the given states; passing if there are none.
-   */
+  /** Returns the worst of the given states; passing if there are none. */
   static String worst(Stream<String> states) {
     return states.max(Comparator.comparing(STATES::indexOf)).orElse(Check.PASSING);
   }

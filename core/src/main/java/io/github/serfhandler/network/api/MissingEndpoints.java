@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The Consul API endpoints that serf-handler does not implement. They respond with 501 and name an alternative, because some clients interpret 404 as a missing key, service or session. Stateless.
+ * The Consul API endpoints that serf-handler does not implement. They respond with 501 and name an
+ * alternative, because some clients interpret 404 as a missing key, service or session. Stateless.
  */
 final class MissingEndpoints {
   private static final List<String> METHODS = List.of("GET", "PUT", "POST", "DELETE");
@@ -23,9 +24,7 @@ final class MissingEndpoints {
   private static final String QUERY =
       "there are no prepared queries; use /v1/health/service/NAME?near=_agent";
 
-  /**
-   * The error messages by path. A path that ends with a slash matches everything below it.
-   */
+  /** The error messages by path. A path that ends with a slash matches everything below it. */
   private static final Map<String, String> ANSWERS = new LinkedHashMap<>();
 
   static {

@@ -14,9 +14,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines whether an IP address belongs to this machine, including its containers and virtual machines behind a bridge. Thread-safe.
- * <p>For example, Docker gives a container {@code 172.17.0.2} on the bridge {@code docker0}, which has {@code 172.17.0.1/16}. A bridge whose ports include a network card, a VLAN, a bond or a tunnel reaches other machines, so only the bridge's own address is local.
- * <p>{@code /sys} may show the devices of a different network namespace. In that case a device is treated as a local bridge if it has no gateway route and does not have the node's cluster address.
+ * Determines whether an IP address belongs to this machine, including its containers and virtual
+ * machines behind a bridge. Thread-safe.
+ *
+ * <p>For example, Docker gives a container {@code 172.17.0.2} on the bridge {@code docker0}, which
+ * has {@code 172.17.0.1/16}. A bridge whose ports include a network card, a VLAN, a bond or a
+ * tunnel reaches other machines, so only the bridge's own address is local.
+ *
+ * <p>{@code /sys} may show the devices of a different network namespace. In that case a device is
+ * treated as a local bridge if it has no gateway route and does not have the node's cluster
+ * address.
  */
 final class NodeAddresses {
   private static final int GATEWAY = 2;
@@ -27,6 +34,7 @@ final class NodeAddresses {
 
   /**
    * An address of a network interface. Immutable.
+   *
    * @param device the name of the interface
    * @param prefix the network prefix length in bits
    */
@@ -52,6 +60,7 @@ final class NodeAddresses {
 
   /**
    * Creates an instance with replaceable inputs, for tests.
+   *
    * @param devices a directory laid out like {@code /sys/class/net}
    * @param routes a directory laid out like {@code /proc/net}
    */
@@ -63,6 +72,7 @@ final class NodeAddresses {
 
   /**
    * Returns whether an address currently belongs to this machine.
+   *
    * @param self the node's address in the cluster; null if unknown
    */
   boolean isLocal(InetAddress address, @Nullable InetAddress self) {
@@ -115,7 +125,8 @@ final class NodeAddresses {
     try (DirectoryStream<Path> ports = Files.newDirectoryStream(bridge.resolve("brif"))) {
       for (Path port : ports) {
         Path device = bridge.resolveSibling(port.getFileName());
-        // Linux sets DEVTYPE for VLANs, bonds and tunnels, but not for the veth devices of containers.
+        // Linux sets DEVTYPE for VLANs, bonds and tunnels, but not for the veth devices of
+        // containers.
         if (Files.exists(device.resolve("device"))
             || Files.readString(device.resolve("uevent")).contains("DEVTYPE=")) {
           return false;
@@ -125,9 +136,7 @@ final class NodeAddresses {
     return true;
   }
 
-  /**
-   * Returns whether a route through a gateway uses the device.
-   */
+  /** Returns whether a route through a gateway uses the device. */
   private boolean hasGateway(String device) throws IOException {
     for (String line : Files.readAllLines(routes.resolve("route"))) {
       String[] columns = line.strip().split("\\s+", -1);

@@ -20,7 +20,10 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The most recent user events of the cluster, oldest first. Thread-safe.
- * <p>Serf events have no ID, and the sender does not learn their Lamport time. The ID is therefore derived from the event as it is received, which gives the same ID on all nodes. A sender waits until it receives its own event.
+ *
+ * <p>Serf events have no ID, and the sender does not learn their Lamport time. The ID is therefore
+ * derived from the event as it is received, which gives the same ID on all nodes. A sender waits
+ * until it receives its own event.
  */
 final class ReceivedEvents implements AutoCloseable {
   private static final int MAX_EVENTS = 256;
@@ -28,7 +31,8 @@ final class ReceivedEvents implements AutoCloseable {
   private static final long ECHO_TIMEOUT_SECONDS = 5;
 
   /**
-   * The name of the {@link IndexedData} part that covers all events. Each other part covers the events with one name.
+   * The name of the {@link IndexedData} part that covers all events. Each other part covers the
+   * events with one name.
    */
   private static final String ALL = "";
 
@@ -59,9 +63,7 @@ final class ReceivedEvents implements AutoCloseable {
   @GuardedBy("this")
   private final List<Sent> sent = new ArrayList<>();
 
-  /**
-   * Creates an empty list. The executor completes blocking queries.
-   */
+  /** Creates an empty list. The executor completes blocking queries. */
   ReceivedEvents(Executor executor) {
     data = new IndexedData<>(List.of(), System.currentTimeMillis(), executor);
   }
@@ -94,7 +96,8 @@ final class ReceivedEvents implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when this node receives the given event, or fails after 5 s. Call this before sending the event.
+   * Returns a future that completes when this node receives the given event, or fails after 5 s.
+   * Call this before sending the event.
    */
   CompletableFuture<Received> expect(String name, Payload payload) {
     Sent one = new Sent(name, payload, new CompletableFuture<>());
@@ -111,7 +114,8 @@ final class ReceivedEvents implements AutoCloseable {
   }
 
   /**
-   * Returns the events with the given name, or all events for {@code ""}. If the client already has the current index, waits until they change.
+   * Returns the events with the given name, or all events for {@code ""}. If the client already has
+   * the current index, waits until they change.
    */
   CompletionStage<List<Received>> await(String name, BlockingQuery query) {
     IndexedPart<List<Received>> now = data.read(name);
@@ -120,9 +124,7 @@ final class ReceivedEvents implements AutoCloseable {
         .thenApply(version -> named(name, version.data()));
   }
 
-  /**
-   * Returns the index of a list of events, by which clients identify its last event.
-   */
+  /** Returns the index of a list of events, by which clients identify its last event. */
   static long index(List<Received> events) {
     return events.isEmpty() ? 1 : events.get(events.size() - 1).index();
   }
@@ -133,9 +135,7 @@ final class ReceivedEvents implements AutoCloseable {
         : events.stream().filter(one -> one.event().name().equals(name)).toList();
   }
 
-  /**
-   * Wakes all blocking queries.
-   */
+  /** Wakes all blocking queries. */
   @Override
   public void close() {
     data.close();

@@ -40,8 +40,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoints of Consul's agent API through which local applications register services, report their health and take themselves out of rotation. Thread-safe.
- * <p>Checks that run a program are rejected, because any local user can send requests and the program would run as serf-handler's user.
+ * The endpoints of Consul's agent API through which local applications register services, report
+ * their health and take themselves out of rotation. Thread-safe.
+ *
+ * <p>Checks that run a program are rejected, because any local user can send requests and the
+ * program would run as serf-handler's user.
  */
 public final class RegistrationApi implements AutoCloseable {
   private static final String JSON = "application/json";
@@ -53,24 +56,21 @@ public final class RegistrationApi implements AutoCloseable {
   private static final JsonValue NO_HEALTH =
       JsonValue.parse("{\"AggregatedStatus\":\"critical\",\"Service\":null,\"Checks\":null}");
 
-  /**
-   * The interval at which a blocking query polls its service for changes.
-   */
+  /** The interval at which a blocking query polls its service for changes. */
   private static final long POLL_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /**
-   * The warnings about registrations that have already been logged.
-   */
+  /** The warnings about registrations that have already been logged. */
   private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
   private final LocalServices services;
-  private final OpenAccess openAccess;
+  private final AnonymousAccessPolicy openAccess;
   private final LocalResponses answers;
   private final HostNames names;
   private final System.Logger log;
 
   /**
    * Creates the API.
+   *
    * @param snapshot returns the latest snapshot; null before the first
    */
   public RegistrationApi(LocalServices services, Supplier<@Nullable Snapshot> snapshot) {
@@ -90,14 +90,12 @@ public final class RegistrationApi implements AutoCloseable {
       System.Logger log) {
     this.services = services;
     this.log = log;
-    this.openAccess = new OpenAccess(services, snapshot, addresses);
+    this.openAccess = new AnonymousAccessPolicy(services, snapshot, addresses);
     this.answers = new LocalResponses(services, snapshot);
     this.names = new HostNames(services, snapshot, openAccess, resolver);
   }
 
-  /**
-   * Adds the endpoints to a server. Only local clients may make changes.
-   */
+  /** Adds the endpoints to a server. Only local clients may make changes. */
   public void addTo(HttpServer server) {
     services.registrar().forgetOwners(server.hasSocket(), server.requiresToken());
     names.startRefreshing();
@@ -118,9 +116,7 @@ public final class RegistrationApi implements AutoCloseable {
     server.route("GET", "/v1/agent/health/service/name/", this::healthOfName);
   }
 
-  /**
-   * A target for routes, such as an {@link HttpServer}.
-   */
+  /** A target for routes, such as an {@link HttpServer}. */
   public interface Routes {
     /** See {@link HttpServer#route}. */
     void route(String method, String path, RequestHandler handler);
@@ -140,16 +136,12 @@ public final class RegistrationApi implements AutoCloseable {
     server.route("PUT", "/v1/agent/check/update/", change(this::update));
   }
 
-  /**
-   * Signals that the server is listening, so that services can report their health.
-   */
+  /** Signals that the server is listening, so that services can report their health. */
   public void opened() {
     services.registrar().startAcceptingReports();
   }
 
-  /**
-   * A request that makes a change and whose response has no body.
-   */
+  /** A request that makes a change and whose response has no body. */
   private interface Change {
     void apply(ServerRequest request);
   }
@@ -178,9 +170,7 @@ public final class RegistrationApi implements AutoCloseable {
     return request -> withHttpErrors(() -> handler.handle(request));
   }
 
-  /**
-   * Runs an action and converts each expected failure to an HTTP status, keeping its message.
-   */
+  /** Runs an action and converts each expected failure to an HTTP status, keeping its message. */
   private static <T> T withHttpErrors(Supplier<T> action) {
     try {
       return action.get();
@@ -198,15 +188,14 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Returns the rest of the path from the segment with the given index. The result may contain slashes.
+   * Returns the rest of the path from the segment with the given index. The result may contain
+   * slashes.
    */
   private static String rest(ServerRequest request, int part) {
     return request.path().split("/", part + 1)[part];
   }
 
-  /**
-   * Returns the service or check ID at the end of the request path.
-   */
+  /** Returns the service or check ID at the end of the request path. */
   private static String id(ServerRequest request, String what) {
     String id = rest(request, 5);
     if (id.isEmpty()) {
@@ -216,7 +205,8 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Returns the error for an unknown service. It uses Consul's wording, which makes clients register again.
+   * Returns the error for an unknown service. It uses Consul's wording, which makes clients
+   * register again.
    */
   private HttpException unknownService(int status, String id) {
     String ids =
@@ -236,7 +226,8 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Returns the error for an unknown check. It uses Consul's wording, which makes clients register again, and adds the wording from before Consul 1.11, which some clients match.
+   * Returns the error for an unknown check. It uses Consul's wording, which makes clients register
+   * again, and adds the wording from before Consul 1.11, which some clients match.
    */
   private static HttpException unknownCheck(String id) {
     return new HttpException(
@@ -246,7 +237,8 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Quotes an ID with a generous length limit, because clients search the message for their full ID.
+   * Quotes an ID with a generous length limit, because clients search the message for their full
+   * ID.
    */
   private static String quote(String id) {
     return SafeText.quote(id, MAX_QUOTED);
@@ -254,7 +246,8 @@ public final class RegistrationApi implements AutoCloseable {
 
   private CompletionStage<ServerResponse> register(ServerRequest request) {
     requireLocal(request);
-    // The body is parsed twice, because parsed JSON could take many times its size while the request waits for the lookup.
+    // The body is parsed twice, because parsed JSON could take many times its size while the
+    // request waits for the lookup.
     String host = RegistrationBody.of(request.body()).text("Address");
     String product = request.parameter("dc").orElse("");
     boolean isReplacing = CatalogQuery.flag(request, "replace-existing-checks");
@@ -307,7 +300,8 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Gives a service whose host name cannot be resolved the last known address of that name, or marks it as unresolved if there is none.
+   * Gives a service whose host name cannot be resolved the last known address of that name, or
+   * marks it as unresolved if there is none.
    */
   private LocalService atLastAddress(RegistrationBody body, LocalService service) {
     return services
@@ -322,7 +316,9 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Warns about unknown JSON fields in a registration. They are not an error, because clients may send fields that serf-handler does not use. The warning is logged once, because many clients register again every few seconds.
+   * Warns about unknown JSON fields in a registration. They are not an error, because clients may
+   * send fields that serf-handler does not use. The warning is logged once, because many clients
+   * register again every few seconds.
    */
   private void reportUnknown(ServerRequest request, boolean isCheck) {
     JsonObject registration = JsonValue.parse(request.body()).asObject();
@@ -392,7 +388,9 @@ public final class RegistrationApi implements AutoCloseable {
   private void setServiceMaintenance(ServerRequest request) {
     boolean enabled = isEnabled(request);
     String id = find(id(request, "service")).service().id();
-    services.drainer().setMaintenance(id, enabled, request.parameter("reason").orElse(""), by(request));
+    services
+        .drainer()
+        .setMaintenance(id, enabled, request.parameter("reason").orElse(""), by(request));
   }
 
   private void setNodeMaintenance(ServerRequest request) {
@@ -437,7 +435,8 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Responds with a local service. If the request has the service's current hash, waits until the hash changes.
+   * Responds with a local service. If the request has the service's current hash, waits until the
+   * hash changes.
    */
   private CompletionStage<ServerResponse> service(ServerRequest request) {
     String known = request.parameter("hash").orElse("");
@@ -491,7 +490,8 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   /**
-   * Responds with the health of the given services. The HTTP status reflects the worst state, for use by load balancers.
+   * Responds with the health of the given services. The HTTP status reflects the worst state, for
+   * use by load balancers.
    */
   private static CompletionStage<ServerResponse> health(
       ServerRequest request, List<JsonObject> found, JsonValue all) {

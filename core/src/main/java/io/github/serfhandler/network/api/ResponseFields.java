@@ -13,7 +13,9 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response fields that filter expressions can select, under their names in the responses. Catalog fields read the catalog entries directly, because converting each entry to its response form first would take 50% longer.
+ * The response fields that filter expressions can select, under their names in the responses.
+ * Catalog fields read the catalog entries directly, because converting each entry to its response
+ * form first would take 50% longer.
  */
 final class ResponseFields {
   private static final FilterFields<TaggedAddress> TAGGED_ADDRESS =
@@ -26,9 +28,7 @@ final class ResponseFields {
           .number("Passing", Weights::passing)
           .number("Warning", Weights::warning);
 
-  /**
-   * The fields of {@code /v1/catalog/nodes}.
-   */
+  /** The fields of {@code /v1/catalog/nodes}. */
   static final FilterFields<NodeEntry> NODE =
       new FilterFields<NodeEntry>()
           .text("ID", NodeEntry::id)
@@ -38,9 +38,7 @@ final class ResponseFields {
           .map("TaggedAddresses", NodeEntry::taggedAddresses)
           .map("Meta", NodeEntry::meta);
 
-  /**
-   * The fields of a node's services.
-   */
+  /** The fields of a node's services. */
   static final FilterFields<ServiceEntry> SERVICE =
       new FilterFields<ServiceEntry>()
           .text("ID", ServiceEntry::id)
@@ -54,9 +52,7 @@ final class ResponseFields {
           .flag("EnableTagOverride", ServiceEntry::hasTagOverride)
           .object("Weights", ServiceEntry::weights, WEIGHTS);
 
-  /**
-   * The fields of checks.
-   */
+  /** The fields of checks. */
   static final FilterFields<CheckEntry> CHECK =
       new FilterFields<CheckEntry>()
           .text("Node", check -> check.node().name())
@@ -71,7 +67,8 @@ final class ResponseFields {
           .texts("ServiceTags", CheckEntry::serviceTags);
 
   /**
-   * The fields of instances, under both their catalog names and their names in {@code /v1/health/service}, because Prometheus 3.7 to 3.11 sends the same filter to both endpoints.
+   * The fields of instances, under both their catalog names and their names in {@code
+   * /v1/health/service}, because Prometheus 3.7 to 3.11 sends the same filter to both endpoints.
    */
   static final FilterFields<ServiceEntry> INSTANCE =
       new FilterFields<ServiceEntry>()
@@ -94,9 +91,7 @@ final class ResponseFields {
           .flag("ServiceEnableTagOverride", ServiceEntry::hasTagOverride)
           .object("ServiceWeights", ServiceEntry::weights, WEIGHTS);
 
-  /**
-   * The fields of {@code /v1/agent/members}.
-   */
+  /** The fields of {@code /v1/agent/members}. */
   static final FilterFields<Member> MEMBER =
       new FilterFields<Member>()
           .text("Name", Member::name)
@@ -105,9 +100,7 @@ final class ResponseFields {
           .number("Status", member -> ResponseWriter.status(member.status()))
           .map("Tags", Member::tags);
 
-  /**
-   * The fields of {@code /v1/agent/services}.
-   */
+  /** The fields of {@code /v1/agent/services}. */
   static final FilterFields<LocalResponses.Own> LOCAL_SERVICE =
       new FilterFields<LocalResponses.Own>()
           .text("ID", own -> own.service().id())
@@ -122,9 +115,7 @@ final class ResponseFields {
           .objects("TaggedAddresses", own -> own.service().taggedAddresses(), TAGGED_ADDRESS)
           .object("Weights", own -> own.service().weights(), WEIGHTS);
 
-  /**
-   * The fields of {@code /v1/agent/checks}.
-   */
+  /** The fields of {@code /v1/agent/checks}. */
   static final FilterFields<ShownCheck> LOCAL_CHECK =
       new FilterFields<ShownCheck>()
           .text("Node", ShownCheck::node)

@@ -24,18 +24,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes nodes, services and checks in the JSON format of Consul's API, both for the catalog and for {@link LocalResponses}. Stateless.
+ * Serializes nodes, services and checks in the JSON format of Consul's API, both for the catalog
+ * and for {@link LocalResponses}. Stateless.
  */
 public final class ResponseWriter {
-  /**
-   * The closing fields of a node, service or check. Strictly typed clients require them.
-   */
+  /** The closing fields of a node, service or check. Strictly typed clients require them. */
   private static final String INDEXES = ",\"CreateIndex\":0,\"ModifyIndex\":0}";
 
   private static final String NO_PROXY = "{\"MeshGateway\":{},\"Expose\":{}}";
 
   /**
    * A service as it appears in a response. Immutable.
+   *
    * @param address the IP address; for a local service it may also be a host name or empty
    * @param unused the JSON fields of the registration that serf-handler stores but does not act on
    */
@@ -68,7 +68,8 @@ public final class ResponseWriter {
   }
 
   /**
-   * A check as it appears in a response. The service fields are empty for a node-level check. Immutable.
+   * A check as it appears in a response. The service fields are empty for a node-level check.
+   * Immutable.
    */
   record ShownCheck(
       String node, Check check, String serviceId, String serviceName, List<String> serviceTags) {
@@ -91,9 +92,7 @@ public final class ResponseWriter {
     return out.toByteArray();
   }
 
-  /**
-   * Writes a JSON array.
-   */
+  /** Writes a JSON array. */
   static <T> void list(Utf8Buffer out, Collection<T> elements, Consumer<T> writer) {
     char before = '[';
     for (T element : elements) {
@@ -104,16 +103,12 @@ public final class ResponseWriter {
     out.ascii(before == '[' ? "[]" : "]");
   }
 
-  /**
-   * Writes a JSON array of strings.
-   */
+  /** Writes a JSON array of strings. */
   public static void texts(Utf8Buffer out, Collection<String> texts) {
     list(out, texts, out::quoted);
   }
 
-  /**
-   * Writes a JSON object.
-   */
+  /** Writes a JSON object. */
   static <T> void object(Utf8Buffer out, Map<String, T> members, Consumer<T> writer) {
     char before = '{';
     for (Map.Entry<String, T> member : members.entrySet()) {
@@ -129,9 +124,7 @@ public final class ResponseWriter {
     object(out, services, tags -> texts(out, tags));
   }
 
-  /**
-   * Writes a node with its services as an object keyed by ID.
-   */
+  /** Writes a node with its services as an object keyed by ID. */
   static void nodeWithServices(
       Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services) {
     out.ascii("{\"Node\":");
@@ -143,9 +136,7 @@ public final class ResponseWriter {
     out.ascii('}');
   }
 
-  /**
-   * Writes a node with its services as an array.
-   */
+  /** Writes a node with its services as an array. */
   static void nodeWithServiceList(
       Utf8Buffer out, Datacenter datacenter, NodeEntry node, List<ServiceEntry> services) {
     out.ascii("{\"Node\":");
@@ -219,7 +210,8 @@ public final class ResponseWriter {
   }
 
   /**
-   * Writes the closing fields of a service, including the registration fields that serf-handler does not act on.
+   * Writes the closing fields of a service, including the registration fields that serf-handler
+   * does not act on.
    */
   private static void unused(Utf8Buffer out, String prefix, JsonObject unused) {
     out.ascii(",\"").ascii(prefix).ascii("Proxy\":").ascii(NO_PROXY);
@@ -243,9 +235,7 @@ public final class ResponseWriter {
     out.ascii(",\"Warning\":").number(weights.warning()).ascii('}');
   }
 
-  /**
-   * Writes an instance's tagged addresses, if it has any.
-   */
+  /** Writes an instance's tagged addresses, if it has any. */
   private static void taggedAddresses(
       Utf8Buffer out, String name, Map<String, TaggedAddress> places) {
     if (!places.isEmpty()) {
@@ -271,7 +261,8 @@ public final class ResponseWriter {
   }
 
   /**
-   * Writes a member with Consul's numeric status. The protocol versions, which some clients require, are written as 0 because serf-handler does not read them.
+   * Writes a member with Consul's numeric status. The protocol versions, which some clients
+   * require, are written as 0 because serf-handler does not read them.
    */
   static void member(Utf8Buffer out, Member member) {
     out.ascii("{\"Name\":").quoted(member.name()).ascii(",\"Addr\":\"");

@@ -39,6 +39,7 @@ final class UserQueues implements AutoCloseable {
 
   /**
    * Creates the queues without starting any threads.
+   *
    * @param maxTasks returns the maximum number of unfinished tasks for a user
    * @param maxUsers how many unprivileged users may have a queue; a trusted user always gets one
    */
@@ -77,9 +78,7 @@ final class UserQueues implements AutoCloseable {
     return result;
   }
 
-  /**
-   * Like {@link #submit}, for a task without a result.
-   */
+  /** Like {@link #submit}, for a task without a result. */
   CompletableFuture<?> run(Owner user, Runnable task) {
     return submit(
         user,

@@ -8,11 +8,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Extracts the user-defined tags of a node, omitting those that serf-handler uses itself. Stateless.
+ * Extracts the user-defined tags of a node, omitting those that serf-handler uses itself.
+ * Stateless.
  */
 public final class UserTags {
   /**
-   * The tags that serf-handler uses. {@link #OWN_SUFFIXES} has the suffixes of the tags that describe services.
+   * The tags that serf-handler uses. {@link #OWN_SUFFIXES} has the suffixes of the tags that
+   * describe services.
    */
   private static final Set<String> OWN =
       Set.of(
@@ -28,15 +30,15 @@ public final class UserTags {
 
   private UserTags() {}
 
-  /**
-   * Returns the tags of a node that serf-handler does not use itself, sorted by name.
-   */
+  /** Returns the tags of a node that serf-handler does not use itself, sorted by name. */
   public static Map<String, String> of(Node node) {
     Map<String, String> found = null;
     for (Map.Entry<String, String> tag : node.tags().entrySet()) {
       int dot = tag.getKey().lastIndexOf('.');
       boolean isOwn =
-          dot < 0 ? OWN.contains(tag.getKey()) : OWN_SUFFIXES.contains(tag.getKey().substring(dot + 1));
+          dot < 0
+              ? OWN.contains(tag.getKey())
+              : OWN_SUFFIXES.contains(tag.getKey().substring(dot + 1));
       if (!isOwn) {
         found = found == null ? new TreeMap<>() : found;
         found.put(tag.getKey(), tag.getValue());

@@ -22,9 +22,16 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * Builds the response to one DNS query from the records of a {@link DnsZone}. Confined to one thread.
- * <p>Resolvers differ in what they accept, so the response is conservative. It echoes the question unchanged, has an OPT record only if the query has one, and sets neither the AD nor the CD bit, because nginx drops such responses.
- * <p>If the records do not fit, the same leading subset is sent each time, with the TC bit set so that the client retries over TCP. With a varying subset, HAProxy would see servers come and go. If the records fit, they are rotated randomly, because many clients use only the first.
+ * Builds the response to one DNS query from the records of a {@link DnsZone}. Confined to one
+ * thread.
+ *
+ * <p>Resolvers differ in what they accept, so the response is conservative. It echoes the question
+ * unchanged, has an OPT record only if the query has one, and sets neither the AD nor the CD bit,
+ * because nginx drops such responses.
+ *
+ * <p>If the records do not fit, the same leading subset is sent each time, with the TC bit set so
+ * that the client retries over TCP. With a varying subset, HAProxy would see servers come and go.
+ * If the records fit, they are rotated randomly, because many clients use only the first.
  */
 final class DnsResponse {
   /** The longest response over UDP to clients without EDNS (RFC 1035, 4.2.1). */
@@ -35,13 +42,12 @@ final class DnsResponse {
 
   private static final int TCP_LIMIT = 65_535;
 
-  /**
-   * The advertised maximum size of a UDP query. It fits into one packet on every network.
-   */
+  /** The advertised maximum size of a UDP query. It fits into one packet on every network. */
   private static final int ACCEPTED_BYTES = 1232;
 
   /**
-   * The maximum number of additional records in a query, which allows for OPT, TSIG and future extensions.
+   * The maximum number of additional records in a query, which allows for OPT, TSIG and future
+   * extensions.
    */
   private static final int MAX_ADDITIONAL = 8;
 
@@ -51,9 +57,7 @@ final class DnsResponse {
   private static final int POINTER_BYTES = 2;
   private static final int MAX_OFFSET = 0x3fff;
 
-  /**
-   * The offset of the target name in an SRV record (RFC 2782).
-   */
+  /** The offset of the target name in an SRV record (RFC 2782). */
   private static final int TARGET_OFFSET = 18;
 
   private final DNSOutput out = new DNSOutput(PLAIN_LIMIT);
@@ -69,6 +73,7 @@ final class DnsResponse {
 
   /**
    * Returns the response to a message; null if no response must be sent.
+   *
    * @param zone the records; null if there are none yet
    * @param asked receives the name of the service whose instances are in the response
    */
@@ -93,7 +98,7 @@ final class DnsResponse {
       }
       try {
         return to(new Message(message), zone, tcp, asked);
-      // The library throws both kinds of exception for a malformed message.
+        // The library throws both kinds of exception for a malformed message.
       } catch (IOException | RuntimeException e) {
         return header(header, Rcode.FORMERR).toWire();
       }
@@ -102,9 +107,7 @@ final class DnsResponse {
     }
   }
 
-  /**
-   * Returns a sample query, which is used to warm up the server.
-   */
+  /** Returns a sample query, which is used to warm up the server. */
   static byte[] sampleQuery() {
     return Message.newQuery(Record.newRecord(Name.root, Type.SOA, DClass.IN)).toWire();
   }
@@ -179,7 +182,8 @@ final class DnsResponse {
   }
 
   /**
-   * Writes the records of the given type, followed by the addresses of their targets as additional records, as far as they fit.
+   * Writes the records of the given type, followed by the addresses of their targets as additional
+   * records, as far as they fit.
    */
   private void writeRecords(@Nullable List<DnsZone.Data> records, int type, DnsZone zone) {
     List<DnsZone.Data> fitting = new ArrayList<>();

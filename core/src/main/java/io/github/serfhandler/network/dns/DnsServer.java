@@ -27,25 +27,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A DNS server that serves the latest snapshot over UDP and TCP. Thread-safe.
- * <p>One thread serves UDP, one accepts TCP connections, and each connection has its own thread. A connection is closed after 30 s without a query. When there are too many connections, the oldest is closed.
+ *
+ * <p>One thread serves UDP, one accepts TCP connections, and each connection has its own thread. A
+ * connection is closed after 30 s without a query. When there are too many connections, the oldest
+ * is closed.
  */
 public final class DnsServer implements AutoCloseable {
   private static final int MAX_QUERY_BYTES = 4096;
   private static final int RECEIVE_BUFFER = 1024 * 1024;
   private static final int MAX_CONNECTIONS = 100;
 
-  /**
-   * TCP clients may use at most one tenth of the process's file descriptors.
-   */
+  /** TCP clients may use at most one tenth of the process's file descriptors. */
   private static final int FILES_SHARE = 10;
 
   private static final int MAX_IDLE_MILLIS = 30_000;
   private static final long ACCEPT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final int STACK_BYTES = 256 * 1024;
 
-  /**
-   * How often to try an ephemeral port, because a free TCP port may already be in use for UDP.
-   */
+  /** How often to try an ephemeral port, because a free TCP port may already be in use for UDP. */
   private static final int PORT_TRIES = 20;
 
   private final DnsSettings settings;
@@ -55,17 +54,13 @@ public final class DnsServer implements AutoCloseable {
 
   private final int maxConnections = OpenFiles.connections(MAX_CONNECTIONS, FILES_SHARE);
 
-  /**
-   * The open TCP connections, oldest first.
-   */
+  /** The open TCP connections, oldest first. */
   private final Queue<Socket> connections = new ConcurrentLinkedQueue<>();
 
   private final AtomicLong queries = new AtomicLong();
   private volatile Consumer<String> asked = service -> {};
 
-  /**
-   * A new snapshot, from which the next query builds the zone.
-   */
+  /** A new snapshot, from which the next query builds the zone. */
   @GuardedBy("this")
   private @Nullable Snapshot next;
 
@@ -82,6 +77,7 @@ public final class DnsServer implements AutoCloseable {
 
   /**
    * Opens the ports and starts serving. Until the first snapshot, every response is SERVFAIL.
+   *
    * @throws IOException if the address cannot be used; the message does not include the address
    */
   public static DnsServer start(DnsSettings settings, Logger log) throws IOException {
@@ -110,30 +106,25 @@ public final class DnsServer implements AutoCloseable {
     thread.start();
   }
 
-  /**
-   * Returns the address on which the server listens for both UDP and TCP.
-   */
+  /** Returns the address on which the server listens for both UDP and TCP. */
   public InetSocketAddress address() {
     return (InetSocketAddress) tcp.getLocalSocketAddress();
   }
 
-  /**
-   * Returns the number of queries received so far, including invalid ones.
-   */
+  /** Returns the number of queries received so far, including invalid ones. */
   public long queries() {
     return queries.get();
   }
 
   /**
-   * Sets a listener that receives the name of each service whose instances are queried, for example {@code shop/web}.
+   * Sets a listener that receives the name of each service whose instances are queried, for example
+   * {@code shop/web}.
    */
   public void onServiceRequested(Consumer<String> listener) {
     asked = listener;
   }
 
-  /**
-   * Starts serving a new snapshot.
-   */
+  /** Starts serving a new snapshot. */
   public synchronized void updateSnapshot(Snapshot snapshot) {
     next = snapshot;
   }
@@ -169,7 +160,8 @@ public final class DnsServer implements AutoCloseable {
     Snapshot snapshot = next;
     next = null;
     if (snapshot != null && !snapshot.equals(shown)) {
-      // Record the snapshot first, so that a failure to build the zone occurs only once per snapshot.
+      // Record the snapshot first, so that a failure to build the zone occurs only once per
+      // snapshot.
       shown = snapshot;
       zone = new DnsZone(snapshot, settings);
     }
@@ -193,9 +185,7 @@ public final class DnsServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Serves the queries of a TCP client sequentially.
-   */
+  /** Serves the queries of a TCP client sequentially. */
   private void answer(Socket client) {
     try {
       client.setSoTimeout(MAX_IDLE_MILLIS);

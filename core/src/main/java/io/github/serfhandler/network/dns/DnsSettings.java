@@ -5,6 +5,7 @@ import java.time.Duration;
 
 /**
  * The settings of the DNS server. Immutable.
+ *
  * @param listen the address for UDP and TCP; port 0 for any free port
  * @param domain the domain of all names, without a trailing dot, for example {@code serf}
  * @param ttl how long clients may cache the instances of a service, in whole seconds

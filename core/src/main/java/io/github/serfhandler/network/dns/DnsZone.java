@@ -38,13 +38,16 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.TextParseException;
 
 /**
- * All DNS records of a snapshot, by name. Service records are looked up through {@link ServiceNames}. Thread-safe; the result of a lookup never changes.
- * <p>Names are case-insensitive, so the records of two services whose names differ only in case are merged. A service or node whose name is not valid in DNS (a label over 63 bytes, or a node name with spaces) has no records of its own. The target of an SRV record is the node. If the service has its own address or the node has no DNS name, the target is {@code HEX.addr.DOMAIN} instead.
+ * All DNS records of a snapshot, by name. Service records are looked up through {@link
+ * ServiceNames}. Thread-safe; the result of a lookup never changes.
+ *
+ * <p>Names are case-insensitive, so the records of two services whose names differ only in case are
+ * merged. A service or node whose name is not valid in DNS (a label over 63 bytes, or a node name
+ * with spaces) has no records of its own. The target of an SRV record is the node. If the service
+ * has its own address or the node has no DNS name, the target is {@code HEX.addr.DOMAIN} instead.
  */
 final class DnsZone {
-  /**
-   * The negative caching TTL in seconds.
-   */
+  /** The negative caching TTL in seconds. */
   private static final long NEGATIVE_TTL = 5;
 
   /** HAProxy divides the weight of an SRV record by this. */
@@ -58,9 +61,7 @@ final class DnsZone {
 
   private static final Pattern HEX = Pattern.compile("[0-9A-Fa-f]{8}|[0-9A-Fa-f]{32}");
 
-  /**
-   * A resource record in wire format, without its owner name. Immutable.
-   */
+  /** A resource record in wire format, without its owner name. Immutable. */
   static final class Data {
     /** The type, for example {@code Type.A}. */
     final int type;
@@ -68,9 +69,7 @@ final class DnsZone {
     /** Type, class, TTL, length and data; never changed. */
     final byte[] bytes;
 
-    /**
-     * The target of an SRV record; null for other types.
-     */
+    /** The target of an SRV record; null for other types. */
     final @Nullable Name target;
 
     /** The service of an instance, as in {@code shop/web}; empty for other records. */
@@ -92,7 +91,8 @@ final class DnsZone {
   private final Map<Name, List<Data>> records = new HashMap<>();
 
   /**
-   * The services under each suffix: {@code service.DOMAIN}, {@code service.PRODUCT.DOMAIN} and {@code service.PRODUCT.dc.…}.
+   * The services under each suffix: {@code service.DOMAIN}, {@code service.PRODUCT.DOMAIN} and
+   * {@code service.PRODUCT.dc.…}.
    */
   private final Map<Name, ServiceNames> services = new HashMap<>();
 
@@ -156,7 +156,8 @@ final class DnsZone {
   }
 
   /**
-   * Returns the records of a name whose first {@code count} labels identify a node, an address or a service.
+   * Returns the records of a name whose first {@code count} labels identify a node, an address or a
+   * service.
    */
   private @Nullable List<Data> records(Name name, int count) {
     Name end = new Name(name, count);
@@ -195,9 +196,7 @@ final class DnsZone {
     }
   }
 
-  /**
-   * Returns the first {@code count} labels of a name, joined with dots and without DNS escapes.
-   */
+  /** Returns the first {@code count} labels of a name, joined with dots and without DNS escapes. */
   private static String text(Name name, int count) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < count; i++) {
@@ -207,9 +206,7 @@ final class DnsZone {
     return text.toString();
   }
 
-  /**
-   * Returns the zone that a name belongs to; null if this server is not authoritative for it.
-   */
+  /** Returns the zone that a name belongs to; null if this server is not authoritative for it. */
   @Nullable Name origin(Name name) {
     for (Name origin : origins.keySet()) {
       if (name.subdomain(origin)) {
@@ -220,7 +217,9 @@ final class DnsZone {
   }
 
   /**
-   * Returns the SOA record for a negative response, which sets the negative caching TTL. For a name with a tag, this is at most the service TTL, because the tag may just be moving from one instance to another.
+   * Returns the SOA record for a negative response, which sets the negative caching TTL. For a name
+   * with a tag, this is at most the service TTL, because the tag may just be moving from one
+   * instance to another.
    */
   Data soa(Name origin, Name name) {
     for (int i = 2; i <= name.labels() - domain.labels(); i++) {
@@ -310,9 +309,7 @@ final class DnsZone {
     return new SRVRecord(domain, DClass.IN, ttl, 1, limited, instance.port(), target);
   }
 
-  /**
-   * Returns an SRV target name that resolves to the instance's address and to no other.
-   */
+  /** Returns an SRV target name that resolves to the instance's address and to no other. */
   private @Nullable Name target(Snapshot snapshot, Instance instance) {
     Name name = hostName(instance.node());
     InetAddress nodeAddr = snapshot.node(instance.node()).map(Node::addr).orElse(null);
@@ -349,9 +346,7 @@ final class DnsZone {
     }
   }
 
-  /**
-   * Adds an empty non-terminal: a name that exists but has no records.
-   */
+  /** Adds an empty non-terminal: a name that exists but has no records. */
   private void addEmptyNonTerminal(String name) {
     Name full = name(name);
     if (full != null) {
@@ -363,9 +358,7 @@ final class DnsZone {
     add(name, List.of(new Data(record)));
   }
 
-  /**
-   * Adds records to a name, and adds its ancestors as empty non-terminals (RFC 8020).
-   */
+  /** Adds records to a name, and adds its ancestors as empty non-terminals (RFC 8020). */
   private void add(Name name, List<Data> added) {
     List<Data> present = records.get(name);
     if (present == null) {

@@ -14,13 +14,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up the DNS records of a product's services by the labels that precede {@code service.PRODUCT.DOMAIN}: {@code web}, {@code TAG.web}, {@code _web._tcp} or {@code _web._TAG} (RFC 2782). Lookups are case-insensitive. Not thread-safe while services are being added.
- * <p>The records of a service are built on its first query, because every change in the cluster creates a new zone and all queries wait while it is built.
- * <p>There is no index of tags, because thousands of instances may have dozens each. A query with a tag scans the distinct tag lists of its service, and most instances share one list. Service names and tags may contain dots; if a name is ambiguous, the longer service name takes precedence.
+ * Looks up the DNS records of a product's services by the labels that precede {@code
+ * service.PRODUCT.DOMAIN}: {@code web}, {@code TAG.web}, {@code _web._tcp} or {@code _web._TAG}
+ * (RFC 2782). Lookups are case-insensitive. Not thread-safe while services are being added.
+ *
+ * <p>The records of a service are built on its first query, because every change in the cluster
+ * creates a new zone and all queries wait while it is built.
+ *
+ * <p>There is no index of tags, because thousands of instances may have dozens each. A query with a
+ * tag scans the distinct tag lists of its service, and most instances share one list. Service names
+ * and tags may contain dots; if a name is ambiguous, the longer service name takes precedence.
  */
 final class ServiceNames {
   /**
    * The records of one instance. Immutable.
+   *
    * @param tags the tags that may prefix the service name in a query
    * @param srv the SRV record; null if this instance has no port although other instances do
    * @param hasLoad whether the instance's weight is above 0, which only an SRV record can express
@@ -30,6 +38,7 @@ final class ServiceNames {
 
   /**
    * The records of a service.
+   *
    * @param tagged the records of the instances that have tags, grouped by tag list
    */
   private record Records(List<DnsZone.Data> all, Map<List<String>, List<DnsZone.Data>> tagged) {
@@ -53,9 +62,7 @@ final class ServiceNames {
     }
   }
 
-  /**
-   * A service whose records are built on the first query. Thread-safe.
-   */
+  /** A service whose records are built on the first query. Thread-safe. */
   private static final class Service {
     private final Supplier<Records> maker;
 
@@ -78,13 +85,12 @@ final class ServiceNames {
     }
   }
 
-  /**
-   * The services by lower-case name.
-   */
+  /** The services by lower-case name. */
   private final Map<String, Service> services = new HashMap<>();
 
   /**
    * Adds a service.
+   *
    * @param instances called at most once, on the thread of the first query for the service
    */
   void add(String service, Supplier<List<Entry>> instances) {
@@ -94,9 +100,7 @@ final class ServiceNames {
         Service::with);
   }
 
-  /**
-   * Merges the services of two products whose names differ only in case.
-   */
+  /** Merges the services of two products whose names differ only in case. */
   ServiceNames with(ServiceNames other) {
     ServiceNames both = new ServiceNames();
     both.services.putAll(services);
@@ -113,9 +117,7 @@ final class ServiceNames {
     return joined(List.of(first, second));
   }
 
-  /**
-   * Concatenates lists of records and removes duplicates.
-   */
+  /** Concatenates lists of records and removes duplicates. */
   private static List<DnsZone.Data> joined(List<List<DnsZone.Data>> lists) {
     Set<DnsZone.Data> all = new LinkedHashSet<>();
     lists.forEach(all::addAll);
@@ -123,7 +125,8 @@ final class ServiceNames {
   }
 
   /**
-   * Returns the distinct address records of the instances, followed by their SRV records. An instance with weight 0 gets an address record only if all instances have weight 0.
+   * Returns the distinct address records of the instances, followed by their SRV records. An
+   * instance with weight 0 gets an address record only if all instances have weight 0.
    */
   private static List<DnsZone.Data> records(List<Entry> instances) {
     Set<DnsZone.Data> found = new LinkedHashSet<>();
@@ -186,7 +189,9 @@ final class ServiceNames {
   }
 
   /**
-   * Returns whether a name without records may be an empty non-terminal (RFC 8020). Resolvers that use QNAME minimisation (RFC 9156) query such names first, for example {@code _tcp}, or {@code b.web} for the tag {@code a.b}.
+   * Returns whether a name without records may be an empty non-terminal (RFC 8020). Resolvers that
+   * use QNAME minimisation (RFC 9156) query such names first, for example {@code _tcp}, or {@code
+   * b.web} for the tag {@code a.b}.
    */
   boolean isEmptyNonTerminal(String name) {
     String lower = name.toLowerCase(Locale.ROOT);
@@ -195,8 +200,11 @@ final class ServiceNames {
       return true;
     }
     String end = "." + lower;
-    boolean isEmptyNonTerminal = services.keySet().stream().anyMatch(service -> service.endsWith(end));
-    for (int dot = lower.indexOf('.'); dot >= 0 && !isEmptyNonTerminal; dot = lower.indexOf('.', dot + 1)) {
+    boolean isEmptyNonTerminal =
+        services.keySet().stream().anyMatch(service -> service.endsWith(end));
+    for (int dot = lower.indexOf('.');
+        dot >= 0 && !isEmptyNonTerminal;
+        dot = lower.indexOf('.', dot + 1)) {
       String tag = end.substring(0, dot + 1);
       isEmptyNonTerminal =
           of(lower.substring(dot + 1)).tagged().keySet().stream()
@@ -206,7 +214,8 @@ final class ServiceNames {
   }
 
   /**
-   * Returns whether a text equals one of the tags or, if {@code whole} is false, is a proper suffix of one. Ignores case.
+   * Returns whether a text equals one of the tags or, if {@code whole} is false, is a proper suffix
+   * of one. Ignores case.
    */
   private static boolean hasTag(List<String> tags, String text, boolean whole) {
     for (String tag : tags) {

@@ -25,20 +25,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics of this process. Thread-safe: the thread that polls the Serf agent updates the state, and any thread may read it.
+ * The metrics of this process. Thread-safe: the thread that polls the Serf agent updates the state,
+ * and any thread may read it.
+ *
  * <p>This class measures the cluster and the files. Other packages add their own metrics.
  */
 public final class Metrics implements SnapshotListener {
-  /**
-   * The HTTP content type of {@link #text}.
-   */
+  /** The HTTP content type of {@link #text}. */
   public static final String CONTENT_TYPE = PrometheusText.CONTENT_TYPE;
 
   private static final Duration MAX_PAUSE = Duration.ofMinutes(5);
 
-  /**
-   * The last discovery pass and its time.
-   */
+  /** The last discovery pass and its time. */
   private record Last(PassResult result, Instant time) {}
 
   private final Clock clock;
@@ -55,6 +53,7 @@ public final class Metrics implements SnapshotListener {
 
   /**
    * Creates the metrics with all counters at zero.
+   *
    * @param nanoTime a monotonic clock in nanoseconds
    */
   public Metrics(Clock clock, LongSupplier nanoTime) {
@@ -64,38 +63,34 @@ public final class Metrics implements SnapshotListener {
     this.heartbeatAt = nanoTime.getAsLong();
   }
 
-  /**
-   * Sets the managed files to report on, replacing any earlier ones.
-   */
+  /** Sets the managed files to report on, replacing any earlier ones. */
   public void setFiles(ManagedFiles managed) {
     files = managed;
   }
 
   /**
    * Registers the metrics of another package, replacing any earlier source with the same name.
+   *
    * @param source called on the thread that reads the metrics
    */
   public void source(String name, Consumer<MetricSink> source) {
     sources.put(name, source);
   }
 
-  /**
-   * Records a heartbeat of the thread that polls the Serf agent.
-   */
+  /** Records a heartbeat of the thread that polls the Serf agent. */
   public void heartbeat() {
     heartbeatAt = nanoTime.getAsLong();
   }
 
   /**
-   * Returns whether the thread that polls the Serf agent has sent a heartbeat within the last 5 minutes.
+   * Returns whether the thread that polls the Serf agent has sent a heartbeat within the last 5
+   * minutes.
    */
   boolean isLive() {
     return nanoTime.getAsLong() - heartbeatAt < MAX_PAUSE.toNanos();
   }
 
-  /**
-   * Returns the latest snapshot; empty before the Serf agent's first response.
-   */
+  /** Returns the latest snapshot; empty before the Serf agent's first response. */
   Optional<Snapshot> snapshot() {
     return Optional.ofNullable(last).map(one -> one.result().snapshot());
   }
@@ -125,7 +120,8 @@ public final class Metrics implements SnapshotListener {
   }
 
   /**
-   * Returns the metrics for a node_exporter text file. The standard {@code process_} metrics are omitted, because node_exporter exports those names itself.
+   * Returns the metrics for a node_exporter text file. The standard {@code process_} metrics are
+   * omitted, because node_exporter exports those names itself.
    */
   byte[] textForNodeExporter() {
     return text(/* usual= */ false);

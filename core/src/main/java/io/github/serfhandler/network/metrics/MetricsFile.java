@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Writes the metrics to a file for the textfile collector of node_exporter. Confined to one thread. The file is kept when serf-handler exits; its timestamps show its age.
+ * Writes the metrics to a file for the textfile collector of node_exporter. Confined to one thread.
+ * The file is kept when serf-handler exits; its timestamps show its age.
  */
 public final class MetricsFile {
   private static final Duration INTERVAL = Duration.ofSeconds(15);
@@ -27,6 +28,7 @@ public final class MetricsFile {
 
   /**
    * Creates a writer without writing the file yet.
+   *
    * @param nanoTime a monotonic clock in nanoseconds
    */
   public MetricsFile(
@@ -39,9 +41,7 @@ public final class MetricsFile {
     this.next = nanoTime.getAsLong();
   }
 
-  /**
-   * Writes the file if the last attempt was at least 15 seconds ago. Call this periodically.
-   */
+  /** Writes the file if the last attempt was at least 15 seconds ago. Call this periodically. */
   public void update() {
     long now = nanoTime.getAsLong();
     if (now - next < 0) {

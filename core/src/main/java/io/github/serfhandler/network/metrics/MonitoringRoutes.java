@@ -50,7 +50,8 @@ public final class MonitoringRoutes {
   }
 
   /**
-   * Returns the latest snapshot. Fails before the first one, so that Prometheus keeps its existing targets.
+   * Returns the latest snapshot. Fails before the first one, so that Prometheus keeps its existing
+   * targets.
    */
   private static Snapshot snapshot(Metrics metrics) {
     return metrics

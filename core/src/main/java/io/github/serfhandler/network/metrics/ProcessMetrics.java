@@ -14,7 +14,9 @@ import java.util.stream.Stream;
 
 /**
  * Metrics about the CPU time, memory and file descriptors of this process. Stateless.
- * <p>Generic dashboards and alerts expect the standard {@code process_…} names of the Prometheus client libraries. node_exporter exports those names too, and fails if a text file repeats them.
+ *
+ * <p>Generic dashboards and alerts expect the standard {@code process_…} names of the Prometheus
+ * client libraries. node_exporter exports those names too, and fails if a text file repeats them.
  */
 final class ProcessMetrics {
   private static final Path PROC = Path.of("/proc/self");
@@ -25,6 +27,7 @@ final class ProcessMetrics {
 
   /**
    * Writes the metrics. Some are available only if {@code /proc} exists.
+   *
    * @param started when the process started
    * @param usual whether to write the standard {@code process_} names too
    */
@@ -44,7 +47,8 @@ final class ProcessMetrics {
       number("status", "VmRSS", 1024, prefix + "resident_memory_bytes", "Used memory.", out);
     }
     if (usual) {
-      number("status", "VmSize", 1024, STANDARD + "virtual_memory_bytes", "Reserved addresses.", out);
+      number(
+          "status", "VmSize", 1024, STANDARD + "virtual_memory_bytes", "Reserved addresses.", out);
       number("limits", "Max open files", 1, STANDARD + "max_fds", "Maximum of open files.", out);
       try (Stream<Path> open = Files.list(PROC.resolve("fd"))) {
         out.gauge(STANDARD + "open_fds", "Open files and connections.", (double) open.count());

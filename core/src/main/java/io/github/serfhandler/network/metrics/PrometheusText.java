@@ -50,9 +50,7 @@ final class PrometheusText implements MetricSink {
     total(name, help, (double) value, labels);
   }
 
-  /**
-   * Adds a counter with a fractional value. Its name must end with {@code _total}.
-   */
+  /** Adds a counter with a fractional value. Its name must end with {@code _total}. */
   void total(String name, String help, double value, String... labels) {
     Labels escaped = escaped(labels);
     if (!series.add(Map.entry(name, escaped))) {

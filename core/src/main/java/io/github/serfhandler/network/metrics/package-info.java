@@ -1,5 +1,6 @@
 /**
- * Prometheus metrics, derived from the state of the other packages. This package is loaded only if metrics are enabled.
+ * Prometheus metrics, derived from the state of the other packages. This package is loaded only if
+ * metrics are enabled.
  */
 @NullMarked
 package io.github.serfhandler.network.metrics;

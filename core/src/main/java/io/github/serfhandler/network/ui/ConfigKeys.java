@@ -21,7 +21,9 @@ import java.util.TreeSet;
 
 /**
  * Lists the configuration keys for the dashboard. Confined to one thread.
- * <p>The keys are sharded over many sections, so that a change resends one section and not all of perhaps 10,000 keys.
+ *
+ * <p>The keys are sharded over many sections, so that a change resends one section and not all of
+ * perhaps 10,000 keys.
  */
 final class ConfigKeys {
   private static final int SECTIONS = 32;
@@ -46,6 +48,7 @@ final class ConfigKeys {
 
   /**
    * The result of a scan. Immutable.
+   *
    * @param sections all keys, grouped by section name
    * @param changes a description of the change for each changed key, such as {@code was deleted}
    */
@@ -53,9 +56,7 @@ final class ConfigKeys {
 
   private Set<String> products = Set.of();
 
-  /**
-   * A cache of the API names of the listed plain pairs. The name of a key never changes.
-   */
+  /** A cache of the API names of the listed plain pairs. The name of a key never changes. */
   private Map<Key, String> pairNames = Map.of();
 
   /** Returns all keys after a refresh of the index; empty if nothing has changed. */
@@ -78,7 +79,8 @@ final class ConfigKeys {
   }
 
   /**
-   * Returns whether a key is listed. Keys with service tags and metadata are hidden, because serf-handler publishes them itself.
+   * Returns whether a key is listed. Keys with service tags and metadata are hidden, because
+   * serf-handler publishes them itself.
    */
   private static boolean isShown(String key) {
     return !key.startsWith(SharedMetadata.KEY_PREFIX);

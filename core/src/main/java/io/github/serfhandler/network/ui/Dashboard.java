@@ -27,11 +27,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The dashboard at {@code /ui/}: a web page and the data endpoints that it watches with blocking queries. Thread-safe.
+ * The dashboard at {@code /ui/}: a web page and the data endpoints that it watches with blocking
+ * queries. Thread-safe.
  */
 public final class Dashboard implements AutoCloseable {
   /**
    * The settings of the dashboard. Immutable.
+   *
    * @param fleet the name of the cluster; empty if it has none
    * @param showsContents whether the page may show configuration values
    * @param plainFiles the files that are written without a check or a reload
@@ -49,11 +51,12 @@ public final class Dashboard implements AutoCloseable {
   private final ConsulApi api;
   private final StaticFiles files = new StaticFiles();
   private final PageState state;
-  private final OtherNodes others;
+  private final PeerQueries others;
   private final ExecutorService queries = WorkerThread.executor("dashboard-queries", MAX_QUERIES);
 
   /**
    * Creates a dashboard that has no data yet.
+   *
    * @param configuration the configuration store of this node
    * @param api reports configuration changes and decides who may read the configuration
    * @param problems the current problems
@@ -76,7 +79,7 @@ public final class Dashboard implements AutoCloseable {
     this.showsContents = options.showsContents();
     this.configuration = configuration;
     this.api = api;
-    this.others = new OtherNodes(agent, System::nanoTime);
+    this.others = new PeerQueries(agent, System::nanoTime);
     this.state =
         new PageState(
             options.fleet(),
@@ -91,9 +94,7 @@ public final class Dashboard implements AutoCloseable {
     api.onConfiguration((index, news) -> keys.scan(index, news).ifPresent(state::show));
   }
 
-  /**
-   * Adds the routes for the page, which needs no token, and for its data.
-   */
+  /** Adds the routes for the page, which needs no token, and for its data. */
   public void addTo(HttpServer server) {
     server.openRoute("GET", "/", request -> files.redirect(request, "start.html"));
     server.openRoute("GET", "/ui", request -> files.redirect(request, "index.html"));
@@ -102,7 +103,8 @@ public final class Dashboard implements AutoCloseable {
     server.route(
         "GET",
         "/ui/data/overview",
-        // This is a legacy path that programs may still use. A request with an index comes from an outdated page.
+        // This is a legacy path that programs may still use. A request with an index comes from an
+        // outdated page.
         request -> {
           if (request.parameter("index").isPresent()) {
             throw new HttpException(410, "serf-handler was updated: reload this page");
@@ -123,7 +125,9 @@ public final class Dashboard implements AutoCloseable {
     server.route(
         "GET",
         "/ui/data/turns",
-        onQueryThread(request -> Details.response(others.rolloutPositions(snapshot(), Details.key(request)))));
+        onQueryThread(
+            request ->
+                Details.response(others.rolloutPositions(snapshot(), Details.key(request)))));
     server.route(
         "GET",
         "/ui/data/map",
@@ -145,9 +149,7 @@ public final class Dashboard implements AutoCloseable {
     return latest;
   }
 
-  /**
-   * Wraps a handler so that it runs on the only thread that may use {@link #others}.
-   */
+  /** Wraps a handler so that it runs on the only thread that may use {@link #others}. */
   private RequestHandler onQueryThread(Function<ServerRequest, ServerResponse> handler) {
     return request -> {
       try {
@@ -166,23 +168,17 @@ public final class Dashboard implements AutoCloseable {
     };
   }
 
-  /**
-   * Starts showing a new snapshot. Does not block.
-   */
+  /** Starts showing a new snapshot. Does not block. */
   public void show(Snapshot snapshot) {
     state.show(snapshot);
   }
 
-  /**
-   * Marks the displayed state as stale until the next snapshot. Does not block.
-   */
+  /** Marks the displayed state as stale until the next snapshot. Does not block. */
   public void agentLost() {
     state.agentLost();
   }
 
-  /**
-   * Wakes all blocking requests and saves the history.
-   */
+  /** Wakes all blocking requests and saves the history. */
   @Override
   public void close() {
     queries.shutdownNow();

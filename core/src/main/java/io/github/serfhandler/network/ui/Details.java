@@ -27,9 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Builds the details of one node or one key, which the dashboard loads on demand. Stateless.
- */
+/** Builds the details of one node or one key, which the dashboard loads on demand. Stateless. */
 final class Details {
   private static final int MAX_CONTENT_BYTES = 512 * 1024;
 
@@ -41,16 +39,15 @@ final class Details {
         .orElseThrow(() -> new HttpException(400, "the parameter " + name + " is missing"));
   }
 
-  /**
-   * Returns a JSON response.
-   */
+  /** Returns a JSON response. */
   static ServerResponse response(JsonValue content) {
     byte[] body = content.compact().getBytes(UTF_8);
     return new ServerResponse(200, "application/json", StaticFiles.HEADERS, body);
   }
 
   /**
-   * Returns the details of the node in the parameter {@code name}: its Serf tags, the problems with those tags, and the tags and metadata that its applications have registered.
+   * Returns the details of the node in the parameter {@code name}: its Serf tags, the problems with
+   * those tags, and the tags and metadata that its applications have registered.
    */
   static ServerResponse node(Snapshot snapshot, ServerRequest request) {
     Node node =
@@ -92,7 +89,9 @@ final class Details {
   }
 
   /**
-   * Returns the version history, newest first, of the key in the parameters {@code product} and {@code name}. If the key's file was edited locally, its content is included too.
+   * Returns the version history, newest first, of the key in the parameters {@code product} and
+   * {@code name}. If the key's file was edited locally, its content is included too.
+   *
    * @param showsContents whether to include the values, up to a limit on their total size
    */
   static ServerResponse config(ConfigStore store, boolean showsContents, ServerRequest request) {
@@ -134,7 +133,8 @@ final class Details {
   }
 
   /**
-   * Formats an edited file like the stored versions if it contains a JSON object; otherwise returns its raw text.
+   * Formats an edited file like the stored versions if it contains a JSON object; otherwise returns
+   * its raw text.
    */
   private static String text(byte[] file) {
     try {

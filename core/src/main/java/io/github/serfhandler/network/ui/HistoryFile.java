@@ -20,13 +20,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Persists the dashboard's history for the next process. Thread-safe.
- * <p>A file from an older version, which stored every node name for every change, can contain many megabytes of names. These are counted while the file is streamed, and are never all in memory at once.
+ *
+ * <p>A file from an older version, which stored every node name for every change, can contain many
+ * megabytes of names. These are counted while the file is streamed, and are never all in memory at
+ * once.
  */
 final class HistoryFile {
   private static final String NAME = "dashboard.json";
 
   /**
-   * The JSON nesting depth of an entry's list of names. {@link #TIMES_DEPTH} is that of the nodes' timestamps.
+   * The JSON nesting depth of an entry's list of names. {@link #TIMES_DEPTH} is that of the nodes'
+   * timestamps.
    */
   private static final int NAMES_DEPTH = 4;
 
@@ -50,9 +54,7 @@ final class HistoryFile {
     this.log = log;
   }
 
-  /**
-   * Reads the history of an earlier process; empty if the file is missing or unusable.
-   */
+  /** Reads the history of an earlier process; empty if the file is missing or unusable. */
   Optional<JsonObject> read() {
     try (InputStream in = Files.newInputStream(path, LinkOption.NOFOLLOW_LINKS)) {
       return Optional.of(JsonValue.parse(shortened(in)).asObject());
@@ -67,7 +69,8 @@ final class HistoryFile {
   }
 
   /**
-   * Copies a history while truncating it: each list of names is reduced to its first three names and a count of the rest, and the number of timestamps is limited.
+   * Copies a history while truncating it: each list of names is reduced to its first three names
+   * and a count of the rest, and the number of timestamps is limited.
    */
   private static byte[] shortened(InputStream in) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -111,16 +114,12 @@ final class HistoryFile {
     return out.toByteArray();
   }
 
-  /**
-   * Sets the history that the next {@link #write} saves.
-   */
+  /** Sets the history that the next {@link #write} saves. */
   void setLatest(JsonObject history) {
     latest = history;
   }
 
-  /**
-   * Writes the latest history if it has changed.
-   */
+  /** Writes the latest history if it has changed. */
   synchronized void write() {
     JsonObject history = latest;
     if (history != null) {

@@ -22,14 +22,17 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Builds the dashboard sections with data that only this node has: the state of its files, checks, configuration sources and handlers. Not thread-safe.
+ * Builds the dashboard sections with data that only this node has: the state of its files, checks,
+ * configuration sources and handlers. Not thread-safe.
  */
 final class LocalSections {
   private static final long MINUTE = 60_000;
 
   /**
    * A file as the page shows it.
-   * @param state a {@link GroupStatus.State}, {@code reloading}, or {@code unread} if the file's program fails to reload it
+   *
+   * @param state a {@link GroupStatus.State}, {@code reloading}, or {@code unread} if the file's
+   *     program fails to reload it
    * @param reason one line that says why the file is out of date
    * @param output the reason including the program's full output
    */
@@ -70,7 +73,9 @@ final class LocalSections {
 
   /**
    * A configuration source as the page shows it.
-   * @param lastSuccess the time of the last successful sync, rounded down to the minute because it changes constantly
+   *
+   * @param lastSuccess the time of the last successful sync, rounded down to the minute because it
+   *     changes constantly
    */
   private record ShownStore(String name, boolean fails, int keys, long lastSuccess, String commit) {
     ShownStore(SourceStatus store) {
@@ -98,13 +103,12 @@ final class LocalSections {
   private final List<ShownFile> plainFiles;
   private Map<String, GroupStatus> groups = Map.of();
 
-  /**
-   * The failure count of each handler.
-   */
+  /** The failure count of each handler. */
   private Map<String, Long> failures = Map.of();
 
   /**
-   * Creates an instance. {@code plainFiles} are the files that are written without a check or a reload.
+   * Creates an instance. {@code plainFiles} are the files that are written without a check or a
+   * reload.
    */
   LocalSections(Supplier<LocalStatus> work, LocalServices services, List<Path> plainFiles) {
     this.work = work;
@@ -118,7 +122,8 @@ final class LocalSections {
   }
 
   /**
-   * Returns the current sections, and adds new reloads, live updates and handler failures to the timeline.
+   * Returns the current sections, and adds new reloads, live updates and handler failures to the
+   * timeline.
    */
   Map<String, Section> collect(Timeline timeline, long now) {
     LocalStatus present = work.get();

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Suppliers of the current status of this node's subsystems. Immutable; any thread may call the suppliers.
+ * Suppliers of the current status of this node's subsystems. Immutable; any thread may call the
+ * suppliers.
+ *
  * @param files the files with a check, a reload or a delay, grouped by reload command
  * @param handlers the event handlers
  * @param sources the configuration sources
@@ -19,8 +21,6 @@ public record LocalStatus(
     Supplier<List<HandlerStatus>> handlers,
     Supplier<List<SourceStatus>> sources,
     Supplier<List<RolloutProgress>> rollouts) {
-  /**
-   * The empty status, which applies before the subsystems have started.
-   */
+  /** The empty status, which applies before the subsystems have started. */
   public static final LocalStatus NONE = new LocalStatus(List::of, List::of, List::of, List::of);
 }

@@ -25,14 +25,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Detects the changes between two member lists for the dashboard. Not thread-safe.
- */
+/** Detects the changes between two member lists for the dashboard. Not thread-safe. */
 final class NodeHistory {
   /**
    * A node with the times of its last changes. Immutable.
-   * @param since when the node's state last changed, in milliseconds since the epoch; 0 if it has not changed since the start
-   * @param downSince when the set of the node's down services last changed, in the same form as {@code since}
+   *
+   * @param since when the node's state last changed, in milliseconds since the epoch; 0 if it has
+   *     not changed since the start
+   * @param downSince when the set of the node's down services last changed, in the same form as
+   *     {@code since}
    * @param isMissing whether the local Serf agent has not known the node since that agent restarted
    */
   record Row(Node node, long since, long downSince, boolean isMissing) {
@@ -40,9 +41,7 @@ final class NodeHistory {
       return node.status() == MemberStatus.FAILED;
     }
 
-    /**
-     * Returns the JSON for the page.
-     */
+    /** Returns the JSON for the page. */
     JsonObject json() {
       List<String> services = node.services().stream().map(ServiceRegistration::toString).toList();
       List<JsonValue> tags = new ArrayList<>();
@@ -62,13 +61,12 @@ final class NodeHistory {
     }
   }
 
-  /**
-   * How long a missing node is listed. Serf reaps a failed node after the same time.
-   */
+  /** How long a missing node is listed. Serf reaps a failed node after the same time. */
   private static final long MISSING_MILLIS = Duration.ofDays(1).toMillis();
 
   /**
-   * The limit on current and missing nodes together. It is exceeded if the Serf agent itself knows more nodes, or to keep {@link #MIN_MISSING} missing ones.
+   * The limit on current and missing nodes together. It is exceeded if the Serf agent itself knows
+   * more nodes, or to keep {@link #MIN_MISSING} missing ones.
    */
   private static final int MAX_NODES = 10_000;
 
@@ -76,26 +74,20 @@ final class NodeHistory {
   private static final int MAX_SAVED_BYTES = 64 * 1024;
   private static final int TIME_BYTES = 20;
 
-  /**
-   * If more tags than this change together, the timeline shows only their names.
-   */
+  /** If more tags than this change together, the timeline shows only their names. */
   private static final int MAX_VALUES = 2;
 
   private static final int MAX_VALUE_CHARS = 40;
 
   private final Timeline timeline;
 
-  /**
-   * The times at which nodes failed or services went down, as saved by an earlier process.
-   */
+  /** The times at which nodes failed or services went down, as saved by an earlier process. */
   private Map<String, Long> earlier = Map.of();
 
   private Map<String, Row> rows = Map.of();
   private boolean started;
 
-  /**
-   * When the Serf agent last responded again after an outage.
-   */
+  /** When the Serf agent last responded again after an outage. */
   private long agentReturned;
 
   NodeHistory(Timeline timeline) {
@@ -103,7 +95,8 @@ final class NodeHistory {
   }
 
   /**
-   * Returns the times at which nodes failed and services went down, for {@link #restore}. If they exceed the size limit, the newest are kept.
+   * Returns the times at which nodes failed and services went down, for {@link #restore}. If they
+   * exceed the size limit, the newest are kept.
    */
   JsonObject saved() {
     Map<String, Long> times = new HashMap<>();
@@ -129,7 +122,8 @@ final class NodeHistory {
   }
 
   /**
-   * Loads the times saved by an earlier process. They apply to nodes and services whose state has not changed since.
+   * Loads the times saved by an earlier process. They apply to nodes and services whose state has
+   * not changed since.
    */
   void restore(JsonValue saved) {
     Map<String, Long> times = new HashMap<>();
@@ -143,7 +137,9 @@ final class NodeHistory {
 
   /**
    * Returns all nodes by name, in their natural order, and adds the changes to the timeline.
-   * @param isOtherAgent whether this is the first member list after an outage of the Serf agent. The agent may have restarted and forgotten nodes, which are then listed as missing.
+   *
+   * @param isOtherAgent whether this is the first member list after an outage of the Serf agent.
+   *     The agent may have restarted and forgotten nodes, which are then listed as missing.
    * @param now milliseconds since the epoch
    */
   Map<String, Row> update(Catalog catalog, boolean isOtherAgent, long now) {

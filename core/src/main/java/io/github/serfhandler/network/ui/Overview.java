@@ -14,13 +14,16 @@ import java.util.function.Function;
 
 /**
  * The dashboard's data at one point in time, divided into sections. Thread-safe.
- * <p>With thousands of nodes, a section has megabytes of JSON. It is serialized only when a page requests it, and pages that request the same sections share one response.
+ *
+ * <p>With thousands of nodes, a section has megabytes of JSON. It is serialized only when a page
+ * requests it, and pages that request the same sections share one response.
  */
 final class Overview {
   private static final int MAX_CACHED_RESPONSES = 2;
 
   /**
    * A section of the dashboard's data. Two sections are equal if their contents are. Immutable.
+   *
    * @param content the data from which the JSON is produced
    * @param writer appends the JSON
    */
@@ -56,9 +59,7 @@ final class Overview {
 
   private final Map<String, Section> sections;
 
-  /**
-   * A cache of the latest responses, keyed by the names of their sections.
-   */
+  /** A cache of the latest responses, keyed by the names of their sections. */
   @GuardedBy("this")
   private final Map<Set<String>, ServerResponse> answers = new LinkedHashMap<>();
 
@@ -70,9 +71,7 @@ final class Overview {
     return sections;
   }
 
-  /**
-   * Returns a response with the given index and the named sections.
-   */
+  /** Returns a response with the given index and the named sections. */
   synchronized ServerResponse answer(long index, Set<String> names) {
     ServerResponse known = answers.get(names);
     if (known != null) {

@@ -34,14 +34,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The dashboard's current data and the blocking queries that wait for it to change. Thread-safe.
- * <p>The data consists of sections. One thread rebuilds them after each snapshot, after each evaluation of the {@link ProblemList}, which happens every second, and after configuration changes. If a section has changed, the thread wakes the queries, and each page receives only the sections that it lacks.
+ *
+ * <p>The data consists of sections. One thread rebuilds them after each snapshot, after each
+ * evaluation of the {@link ProblemList}, which happens every second, and after configuration
+ * changes. If a section has changed, the thread wakes the queries, and each page receives only the
+ * sections that it lacks.
  */
 final class PageState implements AutoCloseable {
   private static final String ALL = "all";
 
-  /**
-   * The interval at which the history is saved.
-   */
+  /** The interval at which the history is saved. */
   private static final long SAVE_INTERVAL_MILLIS = 60_000;
 
   private static final long CLOSE_MILLIS = 1000;
@@ -63,22 +65,19 @@ final class PageState implements AutoCloseable {
   private final Map<String, Section> sections = new HashMap<>();
   private final long started;
 
-  /**
-   * The time at which the Serf agent stopped responding; 0 while it responds.
-   */
+  /** The time at which the Serf agent stopped responding; 0 while it responds. */
   private long agentLost;
 
   private long savedAt;
 
   private volatile @Nullable Snapshot shown;
 
-  /**
-   * A snapshot that the executor thread has not processed yet.
-   */
+  /** A snapshot that the executor thread has not processed yet. */
   private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
 
   /**
    * Creates a state that is empty until the first snapshot.
+   *
    * @param name the name of the cluster; may be empty
    * @param page a version string that changes with the page's scripts
    */
@@ -108,9 +107,7 @@ final class PageState implements AutoCloseable {
     problems.onEvaluated(() -> executor.execute(this::update));
   }
 
-  /**
-   * Restores the history that an earlier process saved.
-   */
+  /** Restores the history that an earlier process saved. */
   private void restore(JsonObject saved) {
     try {
       timeline.restore(saved.required("changes"));
@@ -126,9 +123,7 @@ final class PageState implements AutoCloseable {
     return shown;
   }
 
-  /**
-   * Returns the sections that changed after the query's index, waiting until there are any.
-   */
+  /** Returns the sections that changed after the query's index, waiting until there are any. */
   CompletionStage<ServerResponse> await(BlockingQuery wait) {
     fleet.requestStatus(/* isUrgent= */ true);
     long known = data.known(wait.index());
@@ -142,11 +137,10 @@ final class PageState implements AutoCloseable {
     return version.data().answer(version.index(), changed);
   }
 
-  /**
-   * Starts showing a new snapshot. Does not block.
-   */
+  /** Starts showing a new snapshot. Does not block. */
   void show(Snapshot snapshot) {
-    // While a snapshot is being processed, only the latest one is queued, because each may have thousands of nodes.
+    // While a snapshot is being processed, only the latest one is queued, because each may have
+    // thousands of nodes.
     if (next.getAndSet(snapshot) == null) {
       executor.execute(this::applyNextSnapshot);
     }
@@ -168,9 +162,7 @@ final class PageState implements AutoCloseable {
     update();
   }
 
-  /**
-   * Starts showing the given configuration keys. Does not block.
-   */
+  /** Starts showing the given configuration keys. Does not block. */
   void show(ConfigKeys.Found found) {
     executor.execute(
         () -> {
@@ -181,9 +173,7 @@ final class PageState implements AutoCloseable {
         });
   }
 
-  /**
-   * Marks the displayed state as stale until the next snapshot. Does not block.
-   */
+  /** Marks the displayed state as stale until the next snapshot. Does not block. */
   void agentLost() {
     executor.execute(
         () -> {
@@ -192,9 +182,7 @@ final class PageState implements AutoCloseable {
         });
   }
 
-  /**
-   * Rebuilds the sections, and wakes the blocking queries if any section has changed.
-   */
+  /** Rebuilds the sections, and wakes the blocking queries if any section has changed. */
   private void update() {
     Snapshot snapshot = shown;
     long now = clock.millis();
@@ -234,7 +222,8 @@ final class PageState implements AutoCloseable {
   }
 
   /**
-   * Hands the current history to the history file. This is done only periodically, because the history is larger than most changes.
+   * Hands the current history to the history file. This is done only periodically, because the
+   * history is larger than most changes.
    */
   private void stageHistory() {
     savedAt = clock.millis();
@@ -245,9 +234,7 @@ final class PageState implements AutoCloseable {
             .build());
   }
 
-  /**
-   * Wakes all blocking queries and saves the history.
-   */
+  /** Wakes all blocking queries and saves the history. */
   @Override
   public void close() {
     problems.onEvaluated(() -> {});

@@ -17,13 +17,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the dashboard sections that, together with the nodes, show how traffic flows from consumers to instances. Stateless.
+ * Builds the dashboard sections that, together with the nodes, show how traffic flows from
+ * consumers to instances. Stateless.
  */
 final class ServiceSections {
   private ServiceSections() {}
 
   /**
-   * Returns the section that lists the consumers of each service and which instances they can reach.
+   * Returns the section that lists the consumers of each service and which instances they can
+   * reach.
    */
   static Section uses(List<ConsumerReport> uses) {
     return Section.of(uses, ServiceSections::json);
@@ -44,7 +46,9 @@ final class ServiceSections {
   }
 
   /**
-   * Returns {@code [NODE, SERVICE]} for each instance that stays in rotation although it is down or gone: the last instances of a service, which fail open, and those that the mass-loss guard retains.
+   * Returns {@code [NODE, SERVICE]} for each instance that stays in rotation although it is down or
+   * gone: the last instances of a service, which fail open, and those that the mass-loss guard
+   * retains.
    */
   static Section kept(Snapshot snapshot) {
     Catalog catalog = snapshot.catalog();

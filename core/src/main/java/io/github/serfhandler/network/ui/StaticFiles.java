@@ -22,14 +22,10 @@ import java.util.zip.CRC32;
 
 /** The files of the web page, each loaded when it is first requested. Thread-safe. */
 final class StaticFiles {
-  /**
-   * The URL path prefix of the files.
-   */
+  /** The URL path prefix of the files. */
   static final String FOLDER = "/ui/";
 
-  /**
-   * The response headers for both files and data.
-   */
+  /** The response headers for both files and data. */
   static final Map<String, String> HEADERS =
       Map.of(
           "Cache-Control", "no-cache",
@@ -61,30 +57,29 @@ final class StaticFiles {
           "preact/hooks.umd.js");
 
   /**
-   * The Content Security Policy. It allows only resources from this server, prevents strings from being interpreted as HTML, and forbids framing.
+   * The Content Security Policy. It allows only resources from this server, prevents strings from
+   * being interpreted as HTML, and forbids framing.
    */
   private static final String POLICY =
       "default-src 'none'; script-src 'self'%s; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types 'none'";
 
-  /**
-   * Matches a page's inline script, which runs before the page knows the location of its files.
-   */
+  /** Matches a page's inline script, which runs before the page knows the location of its files. */
   private static final Pattern INLINE_SCRIPT = Pattern.compile("<script>(.*)</script>");
 
   private final Map<String, ServerResponse> responses = new ConcurrentHashMap<>();
 
-  /**
-   * Handles a request for a file.
-   */
+  /** Handles a request for a file. */
   CompletionStage<ServerResponse> get(ServerRequest request) {
     String path = request.path().substring(FOLDER.length());
     return file(request, path.isEmpty() ? "index.html" : path);
   }
 
   /**
-   * Redirects from a path above {@link #FOLDER} to the dashboard. A browser gets a page that redirects on the client, because only the browser knows the original path behind a proxy and whether it ends with a slash.
+   * Redirects from a path above {@link #FOLDER} to the dashboard. A browser gets a page that
+   * redirects on the client, because only the browser knows the original path behind a proxy and
+   * whether it ends with a slash.
    */
   CompletionStage<ServerResponse> redirect(ServerRequest request, String page) {
     return request.header("Accept").orElse("").startsWith("text/html,application/xhtml+xml")
@@ -104,9 +99,7 @@ final class StaticFiles {
         : response.now();
   }
 
-  /**
-   * Returns a hash of all scripts, by which an open page detects that it is outdated.
-   */
+  /** Returns a hash of all scripts, by which an open page detects that it is outdated. */
   static String version() {
     StringBuilder tags = new StringBuilder();
     new TreeSet<>(SCRIPTS).forEach(name -> tags.append(load(name, "").headers().get("ETag")));
@@ -133,7 +126,8 @@ final class StaticFiles {
   }
 
   /**
-   * Returns the Content Security Policy source that allows exactly the page's inline script; empty if there is none.
+   * Returns the Content Security Policy source that allows exactly the page's inline script; empty
+   * if there is none.
    */
   private static String inlineScript(byte[] page) {
     Matcher script = INLINE_SCRIPT.matcher(new String(page, UTF_8));

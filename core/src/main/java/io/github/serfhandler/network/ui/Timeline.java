@@ -14,8 +14,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recent changes in the cluster, which the dashboard lists newest first. Not thread-safe. Times are in milliseconds since the epoch.
- * <p>Changes of the same kind and description are merged into one entry if they are less than 10 seconds apart, or less than 10 minutes if they also have the same subject. A flapping node therefore does not hide other changes; its entry shows a count.
+ * The recent changes in the cluster, which the dashboard lists newest first. Not thread-safe. Times
+ * are in milliseconds since the epoch.
+ *
+ * <p>Changes of the same kind and description are merged into one entry if they are less than 10
+ * seconds apart, or less than 10 minutes if they also have the same subject. A flapping node
+ * therefore does not hide other changes; its entry shows a count.
  */
 final class Timeline {
   static final int MAX_ENTRIES = 150;
@@ -25,14 +29,10 @@ final class Timeline {
   private static final int MAX_NAMES = 3;
   private static final int MAX_BYTES = 64 * 1024;
 
-  /**
-   * The estimated size of an entry without its strings.
-   */
+  /** The estimated size of an entry without its strings. */
   private static final int ENTRY_BYTES = 100;
 
-  /**
-   * The category of a change.
-   */
+  /** The category of a change. */
   enum Kind {
     JOINED,
     FAILED,
@@ -47,7 +47,9 @@ final class Timeline {
   }
 
   /**
-   * One change that affects one or more subjects. The entry keeps the first three names, which the page shows, and only counts the others, because the names in a large cluster would exhaust the heap.
+   * One change that affects one or more subjects. The entry keeps the first three names, which the
+   * page shows, and only counts the others, because the names in a large cluster would exhaust the
+   * heap.
    */
   private static final class TimelineEntry {
     final Kind kind;
@@ -58,12 +60,14 @@ final class Timeline {
     int others;
 
     /**
-     * How often the change has occurred; 0 if the entry was saved by an older version that did not count.
+     * How often the change has occurred; 0 if the entry was saved by an older version that did not
+     * count.
      */
     long times;
 
     /**
-     * The hashes of the subjects counted in {@link #others}, kept for deduplication while the entry can still grow.
+     * The hashes of the subjects counted in {@link #others}, kept for deduplication while the entry
+     * can still grow.
      */
     @Nullable HashSetOfInts counted;
 
@@ -114,9 +118,7 @@ final class Timeline {
       return json.build();
     }
 
-    /**
-     * Serializes the entry for {@link #parse}.
-     */
+    /** Serializes the entry for {@link #parse}. */
     JsonObject saved() {
       return JsonObject.builder()
           .put("kind", kind.name())
@@ -175,9 +177,7 @@ final class Timeline {
       return true;
     }
 
-    /**
-     * Returns the slot that holds a value, or the empty slot where it belongs.
-     */
+    /** Returns the slot that holds a value, or the empty slot where it belongs. */
     private static int slotOf(int[] table, int value) {
       int at = (value * 0x9e3779b9) >>> 7 & (table.length - 1);
       while (table[at] != 0 && table[at] != value) {
@@ -187,21 +187,18 @@ final class Timeline {
     }
   }
 
-  /**
-   * The entries, oldest first.
-   */
+  /** The entries, oldest first. */
   private final List<TimelineEntry> entries = new ArrayList<>();
 
   /** The problems of the last call of {@link #recordProblems}. */
   private Set<String> problems = Set.of();
 
-  /**
-   * The cached result of {@link #json}; null after a change.
-   */
+  /** The cached result of {@link #json}; null after a change. */
   private @Nullable JsonArray cachedJson;
 
   /**
-   * Adds a change, for example the subject {@code web1} with the description {@code failed} or {@code : shop/web went down}.
+   * Adds a change, for example the subject {@code web1} with the description {@code failed} or
+   * {@code : shop/web went down}.
    */
   void add(Kind kind, String subject, String what, long now) {
     cachedJson = null;
@@ -229,7 +226,8 @@ final class Timeline {
   }
 
   /**
-   * Adds entries for this node's problems that have appeared or been resolved since the last call. Problems of other nodes are omitted, because they are known only while a client is watching.
+   * Adds entries for this node's problems that have appeared or been resolved since the last call.
+   * Problems of other nodes are omitted, because they are known only while a client is watching.
    */
   void recordProblems(List<Problem> found, long now) {
     Set<String> present = new HashSet<>();

@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The supported types of health check.
- * <p>To add a network check, write a {@link Probe} and add a constant here. The constant's name then becomes a key in the settings ({@code tcp}), a JSON field in registrations ({@code TCP}) and a key in Consul's definition files.
+ *
+ * <p>To add a network check, write a {@link Probe} and add a constant here. The constant's name
+ * then becomes a key in the settings ({@code tcp}), a JSON field in registrations ({@code TCP}) and
+ * a key in Consul's definition files.
  */
 public enum CheckKind {
   HTTP("URL", HttpCheck::of),
@@ -17,18 +20,12 @@ public enum CheckKind {
   GRPC("HOST:PORT[/SERVICE]", GrpcCheck::of),
   /** Runs a program: see {@link ProgramCheck}. */
   RUN,
-  /**
-   * Expects periodic status reports from the service itself.
-   */
+  /** Expects periodic status reports from the service itself. */
   TTL,
-  /**
-   * Mirrors the checks of another service on this node.
-   */
+  /** Mirrors the checks of another service on this node. */
   ALIAS;
 
-  /**
-   * The kinds that probe a server over the network. Their target is a single string.
-   */
+  /** The kinds that probe a server over the network. Their target is a single string. */
   public static final List<CheckKind> PROBING =
       Arrays.stream(values()).filter(kind -> kind.probes != null).toList();
 
@@ -46,22 +43,19 @@ public enum CheckKind {
     this.probes = probes;
   }
 
-  /**
-   * Returns the name of this kind in the settings and in HTTP API responses.
-   */
+  /** Returns the name of this kind in the settings and in HTTP API responses. */
   public String type() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /**
-   * Returns the target syntax of a network check, such as {@code HOST:PORT}.
-   */
+  /** Returns the target syntax of a network check, such as {@code HOST:PORT}. */
   public String form() {
     return form;
   }
 
   /**
    * Creates the probe for a target, or returns null if this kind is not a network check.
+   *
    * @throws IllegalArgumentException if the target is invalid
    */
   @Nullable Probe probe(List<String> target, CheckOptions options) {

@@ -10,14 +10,17 @@ import java.util.TreeMap;
 
 /**
  * The optional settings of a health check. Immutable.
+ *
  * @param notes free text for operators; may be empty
  * @param request the request that an http check sends
  * @param tls whether a grpc check uses TLS
  * @param serverName the TLS server name; empty for the host of the target
  * @param warningFails whether a warning takes the service out of rotation
- * @param warnAfter the number of consecutive failures after which a check that is not critical yet changes to warning; 0 for never
+ * @param warnAfter the number of consecutive failures after which a check that is not critical yet
+ *     changes to warning; 0 for never
  * @param separate whether the check was registered separately from its service
- * @param unused JSON fields of the registration that have no effect, kept for clients that compare them
+ * @param unused JSON fields of the registration that have no effect, kept for clients that compare
+ *     them
  * @param verifiesCertificate whether a check over TLS verifies the server's certificate and name
  */
 public record CheckOptions(
@@ -31,31 +34,33 @@ public record CheckOptions(
     JsonObject unused,
     boolean verifiesCertificate) {
 
-  /**
-   * The defaults, with no option set.
-   */
+  /** The defaults, with no option set. */
   public static final CheckOptions NONE =
       new CheckOptions("", Request.GET, false, "", false, 0, false, JsonObject.EMPTY);
 
   /**
    * The parts of an http check's request other than the URL. Immutable.
+   *
    * @param method the HTTP method in upper case
    * @param header the header values by header name
    * @param body the request body; may be empty
    * @param followsRedirects whether the check follows redirects
    */
   public record Request(
-      String method, SortedMap<String, List<String>> header, String body, boolean followsRedirects) {
-    /**
-     * A GET request without custom headers.
-     */
+      String method,
+      SortedMap<String, List<String>> header,
+      String body,
+      boolean followsRedirects) {
+    /** A GET request without custom headers. */
     public static final Request GET = new Request("GET", Map.of(), "");
 
     private static final int MAX_HEADERS = 64;
 
     /**
      * Validates the request.
-     * @throws IllegalArgumentException with a one-line message that does not include the invalid value
+     *
+     * @throws IllegalArgumentException with a one-line message that does not include the invalid
+     *     value
      */
     public Request {
       if (!method.matches("[A-Z]{1,20}")) {
@@ -80,9 +85,7 @@ public record CheckOptions(
       header = Collections.unmodifiableSortedMap(copy);
     }
 
-    /**
-     * Creates a request that follows redirects. The headers may be in any order.
-     */
+    /** Creates a request that follows redirects. The headers may be in any order. */
     public Request(String method, Map<String, List<String>> header, String body) {
       this(method, new TreeMap<>(header), body, /* followsRedirects= */ true);
     }
@@ -110,16 +113,12 @@ public record CheckOptions(
         /* verifiesCertificate= */ false);
   }
 
-  /**
-   * Returns the TLS settings for a connection to the endpoint.
-   */
+  /** Returns the TLS settings for a connection to the endpoint. */
   CheckTls tlsAt(InetSocketAddress endpoint, String protocol) {
     return new CheckTls(tlsServerName(endpoint), protocol, verifiesCertificate);
   }
 
-  /**
-   * Returns the TLS server name: the configured name, or else the host of the endpoint.
-   */
+  /** Returns the TLS server name: the configured name, or else the host of the endpoint. */
   String tlsServerName(InetSocketAddress endpoint) {
     return serverName.isEmpty() ? endpoint.getHostString() : serverName;
   }

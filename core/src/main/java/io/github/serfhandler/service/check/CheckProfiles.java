@@ -47,7 +47,8 @@ public final class CheckProfiles {
   public static int detectionSeconds(List<CheckSpec> checks) {
     long seconds = 0;
     for (CheckSpec check : checks) {
-      seconds = Math.max(seconds, check.period().toSeconds() * (check.isActive() ? check.fall() : 1));
+      seconds =
+          Math.max(seconds, check.period().toSeconds() * (check.isActive() ? check.fall() : 1));
     }
     return (int) Math.min(seconds, CheckProfile.MAX_DETECTION_SECONDS);
   }

@@ -4,9 +4,11 @@ import io.github.serfhandler.client.SafeText;
 
 /**
  * The result of one run of a check. Immutable.
+ *
  * @param status never {@link HealthStatus#PENDING}; meaningless if {@code problem} is set
  * @param output one line that explains the status
- * @param problem why the check could not run, which says nothing about the health of the service; empty if it ran
+ * @param problem why the check could not run, which says nothing about the health of the service;
+ *     empty if it ran
  */
 public record CheckResult(HealthStatus status, String output, String problem) {
   private static final int MAX_OUTPUT = 500;
@@ -21,15 +23,14 @@ public record CheckResult(HealthStatus status, String output, String problem) {
     return SafeText.shorten(SafeText.replace(start, ' ').strip(), MAX_OUTPUT);
   }
 
-  /**
-   * Returns the result of a check that ran.
-   */
+  /** Returns the result of a check that ran. */
   public static CheckResult of(HealthStatus status, String output) {
     return new CheckResult(status, output, "");
   }
 
   /**
-   * Returns a result that an application has reported, with anything that looks like a password masked.
+   * Returns a result that an application has reported, with anything that looks like a password
+   * masked.
    */
   public static CheckResult reported(HealthStatus status, String output) {
     return of(status, CheckSecrets.withoutPasswords(line(output)));

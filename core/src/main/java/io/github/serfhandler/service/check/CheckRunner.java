@@ -35,15 +35,25 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs health checks concurrently, so that one user's slow checks never delay another user's. Confined to one thread, except for {@link #wakeup} and {@link #close}.
- * <p>That thread does the non-blocking I/O of all {@linkplain Probe probes}, so a hanging probe costs only a few kilobytes. Each program and each name lookup needs its own thread. Lookup time does not count against the timeout of the probe. If a lookup fails or exceeds the timeout, the last known addresses of the name are used; if there are none, the check cannot run.
- * <p>Each unprivileged user has a {@link UserQuota} for connections and one for lookups, so that hanging checks cannot exhaust memory, file descriptors or threads. A check that has waited for the connection quota for its interval, or for one minute, is reported as unable to run. Only the settings can define checks that run programs.
+ * Runs health checks concurrently, so that one user's slow checks never delay another user's.
+ * Confined to one thread, except for {@link #wakeup} and {@link #close}.
+ *
+ * <p>That thread does the non-blocking I/O of all {@linkplain Probe probes}, so a hanging probe
+ * costs only a few kilobytes. Each program and each name lookup needs its own thread. Lookup time
+ * does not count against the timeout of the probe. If a lookup fails or exceeds the timeout, the
+ * last known addresses of the name are used; if there are none, the check cannot run.
+ *
+ * <p>Each unprivileged user has a {@link UserQuota} for connections and one for lookups, so that
+ * hanging checks cannot exhaust memory, file descriptors or threads. A check that has waited for
+ * the connection quota for its interval, or for one minute, is reported as unable to run. Only the
+ * settings can define checks that run programs.
  */
 public final class CheckRunner implements Closeable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /**
-   * Maximum number of concurrent check programs; further ones are queued. Each needs a process and two threads.
+   * Maximum number of concurrent check programs; further ones are queued. Each needs a process and
+   * two threads.
    */
   private static final int MAX_PROGRAMS = 512;
 
@@ -51,13 +61,12 @@ public final class CheckRunner implements Closeable {
   private static final int MAX_LOOKUPS_PER_USER = 32;
   private static final int MAX_CONNECTIONS_PER_USER = 256;
 
-  /**
-   * The checks of one user may use at most the file descriptor limit divided by this number.
-   */
+  /** The checks of one user may use at most the file descriptor limit divided by this number. */
   private static final int FILE_DESCRIPTOR_DIVISOR = 8;
 
   /**
-   * Maximum time that a check waits for the connection quota. This also bounds the queue, because deregistered checks stay in it.
+   * Maximum time that a check waits for the connection quota. This also bounds the queue, because
+   * deregistered checks stay in it.
    */
   private static final long MAX_QUEUED_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -65,19 +74,16 @@ public final class CheckRunner implements Closeable {
   private static final long THREAD_SECONDS = 20;
   private static final long MAX_WAIT_NANOS = Duration.ofDays(1).toNanos();
 
-  /**
-   * A stall of this thread of at least this length extends the deadlines of all running probes.
-   */
+  /** A stall of this thread of at least this length extends the deadlines of all running probes. */
   private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
   /**
-   * Timeout for probing the advertised address. It is short because a local address refuses a connection immediately or not at all.
+   * Timeout for probing the advertised address. It is short because a local address refuses a
+   * connection immediately or not at all.
    */
   private static final long REFUSAL_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /**
-   * Maximum time that {@link #close} blocks.
-   */
+  /** Maximum time that {@link #close} blocks. */
   public static final Duration CLOSE_TIMEOUT = ProgramRunner.MAX_TERMINATION_TIME.plusSeconds(1);
 
   private final Function<String, List<InetAddress>> resolver;
@@ -85,9 +91,7 @@ public final class CheckRunner implements Closeable {
   private final ThreadPoolExecutor programThreads = threads("check", MAX_PROGRAMS);
   private final ThreadPoolExecutor lookupThreads = threads("check-lookup", MAX_LOOKUPS);
 
-  /**
-   * Tasks that other threads submit to the runner's thread.
-   */
+  /** Tasks that other threads submit to the runner's thread. */
   private final Queue<Runnable> events = new ConcurrentLinkedQueue<>();
 
   private volatile boolean isWoken;
@@ -96,14 +100,10 @@ public final class CheckRunner implements Closeable {
   private final UserQuota<ProbeRun> connectionQuota;
   private final UserQuota<Lookup> lookupQuota = new UserQuota<>(MAX_LOOKUPS_PER_USER);
 
-  /**
-   * When the runner's thread last returned from the selector, in {@link System#nanoTime} units.
-   */
+  /** When the runner's thread last returned from the selector, in {@link System#nanoTime} units. */
   private long resumed = System.nanoTime();
 
-  /**
-   * The host names whose lookup is in progress, each with the checks that wait for it.
-   */
+  /** The host names whose lookup is in progress, each with the checks that wait for it. */
   private final Map<String, Set<ProbeRun>> lookups = new HashMap<>();
 
   private final Map<String, List<InetAddress>> knownNames =
@@ -122,7 +122,9 @@ public final class CheckRunner implements Closeable {
 
   /**
    * Creates a runner. Threads are started on demand.
-   * @param resolver returns the addresses of a host, or an empty list if the host is unknown; may block
+   *
+   * @param resolver returns the addresses of a host, or an empty list if the host is unknown; may
+   *     block
    */
   CheckRunner(Function<String, List<InetAddress>> resolver) {
     this(resolver, OpenFiles.connections(MAX_CONNECTIONS_PER_USER, FILE_DESCRIPTOR_DIVISOR));
@@ -160,8 +162,10 @@ public final class CheckRunner implements Closeable {
 
   /**
    * Starts one run of a check.
+   *
    * @param owner the user who registered the check
-   * @param advertised the advertised address of the service; null if unknown. If the address belongs to this machine, a service that listens only on a loopback address fails the check.
+   * @param advertised the advertised address of the service; null if unknown. If the address
+   *     belongs to this machine, a service that listens only on a loopback address fails the check.
    * @param done receives the result, on any thread
    */
   public void start(
@@ -184,9 +188,7 @@ public final class CheckRunner implements Closeable {
     }
   }
 
-  /**
-   * Starts the queued checks and lookups for which their users have free quota.
-   */
+  /** Starts the queued checks and lookups for which their users have free quota. */
   private void startWaiting() {
     while (true) {
       ProbeRun traffic = connectionQuota.next();
@@ -206,7 +208,7 @@ public final class CheckRunner implements Closeable {
       done.accept(ProgramCheck.run(spec, programs));
     } catch (InterruptedException e) {
       // The runner was closed.
-    // For example, the JVM is out of memory or cannot create a thread.
+      // For example, the JVM is out of memory or cannot create a thread.
     } catch (RuntimeException | Error e) {
       done.accept(fault(spec, e));
     }
@@ -220,9 +222,7 @@ public final class CheckRunner implements Closeable {
     return CheckResult.problem(CheckSecrets.hide(spec, fault.toString()));
   }
 
-  /**
-   * Makes {@link #work} return promptly. Thread-safe.
-   */
+  /** Makes {@link #work} return promptly. Thread-safe. */
   public void wakeup() {
     isWoken = true;
     Selector current = selector;
@@ -232,7 +232,8 @@ public final class CheckRunner implements Closeable {
   }
 
   /**
-   * Waits at most {@code nanos} for I/O, a deadline or a wakeup, and then advances all running checks.
+   * Waits at most {@code nanos} for I/O, a deadline or a wakeup, and then advances all running
+   * checks.
    */
   public void work(long nanos) throws IOException {
     Selector current = selector();
@@ -268,9 +269,7 @@ public final class CheckRunner implements Closeable {
     startWaiting();
   }
 
-  /**
-   * Extends the deadlines of all running probes after this thread has stalled.
-   */
+  /** Extends the deadlines of all running probes after this thread has stalled. */
   private void extend(long pause) {
     if (pause >= PAUSE_NANOS) {
       open.forEach(one -> one.deadline += pause);
@@ -289,45 +288,34 @@ public final class CheckRunner implements Closeable {
   private static String refusal(InetSocketAddress advertised) {
     return "it works at %s alone, but others look for it at %s, which refuses connections; let it listen on 0.0.0.0"
         .formatted(
-            HostPort.LOCALHOST, Addresses.text(advertised.getAddress()) + ":" + advertised.getPort());
+            HostPort.LOCALHOST,
+            Addresses.text(advertised.getAddress()) + ":" + advertised.getPort());
   }
 
-  /**
-   * The state of one run of a network check.
-   */
+  /** The state of one run of a network check. */
   private final class ProbeRun {
     private final CheckSpec spec;
     private final Owner owner;
     private final @Nullable InetSocketAddress advertised;
     private final Consumer<CheckResult> done;
 
-    /**
-     * The current probe: the check's own, a redirect, or a probe of the advertised address.
-     */
+    /** The current probe: the check's own, a redirect, or a probe of the advertised address. */
     private Probe probe;
 
-    /**
-     * Whether the check probes the service's advertised port on a loopback address.
-     */
+    /** Whether the check probes the service's advertised port on a loopback address. */
     private boolean isLoopbackProbe;
 
-    /**
-     * The result from the loopback address, held while the advertised address is probed.
-     */
+    /** The result from the loopback address, held while the advertised address is probed. */
     private @Nullable CheckResult loopbackResult;
 
     private Deque<InetAddress> addresses = new ArrayDeque<>();
 
-    /**
-     * The name lookup that this run is waiting for, or null.
-     */
+    /** The name lookup that this run is waiting for, or null. */
     private @Nullable Lookup lookup;
 
     private Probe.@Nullable Link link;
 
-    /**
-     * The deadline of the current step: waiting for the quota, looking up the name, or probing.
-     */
+    /** The deadline of the current step: waiting for the quota, looking up the name, or probing. */
     private long deadline;
 
     private long remainingNanos;
@@ -362,9 +350,7 @@ public final class CheckRunner implements Closeable {
       }
     }
 
-    /**
-     * Starts connecting to the resolved addresses. If there are none, the check cannot run.
-     */
+    /** Starts connecting to the resolved addresses. If there are none, the check cannot run. */
     void connect(List<InetAddress> found) {
       lookup = null;
       if (found.isEmpty()) {
@@ -409,7 +395,8 @@ public final class CheckRunner implements Closeable {
         if (loopbackResult != null) {
           opened.bind(new InetSocketAddress(address, 0));
         }
-        isLoopbackProbe |= address.isLoopbackAddress() && advertised != null && port == advertised.getPort();
+        isLoopbackProbe |=
+            address.isLoopbackAddress() && advertised != null && port == advertised.getPort();
         opened.connect(new InetSocketAddress(address, port), events, this);
       } catch (IOException e) {
         next(e);
@@ -482,8 +469,11 @@ public final class CheckRunner implements Closeable {
       CheckResult result =
           CheckResult.of(verdict.status(), CheckSecrets.hide(spec, verdict.text()));
       if (loopbackResult != null) {
-        end(loopbackResult); // At the advertised address, only a refused connection fails the check.
-      } else if (isLoopbackProbe && advertised != null && result.status() != HealthStatus.CRITICAL) {
+        end(loopbackResult); // At the advertised address, only a refused connection fails the
+        // check.
+      } else if (isLoopbackProbe
+          && advertised != null
+          && result.status() != HealthStatus.CRITICAL) {
         loopbackResult = result;
         remainingNanos = Math.min(spec.timeout().toNanos(), REFUSAL_NANOS);
         probe = probe.listening(advertised);
@@ -522,7 +512,8 @@ public final class CheckRunner implements Closeable {
   }
 
   /**
-   * Attaches a check to a running lookup of the same name. Returns false if there is no such lookup.
+   * Attaches a check to a running lookup of the same name. Returns false if there is no such
+   * lookup.
    */
   private boolean join(Lookup lookup) {
     Set<ProbeRun> waiting = lookups.get(lookup.host);
@@ -570,7 +561,9 @@ public final class CheckRunner implements Closeable {
   }
 
   /**
-   * Cancels all checks without reporting results and stops their programs, waiting at most {@link #CLOSE_TIMEOUT} for the programs to exit. The thread that calls {@link #work} must have terminated.
+   * Cancels all checks without reporting results and stops their programs, waiting at most {@link
+   * #CLOSE_TIMEOUT} for the programs to exit. The thread that calls {@link #work} must have
+   * terminated.
    */
   @Override
   public void close() {

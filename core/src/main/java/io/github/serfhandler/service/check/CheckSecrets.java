@@ -13,39 +13,51 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Masks secrets in check descriptions and check output. Every local user can read these texts, in a file and through the HTTP API, and so can other nodes.
- * <p>Readers see only the scheme, host and path of a URL, and only the name of a program. A program's output or a server's response may echo the rest ({@code Cannot GET /health?token=x}), so {@code ***} replaces the following there: <ul> <li>the query string of the URL, and each value in it; <li>header values and the request body; <li>each word of the arguments that may be a secret: words after {@code =} or an option, and words that are not all lower case. Numbers, addresses and paths are kept because they explain the failure ({@code connect to localhost port 5432 failed}); <li>the value after a word such as {@code password} in a response. </ul>
- * <p>The remaining values ({@code dsn=x}) are for privileged readers: root, the user of the daemon, {@code api.allow} and holders of the API token. Output is available only from {@link CheckState} and {@link ServiceState}, whose {@code output()} and {@code reason()} mask these values, so a caller never masks anything itself. {@code ArchitectureTest} lists the classes that may call the {@code unmasked} accessors.
+ * Masks secrets in check descriptions and check output. Every local user can read these texts, in a
+ * file and through the HTTP API, and so can other nodes.
+ *
+ * <p>Readers see only the scheme, host and path of a URL, and only the name of a program. A
+ * program's output or a server's response may echo the rest ({@code Cannot GET /health?token=x}),
+ * so {@code ***} replaces the following there:
+ *
+ * <ul>
+ *   <li>the query string of the URL, and each value in it;
+ *   <li>header values and the request body;
+ *   <li>each word of the arguments that may be a secret: words after {@code =} or an option, and
+ *       words that are not all lower case. Numbers, addresses and paths are kept because they
+ *       explain the failure ({@code connect to localhost port 5432 failed});
+ *   <li>the value after a word such as {@code password} in a response.
+ * </ul>
+ *
+ * <p>The remaining values ({@code dsn=x}) are for privileged readers: root, the user of the daemon,
+ * {@code api.allow} and holders of the API token. Output is available only from {@link CheckState}
+ * and {@link ServiceState}, whose {@code output()} and {@code reason()} mask these values, so a
+ * caller never masks anything itself. {@code ArchitectureTest} lists the classes that may call the
+ * {@code unmasked} accessors.
  */
 public final class CheckSecrets {
   static final String HIDDEN = "***";
 
   /**
-   * Minimum length of a masked value. A shorter value would match everywhere, and masking it would protect nothing.
+   * Minimum length of a masked value. A shorter value would match everywhere, and masking it would
+   * protect nothing.
    */
   private static final int MIN_LENGTH = 4;
 
   private static final Pattern USER = Pattern.compile("//([^/?#]*)@");
   private static final Pattern WORD = Pattern.compile("[^\\s\"';|&<>()`]+");
 
-  /**
-   * Matches the words of a command line that are followed by a value.
-   */
+  /** Matches the words of a command line that are followed by a value. */
   private static final Pattern OPTION =
       Pattern.compile("--?(?!c$)[A-Za-z][A-Za-z-]*|(?i:bearer|basic)|.*:");
 
-  /**
-   * Matches values that are not secrets: numbers, addresses and paths.
-   */
+  /** Matches values that are not secrets: numbers, addresses and paths. */
   private static final Pattern PLAIN =
       Pattern.compile("[0-9.:,%]+|[./~][\\w./+-]*|localhost(?::[0-9]+)?|-.*");
 
-  private static final Pattern LOWER_CASE =
-      Pattern.compile("[a-z]+(?:[._-][a-z]+)*(?::[0-9]+)?");
+  private static final Pattern LOWER_CASE = Pattern.compile("[a-z]+(?:[._-][a-z]+)*(?::[0-9]+)?");
 
-  /**
-   * Matches a quoted string, a list or a single word, even if it was truncated.
-   */
+  /** Matches a quoted string, a list or a single word, even if it was truncated. */
   private static final String ANY_VALUE =
       "(?:\"(?:[^\"\\\\]++|\\\\.)*+\"?|'[^']*'?|\\[[^\\]]*]?|[^\\s,;&{}\\[\\]]+)";
 
@@ -53,7 +65,8 @@ public final class CheckSecrets {
       Pattern.compile("((?:\"[^\"]*\"|'[^']*')\\s*:\\s*|[A-Za-z_][\\w.-]*=)" + ANY_VALUE);
 
   /**
-   * Matches a name that suggests a secret, and its value. If only a space separates them, as in a sentence, the value must contain a digit.
+   * Matches a name that suggests a secret, and its value. If only a space separates them, as in a
+   * sentence, the value must contain a digit.
    */
   private static final Pattern SECRET =
       Pattern.compile(
@@ -62,7 +75,8 @@ public final class CheckSecrets {
               + ANY_VALUE);
 
   /**
-   * Matches the password in a URL, as in {@code postgres://app:hunter2@db}, and the credentials in an authorization header.
+   * Matches the password in a URL, as in {@code postgres://app:hunter2@db}, and the credentials in
+   * an authorization header.
    */
   private static final Pattern CREDENTIALS =
       Pattern.compile(
@@ -73,22 +87,19 @@ public final class CheckSecrets {
   private CheckSecrets() {}
 
   /**
-   * Strips user information, query and fragment from the target of an http or tcp check. The target need not be valid.
+   * Strips user information, query and fragment from the target of an http or tcp check. The target
+   * need not be valid.
    */
   static String withoutSecrets(String target) {
     return USER.matcher(target.replaceFirst("[?#].*", "")).replaceFirst("//");
   }
 
-  /**
-   * Returns whether a URL contains user information, with or without a password.
-   */
+  /** Returns whether a URL contains user information, with or without a password. */
   static boolean hasUserInfo(String url) {
     return USER.matcher(url).find();
   }
 
-  /**
-   * Returns the output of a check with the check's secrets masked. The output is not truncated.
-   */
+  /** Returns the output of a check with the check's secrets masked. The output is not truncated. */
   static String hide(CheckSpec spec, String output) {
     String text = output;
     for (String secret : text.isEmpty() ? List.<String>of() : secrets(spec)) {
@@ -97,9 +108,7 @@ public final class CheckSecrets {
     return withoutPasswords(text);
   }
 
-  /**
-   * Masks anything that looks like a password. Even privileged readers must not see passwords.
-   */
+  /** Masks anything that looks like a password. Even privileged readers must not see passwords. */
   static String withoutPasswords(String text) {
     return CREDENTIALS
         .matcher(SECRET.matcher(text).replaceAll("$1" + HIDDEN))
@@ -107,15 +116,14 @@ public final class CheckSecrets {
   }
 
   /**
-   * Masks a text for other nodes and unprivileged users. Names and plain words are kept; JSON values and the values in {@code NAME=VALUE} are masked.
+   * Masks a text for other nodes and unprivileged users. Names and plain words are kept; JSON
+   * values and the values in {@code NAME=VALUE} are masked.
    */
   public static String withoutValues(String text) {
     return VALUE.matcher(withoutPasswords(text)).replaceAll("$1" + HIDDEN);
   }
 
-  /**
-   * Returns the strings to mask in the output of a check, longest first.
-   */
+  /** Returns the strings to mask in the output of a check, longest first. */
   private static List<String> secrets(CheckSpec spec) {
     Set<String> found = new TreeSet<>();
     if (spec.kind() == CheckKind.RUN) {
@@ -149,9 +157,7 @@ public final class CheckSecrets {
     }
   }
 
-  /**
-   * Adds a header value, which may consist of a scheme and a secret, as in {@code Bearer x}.
-   */
+  /** Adds a header value, which may consist of a scheme and a secret, as in {@code Bearer x}. */
   private static void addHeader(Set<String> secrets, String value) {
     secrets.add(value);
     String[] words = value.split(" ", 2);
@@ -173,9 +179,7 @@ public final class CheckSecrets {
     }
   }
 
-  /**
-   * Adds the secrets found in program arguments. An argument may be an entire script.
-   */
+  /** Adds the secrets found in program arguments. An argument may be an entire script. */
   private static void addArguments(Set<String> secrets, List<String> arguments) {
     String previous = "";
     for (String argument : arguments) {

@@ -10,14 +10,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The definition of a health check. Immutable.
+ *
  * @param id unique on this node
  * @param name the display name; may be empty
- * @param target for a network check, one string in the {@linkplain CheckKind#form form} of its kind; for run, the program and its arguments; for ttl, empty; for alias, the ID of the other service
- * @param interval the time between runs; for ttl, the maximum time between reports. Values below 1 s are treated as 1 s.
+ * @param target for a network check, one string in the {@linkplain CheckKind#form form} of its
+ *     kind; for run, the program and its arguments; for ttl, empty; for alias, the ID of the other
+ *     service
+ * @param interval the time between runs; for ttl, the maximum time between reports. Values below 1
+ *     s are treated as 1 s.
  * @param timeout the maximum duration of a run; ignored for ttl
  * @param rise consecutive successes after which a failing check passes, at least 1; ignored for ttl
  * @param fall consecutive failures after which a passing check fails, at least 1; ignored for ttl
- * @param deregisterAfter how long the check may fail before its service is deregistered; zero for never. Other values below 1 min are treated as 1 min. Services defined in the settings are never deregistered.
+ * @param deregisterAfter how long the check may fail before its service is deregistered; zero for
+ *     never. Other values below 1 min are treated as 1 min. Services defined in the settings are
+ *     never deregistered.
  * @param first the status before the first result; normally {@link HealthStatus#PENDING}
  */
 public record CheckSpec(
@@ -45,14 +51,10 @@ public record CheckSpec(
   /** The default of {@code timeout}. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * Maximum length of a text in a check definition, such as its target, in characters.
-   */
+  /** Maximum length of a text in a check definition, such as its target, in characters. */
   public static final int MAX_TEXT = 2_048;
 
-  /**
-   * Maximum combined length of the headers and body of a request, in characters.
-   */
+  /** Maximum combined length of the headers and body of a request, in characters. */
   static final int MAX_REQUEST = 8 * 1_024;
 
   private static final int MAX_ARGUMENTS = 64;
@@ -62,6 +64,7 @@ public record CheckSpec(
 
   /**
    * Validates the definition.
+   *
    * @throws IllegalArgumentException with a one-line message that names the invalid value
    */
   public CheckSpec {
@@ -119,17 +122,13 @@ public record CheckSpec(
         CheckOptions.NONE);
   }
 
-  /**
-   * Returns a copy with another ID.
-   */
+  /** Returns a copy with another ID. */
   public CheckSpec withId(String other) {
     return new CheckSpec(
         other, name, kind, target, interval, timeout, rise, fall, deregisterAfter, first, options);
   }
 
-  /**
-   * Returns a copy that is marked as registered separately from its service.
-   */
+  /** Returns a copy that is marked as registered separately from its service. */
   public CheckSpec asSeparate() {
     return new CheckSpec(
         id,
@@ -145,30 +144,25 @@ public record CheckSpec(
         options.asSeparate());
   }
 
-  /**
-   * Returns the probe of this check, or null if it is not a network check.
-   */
+  /** Returns the probe of this check, or null if it is not a network check. */
   public @Nullable Probe probe() {
     return kind.probe(target, options);
   }
 
   /**
-   * Returns whether the daemon runs this check actively. TTL and alias checks are passive: their status is reported to them.
+   * Returns whether the daemon runs this check actively. TTL and alias checks are passive: their
+   * status is reported to them.
    */
   public boolean isActive() {
     return kind != CheckKind.TTL && kind != CheckKind.ALIAS;
   }
 
-  /**
-   * Returns the effective interval between runs or reports, which is at least 1 s.
-   */
+  /** Returns the effective interval between runs or reports, which is at least 1 s. */
   public Duration period() {
     return interval.compareTo(MIN_INTERVAL) < 0 ? MIN_INTERVAL : interval;
   }
 
-  /**
-   * Returns how long the check may fail before its service is deregistered; zero for never.
-   */
+  /** Returns how long the check may fail before its service is deregistered; zero for never. */
   Duration removalAfter() {
     return deregisterAfter.isZero() || deregisterAfter.compareTo(MIN_DEREGISTER) >= 0
         ? deregisterAfter

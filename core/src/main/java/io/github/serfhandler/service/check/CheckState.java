@@ -6,8 +6,10 @@ import java.time.Instant;
 
 /**
  * A snapshot of the state of a check. Immutable.
+ *
  * @param serviceId the ID of the check's service
- * @param unmaskedOutput the last output in one line of at most 500 characters; empty before the first result. Only for privileged readers, see {@link CheckSecrets}
+ * @param unmaskedOutput the last output in one line of at most 500 characters; empty before the
+ *     first result. Only for privileged readers, see {@link CheckSecrets}
  * @param since when the check entered this status
  * @param problem why the check cannot run; empty if it can
  */

@@ -54,7 +54,8 @@ record CheckTls(String server, String protocol, boolean verifies) {
   }
 
   /**
-   * Adds a remedy to a failure caused by a rejected certificate. Other failures are returned unchanged.
+   * Adds a remedy to a failure caused by a rejected certificate. Other failures are returned
+   * unchanged.
    */
   IOException explain(SSLException failure) {
     boolean isRejected = false;

@@ -11,24 +11,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the status of a check from the results of its runs. Not thread-safe.
- * <p>The first result applies immediately. After that, a check fails after {@code fall} consecutive failures and passes again after {@code rise} consecutive successes. A status that the service reports itself always applies immediately. A check that cannot run keeps its status. If it has no result yet, it is critical, because nothing shows that the service is healthy.
- * <p>A new or manually restarted service is in a startup phase: until the check first succeeds, every result applies immediately, and the check is retried after 1, 2, 4, … seconds, however long its interval is. A service that registers a second before it starts listening is therefore in rotation after its first success.
+ *
+ * <p>The first result applies immediately. After that, a check fails after {@code fall} consecutive
+ * failures and passes again after {@code rise} consecutive successes. A status that the service
+ * reports itself always applies immediately. A check that cannot run keeps its status. If it has no
+ * result yet, it is critical, because nothing shows that the service is healthy.
+ *
+ * <p>A new or manually restarted service is in a startup phase: until the check first succeeds,
+ * every result applies immediately, and the check is retried after 1, 2, 4, … seconds, however long
+ * its interval is. A service that registers a second before it starts listening is therefore in
+ * rotation after its first success.
  */
 public final class CheckTracker {
   private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
 
   private enum Phase {
-    /**
-     * The service is new or was restarted, and the check has had no result since.
-     */
+    /** The service is new or was restarted, and the check has had no result since. */
     UNKNOWN,
-    /**
-     * The check has only failed since the service started.
-     */
+    /** The check has only failed since the service started. */
     STARTING,
-    /**
-     * The check has succeeded at least once since the service started.
-     */
+    /** The check has succeeded at least once since the service started. */
     SETTLED
   }
 
@@ -41,46 +43,39 @@ public final class CheckTracker {
   private String problem = "";
   private int oppositeResults;
 
-  /**
-   * When the next run or report is due, in {@link System#nanoTime} units; see {@link #dueIn}.
-   */
+  /** When the next run or report is due, in {@link System#nanoTime} units; see {@link #dueIn}. */
   public long due;
 
   public boolean isRunning;
 
   /**
-   * Whether the check was added to a service that was already healthy. The service stays in rotation until the first result, because applications register a service and its checks in separate requests.
+   * Whether the check was added to a service that was already healthy. The service stays in
+   * rotation until the first result, because applications register a service and its checks in
+   * separate requests.
    */
   public boolean isAdded;
 
   /**
-   * Whether the service existed before this check did, so that the Serf tags say nothing about this check.
+   * Whether the service existed before this check did, so that the Serf tags say nothing about this
+   * check.
    */
   public boolean isNew;
 
-  /**
-   * Whether the check fails only because its newly registered application has not reported yet.
-   */
+  /** Whether the check fails only because its newly registered application has not reported yet. */
   public boolean isUnreported;
 
   /** When the last run began. */
   private long startedAt;
 
-  /**
-   * Start time of the last successful run; null if there has been none.
-   */
+  /** Start time of the last successful run; null if there has been none. */
   private @Nullable Long passedAt;
 
-  /**
-   * The user who reported last; null before the first report.
-   */
+  /** The user who reported last; null before the first report. */
   private @Nullable Owner reporter;
 
   private long reportedAt;
 
-  /**
-   * The last problem that was logged, so that an intermittent problem is logged only once.
-   */
+  /** The last problem that was logged, so that an intermittent problem is logged only once. */
   public String loggedProblem = "";
 
   /** Whether {@link WarningNotice} has logged its notice. */
@@ -94,9 +89,7 @@ public final class CheckTracker {
   /** The time between the last two results, in nanoseconds. */
   private long resultGap;
 
-  /**
-   * Whether the current status expires at the end of the next run.
-   */
+  /** Whether the current status expires at the end of the next run. */
   private boolean isStatusProvisional;
 
   private Phase phase;
@@ -118,9 +111,7 @@ public final class CheckTracker {
     this.startupBackoff = new Backoff(MIN_PAUSE, spec.period());
   }
 
-  /**
-   * Restores the state that this node advertised to other nodes before the daemon started.
-   */
+  /** Restores the state that this node advertised to other nodes before the daemon started. */
   public void adopt(CheckResult announced, Instant time, long now) {
     record(announced, time, now);
     passedAt = null; // A restored state does not count as a successful run.
@@ -131,7 +122,8 @@ public final class CheckTracker {
   }
 
   /**
-   * Re-enters the startup phase and schedules an immediate run, because the service may have been restarted. Has no effect on a passive check.
+   * Re-enters the startup phase and schedules an immediate run, because the service may have been
+   * restarted. Has no effect on a passive check.
    */
   void restart(long now) {
     if (spec.isActive()) {
@@ -142,7 +134,8 @@ public final class CheckTracker {
   }
 
   /**
-   * Restarts the check and discards its current status at the end of the next run, even if that run yields no result.
+   * Restarts the check and discards its current status at the end of the next run, even if that run
+   * yields no result.
    */
   public void invalidateStatus(long now) {
     isStatusProvisional = spec.isActive();
@@ -150,14 +143,18 @@ public final class CheckTracker {
   }
 
   /**
-   * Returns whether the check has not succeeded since the service started. Always false for a passive check.
+   * Returns whether the check has not succeeded since the service started. Always false for a
+   * passive check.
    */
   boolean isStarting() {
     return phase != Phase.SETTLED && (problem.isEmpty() || hasNeverRun());
   }
 
   /**
-   * Authorizes and records a status report. Over TCP, the daemon cannot tell which user's application is reporting, even for a service defined in the settings. So while an identified user keeps reporting, other unprivileged users cannot change the status.
+   * Authorizes and records a status report. Over TCP, the daemon cannot tell which user's
+   * application is reporting, even for a service defined in the settings. So while an identified
+   * user keeps reporting, other unprivileged users cannot change the status.
+   *
    * @throws NotAllowedException if the user may not change the status
    */
   public void authorizeReport(Owner by, HealthStatus next, long now) {
@@ -171,17 +168,13 @@ public final class CheckTracker {
     }
   }
 
-  /**
-   * Records the start of a run.
-   */
+  /** Records the start of a run. */
   public void start(long now) {
     isRunning = true;
     startedAt = now;
   }
 
-  /**
-   * Returns whether a run that started at or after the given time has succeeded.
-   */
+  /** Returns whether a run that started at or after the given time has succeeded. */
   public boolean hasPassedSince(long time) {
     return passedAt != null && passedAt - time >= 0;
   }
@@ -193,15 +186,14 @@ public final class CheckTracker {
     due = due - now > within ? now + within : due;
   }
 
-  /**
-   * Returns whether this is a TTL check, whose status the service reports itself.
-   */
+  /** Returns whether this is a TTL check, whose status the service reports itself. */
   public boolean isTtl() {
     return spec.kind() == CheckKind.TTL;
   }
 
   /**
-   * Extends the TTL and the deregistration deadline by a pause during which the service could not report.
+   * Extends the TTL and the deregistration deadline by a pause during which the service could not
+   * report.
    */
   public void extend(long pause, long now) {
     changed += pause;
@@ -211,25 +203,24 @@ public final class CheckTracker {
     }
   }
 
-  /**
-   * Schedules the next run after a run has ended.
-   */
+  /** Schedules the next run after a run has ended. */
   public void scheduleNextRun(long now) {
     long next =
-        phase != Phase.SETTLED ? now + startupBackoff.next().toNanos() : due + spec.period().toNanos();
+        phase != Phase.SETTLED
+            ? now + startupBackoff.next().toNanos()
+            : due + spec.period().toNanos();
     due = next - now > 0 ? next : now;
   }
 
-  /**
-   * Returns the nanoseconds until the next run is due or the TTL expires.
-   */
+  /** Returns the nanoseconds until the next run is due or the TTL expires. */
   public long dueIn(long now) {
     boolean isAlias = spec.kind() == CheckKind.ALIAS;
     return isRunning || isAlias ? WorkerThread.NEVER : Math.max(0, due - now);
   }
 
   /**
-   * Returns the nanoseconds until the check has failed long enough for its service to be deregistered.
+   * Returns the nanoseconds until the check has failed long enough for its service to be
+   * deregistered.
    */
   long removalIn(long now) {
     return status == HealthStatus.CRITICAL && !spec.removalAfter().isZero()
@@ -263,9 +254,7 @@ public final class CheckTracker {
         spec, serviceId, status(), hasNeverRun() ? problem : output, since, problem);
   }
 
-  /**
-   * Applies the result of a run or a report.
-   */
+  /** Applies the result of a run or a report. */
   void record(CheckResult result, Instant time, long now) {
     resultGap = now - resultAt;
     resultAt = now;
@@ -297,7 +286,8 @@ public final class CheckTracker {
 
   private void set(HealthStatus next, String reason, Instant time, long now) {
     oppositeResults = 0;
-    // Keep the output while the check passes, because a program may print something different each time.
+    // Keep the output while the check passes, because a program may print something different each
+    // time.
     boolean isStill = next == status && next == HealthStatus.PASSING;
     if (!isStill || output.isEmpty() || !spec.isActive()) {
       output = reason;

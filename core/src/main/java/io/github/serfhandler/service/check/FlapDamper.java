@@ -5,7 +5,9 @@ import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 
 /**
- * Delays the return of a flapping service. A failure applies immediately. If it occurs within ten minutes of the last recovery, the service must stay healthy for an increasing time before it counts as up again. Not thread-safe. The caller supplies the time from {@link System#nanoTime}.
+ * Delays the return of a flapping service. A failure applies immediately. If it occurs within ten
+ * minutes of the last recovery, the service must stay healthy for an increasing time before it
+ * counts as up again. Not thread-safe. The caller supplies the time from {@link System#nanoTime}.
  */
 final class FlapDamper {
   private static final long STABLE_NANOS = Duration.ofMinutes(10).toNanos();
@@ -18,18 +20,14 @@ final class FlapDamper {
   private long healthySince;
   private long delay;
 
-  /**
-   * Forgets all failures. Called when the service starts, because failures are expected then.
-   */
+  /** Forgets all failures. Called when the service starts, because failures are expected then. */
   void reset() {
     isDown = false;
     hasReturned = false;
     isHealthy = false;
   }
 
-  /**
-   * Records whether the service is currently failing, and returns whether it counts as down.
-   */
+  /** Records whether the service is currently failing, and returns whether it counts as down. */
   boolean update(boolean fails, long now) {
     if (fails && !isDown) {
       isDown = true;
@@ -52,15 +50,14 @@ final class FlapDamper {
     return isDown;
   }
 
-  /**
-   * Returns whether the service is healthy but still held down.
-   */
+  /** Returns whether the service is healthy but still held down. */
   boolean isWaiting() {
     return isDown && isHealthy;
   }
 
   /**
-   * Returns the nanoseconds until the hold-down ends; {@link WorkerThread#NEVER} unless the service is healthy and held down.
+   * Returns the nanoseconds until the hold-down ends; {@link WorkerThread#NEVER} unless the service
+   * is healthy and held down.
    */
   long remaining(long now) {
     return isWaiting() ? Math.max(0, healthySince + delay - now) : WorkerThread.NEVER;

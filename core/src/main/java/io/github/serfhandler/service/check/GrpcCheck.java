@@ -11,8 +11,15 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The probe of a grpc check. It calls {@code grpc.health.v1.Health/Check} over HTTP/2 without a gRPC or HTTP/2 library. Immutable.
- * <p>A client may send all of its frames at once. The response is a {@code DATA} frame of seven bytes: a five-byte prefix and the status as a Protocol Buffers field ({@code 08 01} is {@code SERVING}). If there is no such frame, the call has failed. The reason is in compressed headers, which this class does not decode. See RFC 9113 for the frames and RFC 7541 for the static header table.
+ * The probe of a grpc check. It calls {@code grpc.health.v1.Health/Check} over HTTP/2 without a
+ * gRPC or HTTP/2 library. Immutable.
+ *
+ * <p>A client may send all of its frames at once. The response is a {@code DATA} frame of seven
+ * bytes: a five-byte prefix and the status as a Protocol Buffers field ({@code 08 01} is {@code
+ * SERVING}). If there is no such frame, the call has failed. The reason is in compressed headers,
+ * which this class does not decode. See RFC 9113 for the frames and RFC 7541 for the static header
+ * table.
+ *
  * @param place the unresolved host and port
  * @param service the gRPC service to check; empty for the server as a whole
  */
@@ -30,14 +37,10 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
   private static final int PADDED = 8;
   private static final int HEADER_BYTES = 9;
 
-  /**
-   * Length of the prefix of each gRPC message: the compression flag and the message length.
-   */
+  /** Length of the prefix of each gRPC message: the compression flag and the message length. */
   private static final int PREFIX_BYTES = 5;
 
-  /**
-   * The Protocol Buffers tag of field 1 with a varint value.
-   */
+  /** The Protocol Buffers tag of field 1 with a varint value. */
   private static final int STATUS_FIELD = 0x08;
 
   /**
@@ -125,7 +128,8 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
   }
 
   /**
-   * Writes an HPACK string literal: the length as an integer with a 7-bit prefix, and then the bytes.
+   * Writes an HPACK string literal: the length as an integer with a 7-bit prefix, and then the
+   * bytes.
    */
   private static void text(ByteArrayOutputStream to, String text) {
     byte[] bytes = text.getBytes(UTF_8);
@@ -134,7 +138,8 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
   }
 
   /**
-   * Writes a variable-length integer: one byte if it is below the limit, and otherwise the marker, if any, and the remainder in groups of 7 bits.
+   * Writes a variable-length integer: one byte if it is below the limit, and otherwise the marker,
+   * if any, and the remainder in groups of 7 bits.
    */
   private static void number(ByteArrayOutputStream to, int number, int limit, int marker) {
     if (number < limit) {
@@ -154,6 +159,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
 
   /**
    * Returns the verdict for a response, or null if more bytes are needed.
+   *
    * @param isOver whether the response has ended
    */
   static @Nullable Verdict result(byte[] answer, boolean isOver) {

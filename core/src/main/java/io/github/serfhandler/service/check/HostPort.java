@@ -7,15 +7,11 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Parses the host and port of a check's target without resolving the host. Stateless.
- */
+/** Parses the host and port of a check's target without resolving the host. Stateless. */
 final class HostPort {
   static final String LOCALHOST = "localhost";
 
-  /**
-   * Matches a host, which may be an IPv6 address in brackets, and an optional port.
-   */
+  /** Matches a host, which may be an IPv6 address in brackets, and an optional port. */
   private static final Pattern HOST_AND_PORT =
       Pattern.compile("(\\[.+]|[A-Za-z0-9._-]+|(?=:[0-9]))(?::([0-9]{1,5})?)?");
 
@@ -42,7 +38,10 @@ final class HostPort {
   }
 
   /**
-   * Returns the host and port of a URL. Unlike {@link URI#getHost}, this method accepts underscores, which are common in container names. Like Go programs, it also accepts {@code :8080} for a port on this machine.
+   * Returns the host and port of a URL. Unlike {@link URI#getHost}, this method accepts
+   * underscores, which are common in container names. Like Go programs, it also accepts {@code
+   * :8080} for a port on this machine.
+   *
    * @throws IllegalArgumentException if the URL has no valid host
    */
   static InetSocketAddress of(URI url, int defaultPort) {

@@ -20,7 +20,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The probe of an http check. It requests a URL; status 2xx passes and 429 is a warning. It avoids the JDK's HTTP clients, which would load several megabytes of classes and whose timeouts restart with each byte. Immutable.
+ * The probe of an http check. It requests a URL; status 2xx passes and 429 is a warning. It avoids
+ * the JDK's HTTP clients, which would load several megabytes of classes and whose timeouts restart
+ * with each byte. Immutable.
+ *
  * @param uri the URL to request
  * @param details the method, headers and body
  * @param redirects the number of redirects followed so far
@@ -34,15 +37,11 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
   private static final String LAST_CHUNK = "\r\n0\r\n\r\n";
   private static final Pattern CHUNK_SIZE = Pattern.compile("([0-9a-fA-F]{1,6})[^\r\n]*\r\n");
 
-  /**
-   * Connection and framing headers, which the user cannot override.
-   */
+  /** Connection and framing headers, which the user cannot override. */
   private static final List<String> RESERVED_HEADERS =
       List.of("Connection", "Content-Length", "Transfer-Encoding");
 
-  /**
-   * An HTTP response, which may still be incomplete.
-   */
+  /** An HTTP response, which may still be incomplete. */
   private record Response(String head, String body, boolean hasHead) {
     static Response of(String text) {
       int end = text.indexOf(END_OF_HEAD);
@@ -65,9 +64,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
       return "";
     }
 
-    /**
-     * Returns whether the response is complete, without relying on the connection being closed.
-     */
+    /** Returns whether the response is complete, without relying on the connection being closed. */
     boolean isComplete(String method) {
       if (!hasHead) {
         return false;
@@ -84,9 +81,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
       return header("transfer-encoding").equalsIgnoreCase("chunked");
     }
 
-    /**
-     * Returns the body with the chunked transfer encoding removed.
-     */
+    /** Returns the body with the chunked transfer encoding removed. */
     String content() {
       if (!isChunked()) {
         return body;
@@ -175,7 +170,8 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
   }
 
   /**
-   * Percent-encodes characters that other clients accept in a URL, as in {@code ?q={a|b}}. A URL with leading or trailing whitespace is returned unchanged, so that it stays invalid.
+   * Percent-encodes characters that other clients accept in a URL, as in {@code ?q={a|b}}. A URL
+   * with leading or trailing whitespace is returned unchanged, so that it stays invalid.
    */
   public static String escaped(String url) {
     StringBuilder escaped = new StringBuilder();
@@ -231,9 +227,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     return request.toByteArray();
   }
 
-  /**
-   * Returns whether a response is complete, without relying on the connection being closed.
-   */
+  /** Returns whether a response is complete, without relying on the connection being closed. */
   boolean isComplete(String answer) {
     return Response.of(answer).isComplete(details.method());
   }
@@ -244,8 +238,11 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
   }
 
   /**
-   * Returns the request to which a response redirects, if any. The user's headers may contain secrets, so they are not sent to another server.
-   * @throws IllegalArgumentException if the location is invalid or there are too many redirects; the message says which
+   * Returns the request to which a response redirects, if any. The user's headers may contain
+   * secrets, so they are not sent to another server.
+   *
+   * @throws IllegalArgumentException if the location is invalid or there are too many redirects;
+   *     the message says which
    */
   Optional<HttpCheck> redirect(String text) {
     Response answer = Response.of(text);
@@ -272,9 +269,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     }
   }
 
-  /**
-   * Maps a final response, after all redirects, to a health status.
-   */
+  /** Maps a final response, after all redirects, to a health status. */
   static HealthStatus status(String text) {
     int status = Response.of(text).status();
     return status / 100 == 2
@@ -282,9 +277,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
         : status == TOO_MANY_REQUESTS ? HealthStatus.WARNING : HealthStatus.CRITICAL;
   }
 
-  /**
-   * Returns the status line of a response, followed by the body if the status is not 2xx.
-   */
+  /** Returns the status line of a response, followed by the body if the status is not 2xx. */
   static String reason(String text) {
     Response answer = Response.of(text);
     String first = answer.head.lines().findFirst().orElse("");

@@ -1,6 +1,6 @@
 package io.github.serfhandler.service.check;
 
-import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.util.ConnectProbe;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -16,16 +16,17 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A non-blocking TCP or TLS connection that sends a request and reads the first few kilobytes of the response. Each call to {@link #proceed} performs the I/O that is currently possible. Confined to the thread of its selector.
+ * A non-blocking TCP or TLS connection that sends a request and reads the first few kilobytes of
+ * the response. Each call to {@link #proceed} performs the I/O that is currently possible. Confined
+ * to the thread of its selector.
  */
 final class ProbeConnection implements Probe.Link {
-  /**
-   * Maximum number of response bytes that are kept.
-   */
+  /** Maximum number of response bytes that are kept. */
   static final int MAX_BYTES = 8 * 1024;
 
   /**
-   * Initial size of the TLS receive buffer. It fits the first messages of most servers, and is small because many connections may be waiting.
+   * Initial size of the TLS receive buffer. It fits the first messages of most servers, and is
+   * small because many connections may be waiting.
    */
   private static final int MIN_BYTES = 2 * 1024;
 
@@ -36,13 +37,12 @@ final class ProbeConnection implements Probe.Link {
   private final @Nullable CheckTls tlsSettings;
   private final ByteArrayOutputStream answer = new ByteArrayOutputStream(0);
 
-  /**
-   * Encrypted bytes that have not been sent yet.
-   */
+  /** Encrypted bytes that have not been sent yet. */
   private ByteBuffer outgoing = NOTHING;
 
   /**
-   * Received bytes that have not been decrypted yet, in write mode. The buffer is allocated on first use.
+   * Received bytes that have not been decrypted yet, in write mode. The buffer is allocated on
+   * first use.
    */
   private ByteBuffer incoming = NOTHING;
 
@@ -53,7 +53,9 @@ final class ProbeConnection implements Probe.Link {
 
   /**
    * Opens a socket.
-   * @param request the bytes to send; if empty, the connection is hidden from the server application
+   *
+   * @param request the bytes to send; if empty, the connection is hidden from the server
+   *     application
    * @param tlsSettings null for a connection without TLS
    */
   ProbeConnection(byte[] request, @Nullable CheckTls tlsSettings) throws IOException {
@@ -73,7 +75,7 @@ final class ProbeConnection implements Probe.Link {
     tls = tlsSettings == null ? null : tlsSettings.engine(address.getPort());
     channel.configureBlocking(false);
     if (request.capacity() == 0) {
-      Connections.hide(channel);
+      ConnectProbe.hide(channel);
     }
     key = channel.register(selector, SelectionKey.OP_CONNECT, owner);
     if (channel.connect(address)) {
@@ -131,9 +133,7 @@ final class ProbeConnection implements Probe.Link {
     return answer.toByteArray();
   }
 
-  /**
-   * Sends as much as possible without blocking, and returns whether everything was sent.
-   */
+  /** Sends as much as possible without blocking, and returns whether everything was sent. */
   private boolean send(ByteBuffer bytes) throws IOException {
     if (bytes.hasRemaining()) {
       int unused = channel.write(bytes);
@@ -200,7 +200,8 @@ final class ProbeConnection implements Probe.Link {
   public void close() throws IOException {
     channel.close();
     if (key != null && request.capacity() == 0) {
-      // The socket is not really closed until the next selection, so force one. Otherwise the kernel sends its delayed ACK, and the server application sees the connection.
+      // The socket is not really closed until the next selection, so force one. Otherwise the
+      // kernel sends its delayed ACK, and the server application sees the connection.
       int unused = key.selector().selectNow();
     }
   }

@@ -1,27 +1,24 @@
 package io.github.serfhandler.service.check;
 
-import io.github.serfhandler.exec.Cause;
+import io.github.serfhandler.exec.FailureCause;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
 import java.util.List;
 
 /**
- * Runs the program of a run check. Exit status 0 passes, 1 is a warning, and any other status is critical. Stateless.
+ * Runs the program of a run check. Exit status 0 passes, 1 is a warning, and any other status is
+ * critical. Stateless.
  */
 final class ProgramCheck {
   private static final int WARNING_STATUS = 1;
 
-  /**
-   * Maximum length of the program output in a result, in characters.
-   */
+  /** Maximum length of the program output in a result, in characters. */
   private static final int MAX_OUTPUT = 400;
 
   private ProgramCheck() {}
 
-  /**
-   * Runs the program and waits for it to exit.
-   */
+  /** Runs the program and waits for it to exit. */
   static CheckResult run(CheckSpec spec, ProgramRunner programs) throws InterruptedException {
     ProgramResult result =
         programs.run(Program.of(spec.target(), spec.timeout()), ProgramRunner.NO_INPUT);
@@ -29,13 +26,13 @@ final class ProgramCheck {
       return CheckResult.problem(result.problem());
     }
     List<String> lines =
-        result.succeeded() ? result.output() : Cause.from(result.output(), MAX_OUTPUT);
+        result.succeeded() ? result.output() : FailureCause.from(result.output(), MAX_OUTPUT);
     String output = CheckSecrets.hide(spec, String.join("; ", lines));
     boolean isWarning = result.status() == WARNING_STATUS;
     String reason =
         result.reason()
             + (isWarning && !spec.options().warningFails() ? " (warning)" : "")
-            + (output.isEmpty() ? "" : ": " + Cause.shorten(output, MAX_OUTPUT));
+            + (output.isEmpty() ? "" : ": " + FailureCause.shorten(output, MAX_OUTPUT));
     return CheckResult.of(
         result.succeeded()
             ? HealthStatus.PASSING

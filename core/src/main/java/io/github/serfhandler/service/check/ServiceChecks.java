@@ -11,37 +11,37 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the health of a service from its checks. Not thread-safe.
- * <p>After a drain, the service stays out of rotation until each of its checks has succeeded again, because the previous results predate the drain. Failures during that time do not count as flapping.
+ *
+ * <p>After a drain, the service stays out of rotation until each of its checks has succeeded again,
+ * because the previous results predate the drain. Failures during that time do not count as
+ * flapping.
  */
 public final class ServiceChecks {
   /**
-   * Startup grace period after a drain, in nanoseconds. Until it ends, a failing service is reported as pending.
+   * Startup grace period after a drain, in nanoseconds. Until it ends, a failing service is
+   * reported as pending.
    */
   private static final long STARTUP_GRACE_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /**
-   * When the service was registered.
-   */
+  /** When the service was registered. */
   public final Instant added;
 
   private final Map<String, CheckTracker> checks = new LinkedHashMap<>();
   private final FlapDamper damper;
   private final boolean isDamped;
 
-  /**
-   * When the last drain ended; null if the service has been healthy since.
-   */
+  /** When the last drain ended; null if the service has been healthy since. */
   private @Nullable Long drainEnd;
 
-  /**
-   * Whether the service was drained or restarted and has not been healthy since.
-   */
+  /** Whether the service was drained or restarted and has not been healthy since. */
   private boolean isRestarting;
 
   /**
    * Creates the state of a service that has no checks yet.
+   *
    * @param old the state of the service that this one replaces; null if there is none
-   * @param isDamped whether flap damping applies. Applications that register themselves expect to return to rotation immediately, as with Consul
+   * @param isDamped whether flap damping applies. Applications that register themselves expect to
+   *     return to rotation immediately, as with Consul
    */
   public ServiceChecks(Instant added, @Nullable ServiceChecks old, boolean isDamped) {
     this.isDamped = isDamped;
@@ -88,26 +88,20 @@ public final class ServiceChecks {
         : worst;
   }
 
-  /**
-   * Ends a drain. The service stays out of rotation until its checks succeed again.
-   */
+  /** Ends a drain. The service stays out of rotation until its checks succeed again. */
   public void endDrain(long now) {
     restart(now);
     drainEnd = now;
     settle();
   }
 
-  /**
-   * Runs all checks immediately, as after a restart of the service.
-   */
+  /** Runs all checks immediately, as after a restart of the service. */
   public void restart(long now) {
     expectRestart();
     checks.values().forEach(check -> check.restart(now));
   }
 
-  /**
-   * Reruns the failing checks immediately, because the service may have been restarted.
-   */
+  /** Reruns the failing checks immediately, because the service may have been restarted. */
   public void retry(long now) {
     checks.values().stream()
         .filter(check -> check.status() == HealthStatus.CRITICAL)
@@ -121,9 +115,7 @@ public final class ServiceChecks {
     return checks.values().stream().anyMatch(check -> check.isUnreported);
   }
 
-  /**
-   * Returns whether the service was drained and has not been healthy since.
-   */
+  /** Returns whether the service was drained and has not been healthy since. */
   public boolean isStartingAfterDrain() {
     return drainEnd != null && checks.values().stream().anyMatch(CheckTracker::isStarting);
   }
@@ -136,16 +128,15 @@ public final class ServiceChecks {
     return isRestarting;
   }
 
-  /**
-   * Suspends flap damping until the service is healthy again.
-   */
+  /** Suspends flap damping until the service is healthy again. */
   public void expectRestart() {
     isRestarting = true;
     damper.reset();
   }
 
   /**
-   * Applies a check result, and returns whether the state may have changed in a way that must be announced or logged.
+   * Applies a check result, and returns whether the state may have changed in a way that must be
+   * announced or logged.
    */
   public boolean record(CheckTracker check, CheckResult result, Instant time, long now) {
     CheckState old = check.state();
@@ -156,7 +147,9 @@ public final class ServiceChecks {
   }
 
   /**
-   * Updates flap damping with the current state, and returns whether the service is healthy but held down because it has failed too often.
+   * Updates flap damping with the current state, and returns whether the service is healthy but
+   * held down because it has failed too often.
+   *
    * @param isOut whether the service is out of rotation for another reason, such as a restart
    */
   public boolean updateHoldDown(boolean isOut, boolean fails, long now) {
@@ -175,15 +168,14 @@ public final class ServiceChecks {
     return damper.remaining(now);
   }
 
-  /**
-   * Returns whether the service is healthy but still held down by flap damping.
-   */
+  /** Returns whether the service is healthy but still held down by flap damping. */
   public boolean isDelayed() {
     return damper.isWaiting();
   }
 
   /**
-   * Returns the nanoseconds until a check has failed long enough for the service to be deregistered.
+   * Returns the nanoseconds until a check has failed long enough for the service to be
+   * deregistered.
    */
   public long removalIn(long now) {
     return checks.values().stream()

@@ -12,7 +12,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The probe of a udp check. As in Consul, it sends one datagram and fails if the port is reported as unreachable. Any response passes, and so does a timeout. Immutable.
+ * The probe of a udp check. As in Consul, it sends one datagram and fails if the port is reported
+ * as unreachable. Any response passes, and so does a timeout. Immutable.
  */
 record UdpCheck(InetSocketAddress place) implements Probe {
   static UdpCheck of(String target, CheckOptions options) {
@@ -40,7 +41,8 @@ record UdpCheck(InetSocketAddress place) implements Probe {
   }
 
   /**
-   * The socket of a udp check. It sends a newline, because a connected channel cannot send an empty datagram as Consul does.
+   * The socket of a udp check. It sends a newline, because a connected channel cannot send an empty
+   * datagram as Consul does.
    */
   private static final class Datagram implements Link {
     private static final String REFUSED = "port unreachable";

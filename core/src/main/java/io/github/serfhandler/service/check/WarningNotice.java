@@ -12,6 +12,7 @@ public final class WarningNotice {
 
   /**
    * Logs the notice if this is the first warning of the check.
+   *
    * @param result the result after the check's option {@code warning} has been applied
    */
   public static void logOnce(
@@ -29,7 +30,8 @@ public final class WarningNotice {
   }
 
   /**
-   * Returns advice on turning a warning into a failure. The option {@code warning} exists only in the settings file.
+   * Returns advice on turning a warning into a failure. The option {@code warning} exists only in
+   * the settings file.
    */
   private static String remedy(LocalService service, CheckKind kind) {
     if (service.hasDerivedId()) {

@@ -8,20 +8,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parses and formats durations in Go's notation, such as {@code 1m30s}, {@code 1.5h} or {@code 500ms}. Stateless.
+ * Parses and formats durations in Go's notation, such as {@code 1m30s}, {@code 1.5h} or {@code
+ * 500ms}. Stateless.
  */
 public final class GoDuration {
   /**
-   * The maximum duration, 100 years, which stands for any longer one. Its nanoseconds fit into 64 bits, even in sums.
+   * The maximum duration, 100 years, which stands for any longer one. Its nanoseconds fit into 64
+   * bits, even in sums.
    */
   public static final Duration FOR_EVER = Duration.ofDays(36_500);
 
   private static final Pattern PART =
       Pattern.compile("([0-9]{1,20}(?:\\.[0-9]{0,20})?|\\.[0-9]{1,20})(ns|us|µs|μs|ms|s|m|h)");
 
-  /**
-   * Maximum length of the input, in characters.
-   */
+  /** Maximum length of the input, in characters. */
   private static final int MAX_LENGTH = 100;
 
   private static final Map<String, BigDecimal> NANOS =
@@ -39,6 +39,7 @@ public final class GoDuration {
 
   /**
    * Parses a duration. An empty string means zero, and the result is capped at 100 years.
+   *
    * @throws IllegalArgumentException if the text is invalid
    */
   public static Duration parse(String text) {
@@ -59,9 +60,7 @@ public final class GoDuration {
     return Duration.ofNanos(nanos.min(BigDecimal.valueOf(FOR_EVER.toNanos())).longValue());
   }
 
-  /**
-   * Formats a duration as Go does: {@code 1m0s}, {@code 1.5s}, {@code 500ms}.
-   */
+  /** Formats a duration as Go does: {@code 1m0s}, {@code 1.5s}, {@code 500ms}. */
   public static String text(Duration duration) {
     long nanos = duration.toNanos();
     if (nanos == 0) {

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The definition of a service that runs on this node. Immutable.
+ *
  * @param id unique on this node
  * @param product the product; empty for the node's first product
  * @param name the service name, which must be legal
@@ -44,18 +45,15 @@ public record LocalService(
     boolean configured,
     ServiceDetails details) {
 
-  /**
-   * ID of the pseudo-service that holds the node checks registered by trusted API clients.
-   */
+  /** ID of the pseudo-service that holds the node checks registered by trusted API clients. */
   public static final String NODE = "_node";
 
-  /**
-   * ID of the pseudo-service that holds the node checks defined in the settings.
-   */
+  /** ID of the pseudo-service that holds the node checks defined in the settings. */
   public static final String CONFIGURED_NODE = "_node:settings";
 
   /**
-   * ID prefix of the pseudo-services that hold the node checks of other users. The user name follows; it is empty for anonymous local users.
+   * ID prefix of the pseudo-services that hold the node checks of other users. The user name
+   * follows; it is empty for anonymous local users.
    */
   private static final String USER_NODE_PREFIX = "_node@";
 
@@ -63,13 +61,12 @@ public record LocalService(
   private static final int MAX_CHECKS = 16;
   private static final int MAX_ENTRIES = 64;
 
-  /**
-   * Maximum length of a tag, a metadata key or a metadata value, in characters.
-   */
+  /** Maximum length of a tag, a metadata key or a metadata value, in characters. */
   public static final int MAX_ENTRY = 4096;
 
   /**
    * Validates the definition.
+   *
    * @throws IllegalArgumentException with a one-line message that names the invalid value
    */
   public LocalService {
@@ -128,12 +125,16 @@ public record LocalService(
   }
 
   /**
-   * Returns the pseudo-service that holds one owner's node checks. It is never announced. While one of the checks fails, all services on the node that the owner may change are out of rotation, which is why each owner has a separate pseudo-service.
+   * Returns the pseudo-service that holds one owner's node checks. It is never announced. While one
+   * of the checks fails, all services on the node that the owner may change are out of rotation,
+   * which is why each owner has a separate pseudo-service.
    */
   public static LocalService node(List<CheckSpec> checks, Owner owner) {
     boolean configured = owner.equals(Owner.OPERATOR);
     return new LocalService(
-        configured ? CONFIGURED_NODE : owner.equals(Owner.TRUSTED) ? NODE : USER_NODE_PREFIX + owner.user(),
+        configured
+            ? CONFIGURED_NODE
+            : owner.equals(Owner.TRUSTED) ? NODE : USER_NODE_PREFIX + owner.user(),
         "",
         "node",
         0,
@@ -144,22 +145,19 @@ public record LocalService(
         configured);
   }
 
-  /**
-   * Returns whether this is a pseudo-service that holds node checks.
-   */
+  /** Returns whether this is a pseudo-service that holds node checks. */
   public boolean isNode() {
     return isNode(id);
   }
 
-  /**
-   * Returns whether an ID is reserved for the pseudo-services created by {@link #node}.
-   */
+  /** Returns whether an ID is reserved for the pseudo-services created by {@link #node}. */
   public static boolean isNode(String id) {
     return id.equals(NODE) || id.equals(CONFIGURED_NODE) || id.startsWith(USER_NODE_PREFIX);
   }
 
   /**
-   * Creates a service defined in the settings. Its ID and the IDs of its checks are derived from its product, name, address and port.
+   * Creates a service defined in the settings. Its ID and the IDs of its checks are derived from
+   * its product, name, address and port.
    */
   public static LocalService configured(
       String product,
@@ -203,7 +201,8 @@ public record LocalService(
   }
 
   /**
-   * Returns whether this is an active/standby service, whose check passes on the active instance and fails on every standby.
+   * Returns whether this is an active/standby service, whose check passes on the active instance
+   * and fails on every standby.
    */
   public boolean isActiveStandby() {
     return ServiceMetadata.isActiveStandby(meta);
@@ -233,41 +232,31 @@ public record LocalService(
         .collect(Collectors.toSet());
   }
 
-  /**
-   * Returns whether the service has a TTL check with this ID.
-   */
+  /** Returns whether the service has a TTL check with this ID. */
   public boolean hasTtlCheck(String checkId) {
     return checks.stream()
         .anyMatch(check -> check.kind() == CheckKind.TTL && check.id().equals(checkId));
   }
 
-  /**
-   * Returns a copy that is marked as defined in the settings.
-   */
+  /** Returns a copy that is marked as defined in the settings. */
   public LocalService asConfigured() {
     return new LocalService(
         id, product, name, port, addr, tags, meta, checks, /* configured= */ true, details);
   }
 
-  /**
-   * Returns a copy that belongs to another product.
-   */
+  /** Returns a copy that belongs to another product. */
   public LocalService in(String otherProduct) {
     return new LocalService(
         id, otherProduct, name, port, addr, tags, meta, checks, configured, details);
   }
 
-  /**
-   * Returns a copy with other checks.
-   */
+  /** Returns a copy with other checks. */
   public LocalService with(List<CheckSpec> otherChecks) {
     return new LocalService(
         id, product, name, port, addr, tags, meta, otherChecks, configured, details);
   }
 
-  /**
-   * Returns a copy with another address, where null means the node's address.
-   */
+  /** Returns a copy with another address, where null means the node's address. */
   public LocalService at(@Nullable InetAddress address) {
     return new LocalService(
         id,
@@ -282,9 +271,7 @@ public record LocalService(
         details.withUnresolved(false));
   }
 
-  /**
-   * Returns a copy that is marked as having an unresolved host name.
-   */
+  /** Returns a copy that is marked as having an unresolved host name. */
   public LocalService unresolved() {
     return new LocalService(
         id,
@@ -300,22 +287,22 @@ public record LocalService(
   }
 
   /**
-   * Returns the name exactly as the application registered it, which may contain any printable characters.
+   * Returns the name exactly as the application registered it, which may contain any printable
+   * characters.
    */
   public String registeredName() {
     return details.name().isEmpty() ? name : details.name();
   }
 
   /**
-   * Returns the address exactly as the application registered it. It may be a host name, or empty if none was given.
+   * Returns the address exactly as the application registered it. It may be a host name, or empty
+   * if none was given.
    */
   public String registeredAddress() {
     return details.address().isEmpty() && addr != null ? Addresses.text(addr) : details.address();
   }
 
-  /**
-   * Returns whether the service is defined in the settings and has a generated ID.
-   */
+  /** Returns whether the service is defined in the settings and has a generated ID. */
   public boolean hasDerivedId() {
     return configured && !id.equals(name) && id.equals(toString());
   }
@@ -332,7 +319,9 @@ public record LocalService(
   }
 
   /**
-   * Returns a copy without the tagged addresses that point anywhere other than the service or its node. This is applied to services that any local user could have registered.
+   * Returns a copy without the tagged addresses that point anywhere other than the service or its
+   * node. This is applied to services that any local user could have registered.
+   *
    * @param node the address of the node; null if it is unknown
    */
   public LocalService withOwnAddresses(@Nullable InetAddress node) {
@@ -348,9 +337,7 @@ public record LocalService(
         id, product, name, port, addr, tags, meta, checks, configured, details.with(own));
   }
 
-  /**
-   * Converts this service to its catalog representation.
-   */
+  /** Converts this service to its catalog representation. */
   public ServiceRegistration inCatalog() {
     return new ServiceRegistration(
         product,
@@ -362,7 +349,8 @@ public record LocalService(
   }
 
   /**
-   * Returns the service in the format of the tag {@code svc}. The product is omitted if it is empty.
+   * Returns the service in the format of the tag {@code svc}. The product is omitted if it is
+   * empty.
    */
   @Override
   public String toString() {

@@ -1,7 +1,8 @@
 package io.github.serfhandler.service.definition;
 
 /**
- * Thrown when a user is not permitted to make a change. The message gives the reason and the remedy.
+ * Thrown when a user is not permitted to make a change. The message gives the reason and the
+ * remedy.
  */
 public final class NotAllowedException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;

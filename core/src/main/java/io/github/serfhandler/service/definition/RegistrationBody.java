@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The JSON object with which a Consul client registers a service or a check. Immutable.
- * <p>As in Consul, field names ignore case and underscores, and {@code null} is treated as a missing field. All methods throw an {@link IllegalArgumentException} for an invalid value.
+ *
+ * <p>As in Consul, field names ignore case and underscores, and {@code null} is treated as a
+ * missing field. All methods throw an {@link IllegalArgumentException} for an invalid value.
  */
 public final class RegistrationBody {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -37,7 +39,8 @@ public final class RegistrationBody {
   private static final int MAX_ADDRESSES = 16;
 
   /**
-   * Unsupported fields that are rejected, because ignoring them would change the meaning of the service or check.
+   * Unsupported fields that are rejected, because ignoring them would change the meaning of the
+   * service or check.
    */
   private static final List<String> UNSUPPORTED =
       List.of(
@@ -61,7 +64,9 @@ public final class RegistrationBody {
 
   /**
    * Wraps a JSON object and rejects unsupported fields.
-   * @param allowsPrograms whether checks may run programs; true only for definitions written by root
+   *
+   * @param allowsPrograms whether checks may run programs; true only for definitions written by
+   *     root
    */
   RegistrationBody(JsonObject object, boolean allowsPrograms) {
     this.allowsPrograms = allowsPrograms;
@@ -119,9 +124,7 @@ public final class RegistrationBody {
     return name.replace("_", "").toLowerCase(Locale.ROOT);
   }
 
-  /**
-   * Returns whether a field is present and has a value other than the zero value of its type.
-   */
+  /** Returns whether a field is present and has a value other than the zero value of its type. */
   public boolean isSet(String name) {
     JsonValue value = members.get(normalized(name));
     return value != null && !isEmpty(value);
@@ -133,9 +136,7 @@ public final class RegistrationBody {
         : List.of("\"\"", "0", "false", "null", "[]").contains(value.compact());
   }
 
-  /**
-   * Returns the value of a field, or the default if the field is missing.
-   */
+  /** Returns the value of a field, or the default if the field is missing. */
   private <T> T get(String name, Function<JsonValue, T> type, T defaultValue) {
     JsonValue value = members.get(normalized(name));
     try {
@@ -145,9 +146,7 @@ public final class RegistrationBody {
     }
   }
 
-  /**
-   * Returns a string field, or an empty string if the field is missing.
-   */
+  /** Returns a string field, or an empty string if the field is missing. */
   public String text(String name) {
     return get(name, JsonValue::asText, "");
   }
@@ -156,9 +155,7 @@ public final class RegistrationBody {
     return (int) Math.max(-1, Math.min(Integer.MAX_VALUE, get(name, JsonValue::asLong, 0L)));
   }
 
-  /**
-   * Returns a duration field, which is a string such as {@code 10s} or a number of nanoseconds.
-   */
+  /** Returns a duration field, which is a string such as {@code 10s} or a number of nanoseconds. */
   private Duration duration(String name) {
     return get(
         name,
@@ -169,9 +166,7 @@ public final class RegistrationBody {
         Duration.ZERO);
   }
 
-  /**
-   * Parses a {@link GoDuration}, and includes the given name in the error message.
-   */
+  /** Parses a {@link GoDuration}, and includes the given name in the error message. */
   public static Duration duration(String name, String text) {
     try {
       return GoDuration.parse(text);
@@ -196,6 +191,7 @@ public final class RegistrationBody {
 
   /**
    * Returns the service that this body registers.
+   *
    * @param product the product; empty for the node's first product
    * @param address the service's own address; null for the node's address
    * @throws IllegalArgumentException if the registration is invalid
@@ -284,16 +280,12 @@ public final class RegistrationBody {
     return port;
   }
 
-  /**
-   * Returns a nested object, which is empty if the field is missing.
-   */
+  /** Returns a nested object, which is empty if the field is missing. */
   private RegistrationBody part(String name) {
     return new RegistrationBody(get(name, JsonValue::asObject, JsonObject.EMPTY));
   }
 
-  /**
-   * Copies the named fields, which must be short strings, into a new object.
-   */
+  /** Copies the named fields, which must be short strings, into a new object. */
   private JsonObject texts(String... names) {
     JsonObject.Builder texts = JsonObject.builder();
     for (String name : names) {
@@ -305,7 +297,9 @@ public final class RegistrationBody {
 
   /**
    * Returns the checks in the fields {@code Check} and {@code Checks}.
-   * @param defaultId the ID for a check that has none; a number is appended if there are several checks
+   *
+   * @param defaultId the ID for a check that has none; a number is appended if there are several
+   *     checks
    */
   public List<CheckSpec> checks(String defaultId, String defaultName) {
     List<JsonValue> all = new ArrayList<>(list("Checks"));
@@ -326,9 +320,7 @@ public final class RegistrationBody {
     return checks;
   }
 
-  /**
-   * Returns the check that this body registers.
-   */
+  /** Returns the check that this body registers. */
   public CheckSpec check(String defaultId, String defaultName) {
     Map<CheckKind, List<String>> kinds = new EnumMap<>(CheckKind.class);
     for (CheckKind kind : CheckKind.PROBING) {
@@ -433,9 +425,7 @@ public final class RegistrationBody {
     return FreeText.truncate(text("Notes"), CheckSpec.MAX_TEXT);
   }
 
-  /**
-   * Returns the status in the field {@code Status}.
-   */
+  /** Returns the status in the field {@code Status}. */
   public HealthStatus status() {
     String word = text("Status");
     for (HealthStatus status : HealthStatus.values()) {

@@ -9,7 +9,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,13 +23,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads services from Consul's service definition files. Only the fields {@code service}, {@code services}, {@code check} and {@code checks} are used; all others are Consul settings and are ignored. A check may be in a different file from its service, and a check without a service is a node check. Confined to the thread that reads the files.
+ * Reads services from Consul's service definition files. Only the fields {@code service}, {@code
+ * services}, {@code check} and {@code checks} are used; all others are Consul settings and are
+ * ignored. A check may be in a different file from its service, and a check without a service is a
+ * node check. Confined to the thread that reads the files.
+ *
  * <p>An invalid service or check is skipped without affecting the others.
  */
 public final class ServiceDefinitions {
-  /**
-   * Matches the start of a service or check definition in HCL.
-   */
+  /** Matches the start of a service or check definition in HCL. */
   private static final Pattern HCL =
       Pattern.compile("(?m)^\\s*\"?(?:services?|checks?)\"?\\s*[={\\[]");
 
@@ -100,7 +102,8 @@ public final class ServiceDefinitions {
   private final Map<String, LocalService> services = new LinkedHashMap<>();
 
   /**
-   * The services defined in the settings, in the format of the tag {@code svc}, because they have no explicit IDs.
+   * The services defined in the settings, in the format of the tag {@code svc}, because they have
+   * no explicit IDs.
    */
   private final Set<String> inSettings = new HashSet<>();
 
@@ -109,7 +112,9 @@ public final class ServiceDefinitions {
 
   /**
    * Parses the definition files.
-   * @param configured the services defined in the settings, which take precedence over the same service in a file
+   *
+   * @param configured the services defined in the settings, which take precedence over the same
+   *     service in a file
    * @param files the content of each file by path, sorted by name
    */
   public ServiceDefinitions(List<LocalService> configured, Map<String, String> files) {
@@ -132,15 +137,14 @@ public final class ServiceDefinitions {
     return List.copyOf(services.values());
   }
 
-  /**
-   * Returns one line for each skipped definition, with its file, its name and the reason.
-   */
+  /** Returns one line for each skipped definition, with its file, its name and the reason. */
   public List<String> problems() {
     return List.copyOf(problems);
   }
 
   /**
-   * Returns one warning for each node check in a file that also defines services. Such a check applies to the whole node, which few users expect.
+   * Returns one warning for each node check in a file that also defines services. Such a check
+   * applies to the whole node, which few users expect.
    */
   public List<String> warnings() {
     return List.copyOf(warnings);
@@ -189,14 +193,12 @@ public final class ServiceDefinitions {
     return members;
   }
 
-  /**
-   * Wraps a definition after rejecting unknown keys.
-   */
+  /** Wraps a definition after rejecting unknown keys. */
   private RegistrationBody body(JsonObject definition, Set<String> keys) {
     for (String key : unknown(definition, keys)) {
       List<String> known = keys.stream().sorted().toList();
       throw new IllegalArgumentException(
-          SafeText.escape(key) + ": unknown key" + Nearest.hint(key, known));
+          SafeText.escape(key) + ": unknown key" + NameSuggestions.hint(key, known));
     }
     return new RegistrationBody(definition, /* hasPrograms= */ true);
   }
@@ -215,7 +217,8 @@ public final class ServiceDefinitions {
   }
 
   /**
-   * Returns the unknown keys in the registration of a check, or of a service and its nested checks. These keys have no effect.
+   * Returns the unknown keys in the registration of a check, or of a service and its nested checks.
+   * These keys have no effect.
    */
   public static List<String> unknownKeys(JsonObject registration, boolean isCheck) {
     if (isCheck) {
@@ -241,7 +244,9 @@ public final class ServiceDefinitions {
   }
 
   /**
-   * Runs a step on a definition, and adds the name of the service or check to an error message that lacks it.
+   * Runs a step on a definition, and adds the name of the service or check to an error message that
+   * lacks it.
+   *
    * @param fallbackLabel the label to use if the definition has no name
    */
   private static void named(
@@ -264,7 +269,8 @@ public final class ServiceDefinitions {
   }
 
   /**
-   * Returns the values of a field and of its plural form. Each field may hold an array or a single value.
+   * Returns the values of a field and of its plural form. Each field may hold an array or a single
+   * value.
    */
   private static List<JsonValue> all(Map<String, JsonValue> members, String name) {
     List<JsonValue> all = new ArrayList<>();

@@ -12,14 +12,14 @@ import io.github.serfhandler.service.check.Probe;
 import java.util.List;
 
 /**
- * Serializes registrations in the format that {@link RegistrationBody} reads. The format is used for the state file and for the {@code Definition} of a check. Consul's API responses have different fields and are written by the package {@code api}. Stateless.
+ * Serializes registrations in the format that {@link RegistrationBody} reads. The format is used
+ * for the state file and for the {@code Definition} of a check. Consul's API responses have
+ * different fields and are written by the package {@code api}. Stateless.
  */
 public final class ServiceJson {
   private ServiceJson() {}
 
-  /**
-   * Serializes a service without its checks.
-   */
+  /** Serializes a service without its checks. */
   public static JsonObject service(LocalService service) {
     ServiceDetails details = service.details();
     JsonObject.Builder meta = JsonObject.builder();
@@ -60,6 +60,7 @@ public final class ServiceJson {
 
   /**
    * Serializes a check.
+   *
    * @param hasSecrets whether the reader may see the values that {@link CheckSecrets} masks
    */
   public static JsonObject check(CheckSpec check, boolean hasSecrets) {

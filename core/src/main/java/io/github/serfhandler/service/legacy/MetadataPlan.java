@@ -13,8 +13,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration updates that this node must publish so that other nodes see the registered tags and metadata of its instances of one service. Plans are computed by pure functions. Immutable.
- * <p>An instance has the metadata in its node's key if there is an entry for it, and otherwise the metadata in the service's shared key. A thousand identical instances therefore need one key, and a primary with replicas needs two: <ol> <li>The first instance of a service writes the shared key. <li>If the published metadata of an instance differs from its registration, its node writes an override immediately ({@link #now}). This never affects other instances. <li>Redundant keys are removed later ({@link #cleanup}): the metadata of the majority becomes the shared value once every other instance has an override. </ol>
+ * The configuration updates that this node must publish so that other nodes see the registered tags
+ * and metadata of its instances of one service. Plans are computed by pure functions. Immutable.
+ *
+ * <p>An instance has the metadata in its node's key if there is an entry for it, and otherwise the
+ * metadata in the service's shared key. A thousand identical instances therefore need one key, and
+ * a primary with replicas needs two:
+ *
+ * <ol>
+ *   <li>The first instance of a service writes the shared key.
+ *   <li>If the published metadata of an instance differs from its registration, its node writes an
+ *       override immediately ({@link #now}). This never affects other instances.
+ *   <li>Redundant keys are removed later ({@link #cleanup}): the metadata of the majority becomes
+ *       the shared value once every other instance has an override.
+ * </ol>
+ *
  * @param shared the new shared metadata; empty to leave it unchanged
  * @param own the new overrides of this node, by endpoint; empty to leave them unchanged
  */
@@ -25,6 +38,7 @@ record MetadataPlan(
 
   /**
    * The registered and the published metadata of a service. Immutable.
+   *
    * @param registered the metadata of this node's instances, by endpoint
    * @param shared the published shared metadata
    * @param own the published overrides of this node, which may include former instances
@@ -38,7 +52,8 @@ record MetadataPlan(
     }
 
     /**
-     * Returns whether an instance has no metadata of its own and inherits shared metadata written by a user or an older release.
+     * Returns whether an instance has no metadata of its own and inherits shared metadata written
+     * by a user or an older release.
      */
     private boolean inheritsShared(InstanceMetadata instance) {
       return instance.isEmpty() && shared.isPresent() && !shared.get().isRegistered();
@@ -47,12 +62,14 @@ record MetadataPlan(
 
   /**
    * An instance on another node. Immutable.
+   *
    * @param isShared whether the instance uses the shared metadata
    */
   record Other(InstanceMetadata metadata, boolean isShared) {}
 
   /**
    * Returns the urgent updates, which make the published metadata match the registrations.
+   *
    * @param others whether other nodes have instances without an override
    */
   static MetadataPlan now(State state, boolean others) {
@@ -79,9 +96,7 @@ record MetadataPlan(
     return new MetadataPlan(Optional.empty(), Optional.of(own));
   }
 
-  /**
-   * Returns a copy that keeps only the overrides for the given endpoints.
-   */
+  /** Returns a copy that keeps only the overrides for the given endpoints. */
   MetadataPlan only(Set<String> endpoints) {
     return new MetadataPlan(
         shared,
@@ -98,11 +113,14 @@ record MetadataPlan(
   }
 
   /**
-   * Returns the cleanup updates, which reduce the number of keys without changing the effective metadata. Call this method only if {@link #now} returns nothing to publish.
+   * Returns the cleanup updates, which reduce the number of keys without changing the effective
+   * metadata. Call this method only if {@link #now} returns nothing to publish.
+   *
    * @param gone the endpoints of instances that have been removed from this node
    * @param canShare whether the service can have a shared key
    */
-  static MetadataPlan cleanup(State state, List<String> gone, List<Other> others, boolean canShare) {
+  static MetadataPlan cleanup(
+      State state, List<String> gone, List<Other> others, boolean canShare) {
     SortedMap<String, InstanceMetadata> own = new TreeMap<>(state.own);
     own.keySet().removeAll(gone);
     InstanceMetadata majority = canShare ? majority(state, others) : null;
@@ -132,11 +150,15 @@ record MetadataPlan(
   }
 
   /**
-   * Returns the metadata that more than half of all instances have, or null if there is no such majority.
+   * Returns the metadata that more than half of all instances have, or null if there is no such
+   * majority.
    */
   private static @Nullable InstanceMetadata majority(State state, List<Other> others) {
     List<InstanceMetadata> all = new ArrayList<>();
-    state.registered.values().forEach(one -> all.add(state.inheritsShared(one) ? state.common() : one));
+    state
+        .registered
+        .values()
+        .forEach(one -> all.add(state.inheritsShared(one) ? state.common() : one));
     others.forEach(other -> all.add(other.metadata()));
     Map<InstanceMetadata, Integer> numbers = new HashMap<>();
     for (InstanceMetadata one : all) {

@@ -46,38 +46,48 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the tags and metadata of this node's services as configuration keys of their products, according to {@link MetadataPlan}. Thread-safe. Its worker thread starts once there are services or metadata, and wakes up on local and remote changes.
- * <p>It publishes only while the cluster has nodes of older releases, which cannot read this node's service record. Keys of nodes or services that have been gone for a day are deleted by the first node that is authorized to do so.
- * <p>If the API requires no token, any local user can register services. A node that signs its updates therefore omits metadata registered without a token, both here and in its service record.
+ * Publishes the tags and metadata of this node's services as configuration keys of their products,
+ * according to {@link MetadataPlan}. Thread-safe. Its worker thread starts once there are services
+ * or metadata, and wakes up on local and remote changes.
+ *
+ * <p>It publishes only while the cluster has nodes of older releases, which cannot read this node's
+ * service record. Keys of nodes or services that have been gone for a day are deleted by the first
+ * node that is authorized to do so.
+ *
+ * <p>If the API requires no token, any local user can register services. A node that signs its
+ * updates therefore omits metadata registered without a token, both here and in its service record.
  */
 public final class MetadataPublisher implements SnapshotListener, AutoCloseable {
   /**
-   * Number of changes to one key that may be published without delay. It is generous so that a database failover, or a series of failover tests, does not leave two primaries.
+   * Number of changes to one key that may be published without delay. It is generous so that a
+   * database failover, or a series of failover tests, does not leave two primaries.
    */
   private static final int BURST = 30;
 
   /**
-   * Minimum interval between changes to a key once its burst is used up. This throttles an application that keeps registering different values.
+   * Minimum interval between changes to a key once its burst is used up. This throttles an
+   * application that keeps registering different values.
    */
   private static final long MIN_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   /**
-   * Minimum time before redundant metadata is removed, because the application may only be restarting.
+   * Minimum time before redundant metadata is removed, because the application may only be
+   * restarting.
    */
   private static final long CLEANUP_DELAY_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /**
-   * Maximum random delay per cluster node, so that nodes do not all publish at the same time.
-   */
+  /** Maximum random delay per cluster node, so that nodes do not all publish at the same time. */
   private static final long JITTER_NANOS_PER_NODE = Duration.ofMillis(500).toNanos();
 
   /**
-   * Time after which an orphaned key is deleted. Serf also removes a node one day after it has gone.
+   * Time after which an orphaned key is deleted. Serf also removes a node one day after it has
+   * gone.
    */
   private static final long UNUSED_NANOS = Duration.ofDays(1).toNanos();
 
   /**
-   * Time allowed for new metadata to reach other nodes, where it must arrive no later than the service.
+   * Time allowed for new metadata to reach other nodes, where it must arrive no later than the
+   * service.
    */
   private static final long PROPAGATION_NANOS = Duration.ofMillis(300).toNanos();
 
@@ -94,18 +104,14 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
   private volatile @Nullable PublishedMetadata known;
 
-  /**
-   * For each service whose tags and metadata are not published, the reason.
-   */
+  /** For each service whose tags and metadata are not published, the reason. */
   private volatile SortedMap<Service, String> unpublished = new TreeMap<>();
 
   // The following fields are confined to the worker thread.
 
   private final Map<Service, PublishState> serviceStates = new HashMap<>();
 
-  /**
-   * Whether this node signs its configuration updates.
-   */
+  /** Whether this node signs its configuration updates. */
   private boolean signs;
 
   /** The rate limit of each key that has changed recently. */
@@ -118,7 +124,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
   /**
    * A local service and the metadata to publish for it. Immutable.
-   * @param metadata null if the service has no endpoint, or if its endpoint belongs to another owner
+   *
+   * @param metadata null if the service has no endpoint, or if its endpoint belongs to another
+   *     owner
    */
   public record Source(
       LocalService service, @Nullable InstanceMetadata metadata, boolean isWithoutToken) {}
@@ -148,6 +156,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
   /**
    * The metadata of a service's local instances, by endpoint. Immutable.
+   *
    * @param signable like {@code all}, but without metadata that was registered without a token
    */
   private record Registered(
@@ -160,22 +169,22 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   }
 
   /**
-   * A registration that cannot be published. The failure is remembered until the registration changes. Immutable.
-   * @param isTooLong whether the metadata is too long, in which case the instances are published without metadata
+   * A registration that cannot be published. The failure is remembered until the registration
+   * changes. Immutable.
+   *
+   * @param isTooLong whether the metadata is too long, in which case the instances are published
+   *     without metadata
    */
   private record Failure(Registered registered, boolean isTooLong, String reason) {}
 
-  /**
-   * The state of one service that is kept between publishing rounds.
-   */
+  /** The state of one service that is kept between publishing rounds. */
   private static final class PublishState {
-    /**
-     * When to check for redundant keys next.
-     */
+    /** When to check for redundant keys next. */
     long nextCleanup;
 
     /**
-     * Whether the last check found redundant keys. They are removed if the next check still finds some.
+     * Whether the last check found redundant keys. They are removed if the next check still finds
+     * some.
      */
     boolean isSuperfluous;
 
@@ -188,15 +197,20 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
   /**
    * The inputs of one publishing round. Immutable.
+   *
    * @param all all instances, including those that are out of service or on failed nodes
    */
   private record Round(
       Broadcaster to, Snapshot seen, View all, PublishedMetadata published, long now) {}
 
   /**
-   * Creates a publisher, which stays idle until the first discovery pass and the first call of {@link #show}.
-   * @param signer signs an update if this node has a signing key; throws a {@link RejectedException} if other nodes would reject the update
-   * @param broadcaster null if this node does not synchronize its configuration, in which case nothing is published and a warning is logged
+   * Creates a publisher, which stays idle until the first discovery pass and the first call of
+   * {@link #show}.
+   *
+   * @param signer signs an update if this node has a signing key; throws a {@link
+   *     RejectedException} if other nodes would reject the update
+   * @param broadcaster null if this node does not synchronize its configuration, in which case
+   *     nothing is published and a warning is logged
    * @param random returns numbers from 0 to 1
    */
   public MetadataPublisher(
@@ -263,9 +277,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     snapshot = next;
   }
 
-  /**
-   * Updates the metadata that all nodes have published. Does not block.
-   */
+  /** Updates the metadata that all nodes have published. Does not block. */
   public void show(PublishedMetadata published) {
     known = published;
     worker.signal();
@@ -301,7 +313,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       serviceStates.keySet().retainAll(registered.keySet());
       limits.values().removeIf(limit -> limit.isFull(now));
       for (Map.Entry<Service, Registered> one : registered.entrySet()) {
-        PublishState memory = serviceStates.computeIfAbsent(one.getKey(), name -> new PublishState(now));
+        PublishState memory =
+            serviceStates.computeIfAbsent(one.getKey(), name -> new PublishState(now));
         Work work = new Work(round, one.getKey(), one.getValue(), memory);
         next = Math.min(next, work.run());
         delays.put(one.getKey(), work.isChanging ? PROPAGATION_NANOS : 0);
@@ -349,9 +362,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
   }
 
-  /**
-   * Returns a random delay, scaled by cluster size, for work that every node could or must do.
-   */
+  /** Returns a random delay, scaled by cluster size, for work that every node could or must do. */
   private long jitter() {
     double nodes = random.getAsDouble() * snapshot.catalog().nodes().size();
     return (long) (nodes * JITTER_NANOS_PER_NODE);
@@ -383,7 +394,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   }
 
   /**
-   * Creates the next version of a key. Its number is at least the number of minutes since 1970, so that a new node that has not received the key yet still supersedes the existing version.
+   * Creates the next version of a key. Its number is at least the number of minutes since 1970, so
+   * that a new node that has not received the key yet still supersedes the existing version.
    */
   private Update next(Key key, Optional<JsonObject> content) throws InterruptedException {
     long number = replica.newest(key).map(update -> update.version().number() + 1).orElse(0L);
@@ -417,14 +429,14 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       instances
           .signable()
           .merge(
-              place, source.isWithoutToken() ? InstanceMetadata.NONE : metadata, Announcer::mergeMetadata);
+              place,
+              source.isWithoutToken() ? InstanceMetadata.NONE : metadata,
+              Announcer::mergeMetadata);
     }
     return all;
   }
 
-  /**
-   * The work for one service in one publishing round.
-   */
+  /** The work for one service in one publishing round. */
   private final class Work {
     private final Round round;
     private final Service service;
@@ -486,9 +498,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       return new MetadataPlan.State(shown, shared, own);
     }
 
-    /**
-     * Returns the current state according to the local replica.
-     */
+    /** Returns the current state according to the local replica. */
     private MetadataPlan.State newest() throws InterruptedException {
       Optional<Key> sharedKey = service.sharedKey();
       Optional<JsonObject> shared =
@@ -552,7 +562,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
 
     /**
-     * Publishes a plan. Returns the nanoseconds until a retry, or {@link WorkerThread#NEVER} if none is needed.
+     * Publishes a plan. Returns the nanoseconds until a retry, or {@link WorkerThread#NEVER} if
+     * none is needed.
      */
     private long publish(MetadataPlan plan) throws InterruptedException {
       if (plan.equals(MetadataPlan.NOTHING)) {
@@ -562,7 +573,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       long now = round.now();
       Key key = plan.shared().isPresent() ? service.sharedKey().orElseThrow() : ownKey();
       RateLimiter limit =
-          limits.computeIfAbsent(key, first -> RateLimiter.every(MIN_INTERVAL_NANOS, BURST, 0, now));
+          limits.computeIfAbsent(
+              key, first -> RateLimiter.every(MIN_INTERVAL_NANOS, BURST, 0, now));
       long wait = limit.waitAt(now);
       if (wait > 0) {
         warnOnce(
@@ -609,7 +621,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
 
     /**
-     * Returns the update for a plan. If the update is too long, the overrides of former instances are dropped; they accumulate if an application restarts on a different port each time.
+     * Returns the update for a plan. If the update is too long, the overrides of former instances
+     * are dropped; they accumulate if an application restarts on a different port each time.
      */
     private Update sendable(Key key, MetadataPlan plan) throws InterruptedException {
       try {
@@ -639,9 +652,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
   }
 
-  /**
-   * Stops the worker thread. Idempotent.
-   */
+  /** Stops the worker thread. Idempotent. */
   @Override
   public void close() {
     services.onMetadata(null);

@@ -24,8 +24,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the services in this node's Serf tags and which of the entries serf-handler has added. The added entries are persisted in a file. Used under the lock of {@link LocalServices}.
- * <p>This determines who owns a service: the settings, the Serf agent whose tags announce it, or a registered application. Without an API token any local user can register, and such a registration must not affect the services of other owners.
+ * Tracks the services in this node's Serf tags and which of the entries serf-handler has added. The
+ * added entries are persisted in a file. Used under the lock of {@link LocalServices}.
+ *
+ * <p>This determines who owns a service: the settings, the Serf agent whose tags announce it, or a
+ * registered application. Without an API token any local user can register, and such a registration
+ * must not affect the services of other owners.
  */
 final class AnnouncedTags {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -36,18 +40,15 @@ final class AnnouncedTags {
   private ManagedTags own = ManagedTags.NONE;
   private @Nullable StateFile file;
 
-  /**
-   * The services in the tags that were last read or set; null until then.
-   */
+  /** The services in the tags that were last read or set; null until then. */
   private @Nullable List<ServiceRegistration> announced;
 
-  /**
-   * The services in the tags, plus those that do not fit and are only in the service record.
-   */
+  /** The services in the tags, plus those that do not fit and are only in the service record. */
   private List<ServiceRegistration> known = List.of();
 
   /**
-   * The {@code svc} entries in the last snapshot. The next field holds those that serf-handler had added.
+   * The {@code svc} entries in the last snapshot. The next field holds those that serf-handler had
+   * added.
    */
   private List<String> seen = List.of();
 
@@ -55,6 +56,7 @@ final class AnnouncedTags {
 
   /**
    * Creates the tracker before the tags have been read.
+   *
    * @param recorded adds to a node the services that do not fit into its tags
    */
   AnnouncedTags(Registrations registrations, UnaryOperator<Node> recorded) {
@@ -76,9 +78,7 @@ final class AnnouncedTags {
     }
   }
 
-  /**
-   * Retries a failed write and syncs the file to disk.
-   */
+  /** Retries a failed write and syncs the file to disk. */
   void retry() {
     if (file != null) {
       file.retry();
@@ -104,16 +104,12 @@ final class AnnouncedTags {
     return own;
   }
 
-  /**
-   * Returns the services in the tags, or an empty list if the tags have not been read yet.
-   */
+  /** Returns the services in the tags, or an empty list if the tags have not been read yet. */
   List<ServiceRegistration> services() {
     return announced == null ? List.of() : announced;
   }
 
-  /**
-   * Returns the services in the tags, plus those that are only in the service record.
-   */
+  /** Returns the services in the tags, plus those that are only in the service record. */
   List<ServiceRegistration> withUntagged() {
     return known;
   }
@@ -124,14 +120,16 @@ final class AnnouncedTags {
   }
 
   /**
-   * Marks the entry for an endpoint as managed by serf-handler, so that it is withdrawn even if someone else announced it.
+   * Marks the entry for an endpoint as managed by serf-handler, so that it is withdrawn even if
+   * someone else announced it.
    */
   void withdraw(String place) {
     own = own.withService(place);
   }
 
   /**
-   * Forgets that the service at an endpoint was down. Otherwise, if it registered again before the tags change, it would inherit a failed check.
+   * Forgets that the service at an endpoint was down. Otherwise, if it registered again before the
+   * tags change, it would inherit a failed check.
    */
   void forgetDown(String place) {
     known =
@@ -141,7 +139,9 @@ final class AnnouncedTags {
   }
 
   /**
-   * Records the node's current tags. If they have lost the products, the last known products are used.
+   * Records the node's current tags. If they have lost the products, the last known products are
+   * used.
+   *
    * @param ownsFile whether this process owns the state file and may update it
    */
   void read(ServiceTags present, boolean ownsFile) {
@@ -155,16 +155,15 @@ final class AnnouncedTags {
     }
   }
 
-  /**
-   * Records the tags from a snapshot, which may be older than those of the Serf agent.
-   */
+  /** Records the tags from a snapshot, which may be older than those of the Serf agent. */
   void see(ServiceTags snapshot) {
     seen = snapshot.entries(ServiceTags.SVC);
     withdrawn.retainAll(seen);
   }
 
   /**
-   * Returns the entries that serf-handler manages, including withdrawn ones that a plan may still find in stale tags.
+   * Returns the entries that serf-handler manages, including withdrawn ones that a plan may still
+   * find in stale tags.
    */
   Set<String> ownOrWithdrawn() {
     Set<String> all = new HashSet<>(own.services());
@@ -172,9 +171,7 @@ final class AnnouncedTags {
     return all;
   }
 
-  /**
-   * Saves the entries that a plan adds. Called before the tags are set.
-   */
+  /** Saves the entries that a plan adds. Called before the tags are set. */
   void set(TagPlan plan) {
     withdrawn.addAll(own.services());
     withdrawn.retainAll(seen);
@@ -188,16 +185,12 @@ final class AnnouncedTags {
     known = recorded.apply(node).services();
   }
 
-  /**
-   * Returns whether the tags contain a service, regardless of who added it.
-   */
+  /** Returns whether the tags contain a service, regardless of who added it. */
   boolean have(Registration service) {
     return own.services().contains(service.endpoint()) || find(service).isPresent();
   }
 
-  /**
-   * Returns a registered service as other nodes currently see it.
-   */
+  /** Returns a registered service as other nodes currently see it. */
   Optional<ServiceRegistration> find(Registration service) {
     return known.stream()
         .filter(one -> ManagedTags.entries(one).contains(service.endpoint()))
@@ -205,7 +198,8 @@ final class AnnouncedTags {
   }
 
   /**
-   * Returns the node's products, excluding those that were added only by a registration without a token. Returns empty if they are not known yet.
+   * Returns the node's products, excluding those that were added only by a registration without a
+   * token. Returns empty if they are not known yet.
    */
   Optional<Set<String>> products() {
     Set<String> products = new TreeSet<>(NameRules.names(own.products()));
@@ -223,14 +217,17 @@ final class AnnouncedTags {
   }
 
   /**
-   * Returns whether a service is shadowed: another owner announces an instance at the same endpoint, and the service's owner may not change that instance. The checks of a shadowed service are ignored.
+   * Returns whether a service is shadowed: another owner announces an instance at the same
+   * endpoint, and the service's owner may not change that instance. The checks of a shadowed
+   * service are ignored.
    */
   boolean isShadowed(Registration service) {
     return shadowed().test(service);
   }
 
   /**
-   * Returns a predicate that evaluates {@link #isShadowed} efficiently for many services. It is valid until the next change.
+   * Returns a predicate that evaluates {@link #isShadowed} efficiently for many services. It is
+   * valid until the next change.
    */
   Predicate<Registration> shadowed() {
     Map<String, List<Registration>> byName =
@@ -247,9 +244,12 @@ final class AnnouncedTags {
   }
 
   /**
-   * Returns the registrations that take precedence over a service because its owner may not change them. Between two local users, the earlier registration wins; otherwise each could disable the other's checks by registering a duplicate.
+   * Returns the registrations that take precedence over a service because its owner may not change
+   * them. Between two local users, the earlier registration wins; otherwise each could disable the
+   * other's checks by registering a duplicate.
    */
-  private static Stream<ServiceRegistration> takingPrecedence(Registration service, List<Registration> all) {
+  private static Stream<ServiceRegistration> takingPrecedence(
+      Registration service, List<Registration> all) {
     Owner owner = service.owner();
     int place = all.indexOf(service);
     return IntStream.range(0, all.size())
@@ -259,9 +259,7 @@ final class AnnouncedTags {
         .map(Registration::inCatalog);
   }
 
-  /**
-   * Returns the shadowed services that have checks. Those checks are ignored.
-   */
+  /** Returns the shadowed services that have checks. Those checks are ignored. */
   List<String> shadowedWithChecks() {
     Predicate<Registration> isShadowed = shadowed();
     return registrations.effective().stream()
@@ -270,9 +268,7 @@ final class AnnouncedTags {
         .toList();
   }
 
-  /**
-   * Returns the registration with this ID if it is effective and not shadowed.
-   */
+  /** Returns the registration with this ID if it is effective and not shadowed. */
   Optional<Registration> announced(String id) {
     Predicate<Registration> isShadowed = shadowed();
     return registrations.effective().stream()

@@ -43,25 +43,29 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether each local service is announced, and whether it is in rotation. Used under the lock of {@link LocalServices}.
- * <p>{@link #stateOf} lists all criteria in order of precedence. The result goes into the service record, which other nodes receive immediately, and into a {@link TagPlan}, which includes only what fits into the Serf tags. {@link ServiceMonitor} applies the tags, subject to its rate limit.
+ * Decides whether each local service is announced, and whether it is in rotation. Used under the
+ * lock of {@link LocalServices}.
+ *
+ * <p>{@link #stateOf} lists all criteria in order of precedence. The result goes into the service
+ * record, which other nodes receive immediately, and into a {@link TagPlan}, which includes only
+ * what fits into the Serf tags. {@link ServiceMonitor} applies the tags, subject to its rate limit.
  */
 public final class Announcer {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /**
-   * How long a computed service record stays valid, so that the thread that sets the tags can reuse the result of the thread that sends the record.
+   * How long a computed service record stays valid, so that the thread that sets the tags can reuse
+   * the result of the thread that sends the record.
    */
   private static final long RECORD_CACHE_NANOS = Duration.ofMillis(5).toNanos();
 
   /**
-   * Bytes that services leave free in the tags while all nodes read service records. The space is for the peer port tag and for tags set by operators.
+   * Bytes that services leave free in the tags while all nodes read service records. The space is
+   * for the peer port tag and for tags set by operators.
    */
   private static final int SPARE_TAG_BYTES = 56;
 
-  /**
-   * Maximum time that the announcement of a new service waits for its metadata to be published.
-   */
+  /** Maximum time that the announcement of a new service waits for its metadata to be published. */
   private static final long MAX_METADATA_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Registrations registrations;
@@ -72,33 +76,27 @@ public final class Announcer {
 
   final FailOpenPolicy failOpen;
 
-  /**
-   * The most recent tag plan.
-   */
+  /** The most recent tag plan. */
   private TagPlan plan = new TagPlan(new ServiceTags(Map.of()), ManagedTags.NONE, Set.of(), "");
 
-  /**
-   * When the service record was last computed; null if something has changed since.
-   */
+  /** When the service record was last computed; null if something has changed since. */
   private @Nullable Long recordedAt;
 
-  /**
-   * The hash of the last service record.
-   */
+  /** The hash of the last service record. */
   private String recordHash = "";
 
-  /**
-   * Whether the service record has changed since the last call of {@link #hasRecordChanged}.
-   */
+  /** Whether the service record has changed since the last call of {@link #hasRecordChanged}. */
   private boolean hasRecordChanged;
 
   /**
-   * Whether the settings were replaced, so that a product used only by a removed service may be dropped from the tags.
+   * Whether the settings were replaced, so that a product used only by a removed service may be
+   * dropped from the tags.
    */
   private boolean hasNewSettings;
 
   /**
    * Creates an announcer that has no plan yet.
+   *
    * @param hasPublisher returns whether a publisher of service metadata is active
    */
   Announcer(
@@ -116,7 +114,8 @@ public final class Announcer {
   }
 
   /**
-   * Returns the states of the services that have a resolved address and are not overridden by the settings.
+   * Returns the states of the services that have a resolved address and are not overridden by the
+   * settings.
    */
   private Map<Registration, TagPlan.State> states(StateReport report) {
     Map<Registration, TagPlan.State> states = new LinkedHashMap<>();
@@ -145,9 +144,7 @@ public final class Announcer {
     return found;
   }
 
-  /**
-   * Returns the state to announce for a service. Pending leaves the announced state unchanged.
-   */
+  /** Returns the state to announce for a service. Pending leaves the announced state unchanged. */
   private TagPlan.State stateOf(
       Registration one, StateReport report, Predicate<Registration> isShadowed) {
     HealthStatus status = one.checks.worst();
@@ -167,7 +164,8 @@ public final class Announcer {
   }
 
   /**
-   * Returns whether a service is out of rotation regardless of its own checks: it is drained, it has not been healthy since its drain, or a node check fails.
+   * Returns whether a service is out of rotation regardless of its own checks: it is drained, it
+   * has not been healthy since its drain, or a node check fails.
    */
   private boolean isOut(Registration one, StateReport report) {
     return drains.of(one).isPresent()
@@ -188,7 +186,9 @@ public final class Announcer {
   }
 
   /**
-   * Returns the endpoints that are excluded from fail-open while they are down. If several IDs share a port, the one that failed last decides. An entry for workers without a port is excluded only if all of them are.
+   * Returns the endpoints that are excluded from fail-open while they are down. If several IDs
+   * share a port, the one that failed last decides. An entry for workers without a port is excluded
+   * only if all of them are.
    */
   private Set<String> excluded(Map<Registration, TagPlan.State> states) {
     Set<Registration> guests = registrations.guests();
@@ -211,14 +211,16 @@ public final class Announcer {
   }
 
   /**
-   * Initializes checks that have no result with the state announced in the tags, so that neither a daemon restart nor a repeated registration changes a tag.
+   * Initializes checks that have no result with the state announced in the tags, so that neither a
+   * daemon restart nor a repeated registration changes a tag.
    */
   void adopt(Registration one) {
     adopt(one, SavedStates.NONE);
   }
 
   /**
-   * Restores the states of the node checks and of all services at daemon startup, from the saved states and the tags.
+   * Restores the states of the node checks and of all services at daemon startup, from the saved
+   * states and the tags.
    */
   void adoptAll(SavedStates last) {
     registrations
@@ -232,7 +234,8 @@ public final class Announcer {
         one.service.isNode() || one.isUnresolved() ? null : tags.find(one).orElse(null);
     boolean hasFailed =
         found != null && found.down() && drains.of(found).isEmpty() && drains.of(one).isEmpty();
-    // If only the tags show a failure, the file may be stale, for example because the disk was full.
+    // If only the tags show a failure, the file may be stale, for example because the disk was
+    // full.
     if (!hasFailed || last.hasFailure(one.id())) {
       registrations.checks.restore(one, last, /* isAnnounced= */ found != null);
     }
@@ -249,7 +252,9 @@ public final class Announcer {
   }
 
   /**
-   * Schedules the announcement of new services that the metadata publisher has processed. Without the delay, other nodes could mistake a new replica for a primary until its metadata arrives.
+   * Schedules the announcement of new services that the metadata publisher has processed. Without
+   * the delay, other nodes could mistake a new replica for a primary until its metadata arrives.
+   *
    * @param delays by service ID, the nanoseconds that the metadata needs to reach other nodes
    * @return whether any service is waiting to be announced
    */
@@ -268,7 +273,8 @@ public final class Announcer {
   }
 
   /**
-   * Returns the nanoseconds that a new service must still wait for its metadata, at most one second.
+   * Returns the nanoseconds that a new service must still wait for its metadata, at most one
+   * second.
    */
   private long announcedIn(Registration service) {
     if (!hasPublisher.getAsBoolean() || tags.have(service)) {
@@ -280,9 +286,7 @@ public final class Announcer {
     return Math.max(0, service.announcedFrom - now);
   }
 
-  /**
-   * Returns the healthy services that have disappeared from this node's tags.
-   */
+  /** Returns the healthy services that have disappeared from this node's tags. */
   List<ServiceRegistration> missingIn(ServiceTags present) {
     if (tags.own().areIn(present)) {
       return List.of();
@@ -290,16 +294,16 @@ public final class Announcer {
     StateReport report = report();
     List<String> found = present.entries(ServiceTags.SVC);
     return registrations.effective().stream()
-        .filter(one -> tags.own().services().contains(one.endpoint()) && !found.contains(one.endpoint()))
+        .filter(
+            one ->
+                tags.own().services().contains(one.endpoint()) && !found.contains(one.endpoint()))
         .filter(one -> one.checks.worst() != HealthStatus.CRITICAL && !one.checks.isDelayed())
         .filter(one -> !isOut(one, report))
         .map(Registration::inCatalog)
         .toList();
   }
 
-  /**
-   * Returns a report that describes the current states.
-   */
+  /** Returns a report that describes the current states. */
   StateReport report() {
     return new StateReport(
         registrations, registrations.nodes(), drains, tags, plan.missing(), nanoTime.getAsLong());
@@ -310,22 +314,20 @@ public final class Announcer {
     return plan.problem();
   }
 
-  /**
-   * Invalidates the cached service record after a change.
-   */
+  /** Invalidates the cached service record after a change. */
   void changed() {
     recordedAt = null;
   }
 
-  /**
-   * Notes that the services defined in the settings were replaced.
-   */
+  /** Notes that the services defined in the settings were replaced. */
   void newSettings() {
     hasNewSettings = true;
   }
 
   /**
-   * Updates this node's service record, which other nodes receive immediately. This works even while the thread that sets the tags is waiting for the Serf agent.
+   * Updates this node's service record, which other nodes receive immediately. This works even
+   * while the thread that sets the tags is waiting for the Serf agent.
+   *
    * @param exchange null if services are announced only through the tags
    */
   void record(@Nullable RecordExchange exchange) {
@@ -343,9 +345,7 @@ public final class Announcer {
     recordHash = hash;
   }
 
-  /**
-   * Returns whether the service record has changed since the last call.
-   */
+  /** Returns whether the service record has changed since the last call. */
   boolean hasRecordChanged(@Nullable RecordExchange exchange) {
     record(exchange); // The passage of time alone may have changed a state.
     boolean had = hasRecordChanged;
@@ -413,9 +413,7 @@ public final class Announcer {
     return next;
   }
 
-  /**
-   * Returns the tags to set now, after saving the entries that they add.
-   */
+  /** Returns the tags to set now, after saving the entries that they add. */
   ServiceTags next(ServiceTags present, @Nullable RecordExchange exchange) {
     TagPlan next = plan(present, exchange);
     hasNewSettings = false;
@@ -423,9 +421,7 @@ public final class Announcer {
     return next.tags();
   }
 
-  /**
-   * Returns the nanoseconds until the result of {@link #plan} may change through time alone.
-   */
+  /** Returns the nanoseconds until the result of {@link #plan} may change through time alone. */
   long planIn() {
     long now = nanoTime.getAsLong();
     long next = WorkerThread.NEVER;
@@ -437,9 +433,12 @@ public final class Announcer {
   }
 
   /**
-   * Builds the entries of this node's service record, for all services whether or not they are in the tags.
+   * Builds the entries of this node's service record, for all services whether or not they are in
+   * the tags.
+   *
    * @param tagPlan the latest tag plan, which the Serf agent may not have yet
-   * @param states the states of the registered services; a pending service is not added until it has a result
+   * @param states the states of the registered services; a pending service is not added until it
+   *     has a result
    * @param exchange provides the previous record
    */
   private SortedMap<String, RecordedService> recorded(
@@ -467,7 +466,8 @@ public final class Announcer {
           if (found != null || (hasProduct && state != TagPlan.State.PENDING)) {
             registered
                 .computeIfAbsent(
-                    found == null ? service.endpoint() : found.toString(), place -> new ArrayList<>())
+                    found == null ? service.endpoint() : found.toString(),
+                    place -> new ArrayList<>())
                 .add(service);
           }
         });
@@ -497,7 +497,9 @@ public final class Announcer {
                   .reduce(Announcer::mergeMetadata)
                   .orElse(InstanceMetadata.NONE);
           boolean hasNotWorked =
-              found == null || found.starting() || tagPlan.own().starting().contains(worst.endpoint());
+              found == null
+                  || found.starting()
+                  || tagPlan.own().starting().contains(worst.endpoint());
           boolean isDrainedAndHealthy =
               drains.of(worst).isPresent()
                   && worst.checks.worst().compareTo(HealthStatus.WARNING) <= 0;
@@ -570,9 +572,7 @@ public final class Announcer {
         entry.id(), entry.name(), entry.hasAddress(), checks, entry.unused(), entry.labels());
   }
 
-  /**
-   * Builds the record entry for a service that is only in the tags and has no registration.
-   */
+  /** Builds the record entry for a service that is only in the tags and has no registration. */
   private RecordedService recorded(StateReport report, ServiceRegistration service) {
     boolean isDrained = drains.of(service).isPresent();
     State state =
@@ -589,7 +589,8 @@ public final class Announcer {
   }
 
   /**
-   * Returns the entry that other nodes list in their catalog for a service, with all checks that apply to it.
+   * Returns the entry that other nodes list in their catalog for a service, with all checks that
+   * apply to it.
    */
   private Listing.Entry entry(StateReport report, Registration one, boolean hasLabels) {
     List<Listing.Check> checks = new ArrayList<>();

@@ -28,28 +28,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules the checks of this node's services and applies their results. Not thread-safe.
- * <p>A TTL runs only while reports can arrive. Time during which the daemon is suspended, or is starting and its API is closed, does not count.
+ *
+ * <p>A TTL runs only while reports can arrive. Time during which the daemon is suspended, or is
+ * starting and its API is closed, does not count.
  */
 final class CheckScheduler {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /**
-   * Stagger between the first runs of two checks.
-   */
+  /** Stagger between the first runs of two checks. */
   private static final long STAGGER_NANOS = Duration.ofMillis(100).toNanos();
 
-  /**
-   * Maximum interval between runs while a health gate is evaluating a change.
-   */
+  /** Maximum interval between runs while a health gate is evaluating a change. */
   private static final long GATE_INTERVAL_NANOS = Duration.ofSeconds(3).toNanos();
 
-  /**
-   * Time allowed for the daemon to start accepting TTL reports, in nanoseconds.
-   */
+  /** Time allowed for the daemon to start accepting TTL reports, in nanoseconds. */
   private static final long STARTUP_GRACE_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
-   * If {@link #start} is late by at least this much, TTL reports are assumed to have been delayed too.
+   * If {@link #start} is late by at least this much, TTL reports are assumed to have been delayed
+   * too.
    */
   private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
@@ -57,17 +54,13 @@ final class CheckScheduler {
   private final Clock clock;
   private final LongSupplier nanoTime;
 
-  /**
-   * When each service and check entered its status, as saved by the previous process.
-   */
+  /** When each service and check entered its status, as saved by the previous process. */
   private Map<String, Instant> savedTimes = new HashMap<>();
 
   private boolean isMonitored;
   private long nextStart;
 
-  /**
-   * The deadline for the next call of {@link #start}; null if unknown.
-   */
+  /** The deadline for the next call of {@link #start}; null if unknown. */
   private @Nullable Long planned;
 
   CheckScheduler(Registrations services, Clock clock, LongSupplier nanoTime) {
@@ -81,22 +74,19 @@ final class CheckScheduler {
     return services.checked().stream().flatMap(one -> one.checks.all().stream());
   }
 
-  /**
-   * Sets the status timestamps saved by the previous process, keyed by {@link SavedStates#key}.
-   */
+  /** Sets the status timestamps saved by the previous process, keyed by {@link SavedStates#key}. */
   void setSavedTimes(Map<String, Instant> times) {
     savedTimes = new HashMap<>(times);
   }
 
-  /**
-   * Returns whether any saved timestamps have not been claimed by a service or check yet.
-   */
+  /** Returns whether any saved timestamps have not been claimed by a service or check yet. */
   boolean hasSavedTimes() {
     return !savedTimes.isEmpty();
   }
 
   /**
-   * Returns the timestamp for a status that a service or check is entering: the saved one if there is one, and otherwise the current time.
+   * Returns the timestamp for a status that a service or check is entering: the saved one if there
+   * is one, and otherwise the current time.
    */
   private Instant since(String id, HealthStatus status) {
     Instant time = savedTimes.remove(SavedStates.key(id, status.word()));
@@ -105,6 +95,7 @@ final class CheckScheduler {
 
   /**
    * Creates the checks of a service that is being registered. Unchanged checks keep their state.
+   *
    * @param old the service with the same ID, or else the one being replaced; null for none
    * @param isRestored whether the checks had earlier results, which the tags still announce
    */
@@ -143,7 +134,9 @@ final class CheckScheduler {
   }
 
   /**
-   * Sets the initial status of a ttl check as Consul does: it inherits the status of the check with the same ID that it replaces, or else is critical until the first report. This does not apply to a check added to a healthy service, which stays pending.
+   * Sets the initial status of a ttl check as Consul does: it inherits the status of the check with
+   * the same ID that it replaces, or else is critical until the first report. This does not apply
+   * to a check added to a healthy service, which stays pending.
    */
   private void begin(CheckTracker check, @Nullable CheckTracker old) {
     CheckState before = old == null || !old.isTtl() ? null : old.state();
@@ -175,7 +168,8 @@ final class CheckScheduler {
   }
 
   /**
-   * Initializes checks that have no result with the state announced in the tags, so that neither a daemon restart nor a repeated registration changes a tag.
+   * Initializes checks that have no result with the state announced in the tags, so that neither a
+   * daemon restart nor a repeated registration changes a tag.
    */
   void adopt(Registration service, CheckResult announced) {
     for (CheckTracker check : service.checks.all()) {
@@ -187,8 +181,12 @@ final class CheckScheduler {
   }
 
   /**
-   * Initializes checks that have no result with the results saved by the previous process. The tags show neither which check failed nor whether a drained service is healthy.
-   * @param isAnnounced whether other nodes still see the service as that process left it. If not, only TTL checks are restored, because their next report may be hours away, and a success only within its TTL
+   * Initializes checks that have no result with the results saved by the previous process. The tags
+   * show neither which check failed nor whether a drained service is healthy.
+   *
+   * @param isAnnounced whether other nodes still see the service as that process left it. If not,
+   *     only TTL checks are restored, because their next report may be hours away, and a success
+   *     only within its TTL
    */
   void restore(Registration service, SavedStates last, boolean isAnnounced) {
     long now = nanoTime.getAsLong();
@@ -199,7 +197,8 @@ final class CheckScheduler {
         continue;
       }
       boolean fails = result.status() == HealthStatus.CRITICAL;
-      if (isAnnounced || (check.isTtl() && (fails || downtime.compareTo(check.spec.period()) < 0))) {
+      if (isAnnounced
+          || (check.isTtl() && (fails || downtime.compareTo(check.spec.period()) < 0))) {
         check.adopt(result, since(check.spec.id(), result.status()), now);
         // A failed node check keeps all services out of rotation, and may have been fixed since.
         if (service.isNode && fails) {
@@ -209,9 +208,7 @@ final class CheckScheduler {
     }
   }
 
-  /**
-   * Returns the checks that are currently pending or critical.
-   */
+  /** Returns the checks that are currently pending or critical. */
   Set<String> failing() {
     Set<String> failing = new HashSet<>();
     all()
@@ -226,6 +223,7 @@ final class CheckScheduler {
 
   /**
    * Evaluates the health gate for one service, and shortens the interval of its checks.
+   *
    * @param except the checks to ignore, in the format returned by {@link #failing}
    */
   HealthGate.Result since(long time, Registration service, Set<String> except) {
@@ -253,6 +251,7 @@ final class CheckScheduler {
 
   /**
    * Applies a status report for a ttl check.
+   *
    * @return whether the state of the service has changed
    * @throws IllegalArgumentException if the check is not a ttl check
    * @throws NotAllowedException if another user reports for the check
@@ -285,7 +284,8 @@ final class CheckScheduler {
   }
 
   /**
-   * Extends the deadlines of all checks after this process, and probably the whole machine, was stalled.
+   * Extends the deadlines of all checks after this process, and probably the whole machine, was
+   * stalled.
    */
   void makeUpForPause() {
     long now = nanoTime.getAsLong();
@@ -297,7 +297,9 @@ final class CheckScheduler {
   }
 
   /**
-   * Adds the due checks of a service to {@code due} and marks them as running until {@link #finish}. Also fails expired TTL checks and updates alias checks.
+   * Adds the due checks of a service to {@code due} and marks them as running until {@link
+   * #finish}. Also fails expired TTL checks and updates alias checks.
+   *
    * @param drained the IDs of the drained services
    * @return whether the state of the service has changed
    */
@@ -336,9 +338,7 @@ final class CheckScheduler {
     return result.status() != HealthStatus.PENDING && record(alias, result, service);
   }
 
-  /**
-   * Returns the worst check result of the aliased service. Each service is visited only once.
-   */
+  /** Returns the worst check result of the aliased service. Each service is visited only once. */
   private CheckResult aliasedResult(CheckTracker alias, Set<String> drained, Set<String> seen) {
     String id = alias.spec.target().get(0);
     Registration other = services.find(id);
@@ -364,6 +364,7 @@ final class CheckScheduler {
 
   /**
    * Applies the result of a run. If the result is null, the check runs again shortly.
+   *
    * @return whether the state of the service has changed
    */
   @SuppressWarnings("ReferenceEquality") // A new check may have the same ID.
@@ -389,7 +390,8 @@ final class CheckScheduler {
   }
 
   /**
-   * Marks the checks as monitored, and discards the runs of a previous monitor, because a hanging run may never finish.
+   * Marks the checks as monitored, and discards the runs of a previous monitor, because a hanging
+   * run may never finish.
    */
   void startMonitoring() {
     isMonitored = true;
@@ -436,9 +438,7 @@ final class CheckScheduler {
     return next;
   }
 
-  /**
-   * Returns the nanoseconds until a failing service is deregistered automatically.
-   */
+  /** Returns the nanoseconds until a failing service is deregistered automatically. */
   long removalIn(Registration service) {
     return service.service.configured() || service.service.isNode()
         ? WorkerThread.NEVER

@@ -29,7 +29,9 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * The files that store the {@link DrainedServices}. The commands {@code agent}, {@code drain} and {@code undrain} all change them. Reasons and owners are in separate files because older releases read the main file. Not thread-safe, but safe for concurrent use by several processes.
+ * The files that store the {@link DrainedServices}. The commands {@code agent}, {@code drain} and
+ * {@code undrain} all change them. Reasons and owners are in separate files because older releases
+ * read the main file. Not thread-safe, but safe for concurrent use by several processes.
  */
 final class DrainFile {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -37,9 +39,7 @@ final class DrainFile {
   private static final String REASONS = "drain-reasons.json";
   private static final String OWNERS = "drain-owners.json";
 
-  /**
-   * Maximum wait for the file lock; about a thousand times as long as a write takes.
-   */
+  /** Maximum wait for the file lock; about a thousand times as long as a write takes. */
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(5);
 
   private final FileStore store;
@@ -50,9 +50,7 @@ final class DrainFile {
   private final Path owners;
   private FileFingerprint version = FileFingerprint.MISSING;
 
-  /**
-   * Whether this process has ever seen the file.
-   */
+  /** Whether this process has ever seen the file. */
   private boolean isKnown;
 
   DrainFile(FileStore store, Path confDir) {
@@ -66,15 +64,14 @@ final class DrainFile {
   }
 
   /**
-   * Returns whether the file has disappeared. serf-handler never deletes it, so someone has removed the directory.
+   * Returns whether the file has disappeared. serf-handler never deletes it, so someone has removed
+   * the directory.
    */
   boolean isLost() {
     return isKnown && !file.toFile().exists();
   }
 
-  /**
-   * Returns the content of the file if it has changed since the last call.
-   */
+  /** Returns the content of the file if it has changed since the last call. */
   Optional<DrainedServices> changed() {
     FileFingerprint found =
         file.toFile().exists() ? FileFingerprint.of(file) : FileFingerprint.MISSING;
@@ -103,9 +100,7 @@ final class DrainFile {
     return Optional.of(new DrainedServices(drains));
   }
 
-  /**
-   * Returns the JSON fields of a file, or empty if the file is missing or corrupt.
-   */
+  /** Returns the JSON fields of a file, or empty if the file is missing or corrupt. */
   private Optional<Map<String, String>> read(String name) {
     return new StateFile(store, confDir, name, LOG)
         .read(
@@ -139,8 +134,10 @@ final class DrainFile {
 
   /**
    * Changes the file under an inter-process lock, and returns its new content.
+   *
    * @param known the content at the last call
-   * @throws StoreException if the file cannot be written, or another process holds the lock for several seconds
+   * @throws StoreException if the file cannot be written, or another process holds the lock for
+   *     several seconds
    */
   @SuppressWarnings("try") // The body does not reference the lock.
   DrainedServices change(DrainedServices known, UnaryOperator<DrainedServices> change) {
@@ -169,7 +166,8 @@ final class DrainFile {
         var unused = write(owners, users);
       }
       if (write(file, times) == WriteResult.UNCHANGED) {
-        // Touch the file to tell the daemon that a service was restarted or that a reason has changed.
+        // Touch the file to tell the daemon that a service was restarted or that a reason has
+        // changed.
         Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
       }
       version = FileFingerprint.of(file);

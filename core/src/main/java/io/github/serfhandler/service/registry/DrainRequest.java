@@ -15,7 +15,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of the command {@code drain} or {@code undrain}. Immutable. The {@link Drainer} of the running daemon executes it. If no daemon is running, the command executes it with {@link #applyToFiles}.
+ * A request of the command {@code drain} or {@code undrain}. Immutable. The {@link Drainer} of the
+ * running daemon executes it. If no daemon is running, the command executes it with {@link
+ * #applyToFiles}.
+ *
  * @param typed the service as the user typed it; null for all services of the node
  * @param inUse true to undrain, false to drain
  * @param reason the reason to show while the service is drained
@@ -25,11 +28,15 @@ public record DrainRequest(
     @Nullable String typed, boolean inUse, String reason, boolean mustExist) {
   /**
    * The result of a drain request. Immutable.
+   *
    * @param service the service with its product, or {@link LocalServices#ALL}
-   * @param isNodeDrained whether nothing changed because the whole node is drained, so that a single service cannot be undrained
+   * @param isNodeDrained whether nothing changed because the whole node is drained, so that a
+   *     single service cannot be undrained
    * @param changed the instances that were drained or undrained
-   * @param downByHand the instances that stay out of rotation because the tag {@code down} was set manually
-   * @param unsaved why the change could not be saved and exists only in memory; empty if it was saved
+   * @param downByHand the instances that stay out of rotation because the tag {@code down} was set
+   *     manually
+   * @param unsaved why the change could not be saved and exists only in memory; empty if it was
+   *     saved
    */
   public record Outcome(
       String service,
@@ -37,9 +44,7 @@ public record DrainRequest(
       List<String> changed,
       List<String> downByHand,
       String unsaved) {
-    /**
-     * Serializes this outcome for the daemon's response.
-     */
+    /** Serializes this outcome for the daemon's response. */
     public JsonObject json() {
       return JsonObject.builder()
           .put("service", service)
@@ -50,9 +55,7 @@ public record DrainRequest(
           .build();
     }
 
-    /**
-     * Parses the result of {@link #json}.
-     */
+    /** Parses the result of {@link #json}. */
     public static Outcome of(JsonValue json) {
       return new Outcome(
           json.required("service").asText(),
@@ -67,18 +70,14 @@ public record DrainRequest(
     }
   }
 
-  /**
-   * Serializes this request for sending to the daemon.
-   */
+  /** Serializes this request for sending to the daemon. */
   public JsonObject json() {
     JsonObject.Builder json =
         JsonObject.builder().put("inUse", inUse).put("reason", reason).put("mustExist", mustExist);
     return (typed == null ? json : json.put("typed", typed)).build();
   }
 
-  /**
-   * Parses the result of {@link #json}.
-   */
+  /** Parses the result of {@link #json}. */
   public static DrainRequest of(JsonValue json) {
     return new DrainRequest(
         json.member("typed").map(JsonValue::asText).orElse(null),
@@ -88,8 +87,11 @@ public record DrainRequest(
   }
 
   /**
-   * Executes this request directly on the state files of a daemon that does not respond. The node's services are determined from those files, the settings and the tags; no checks are run.
-   * @param serf the client through which the tags are updated; null if the Serf agent is unavailable or a running daemon will set the tags
+   * Executes this request directly on the state files of a daemon that does not respond. The node's
+   * services are determined from those files, the settings and the tags; no checks are run.
+   *
+   * @param serf the client through which the tags are updated; null if the Serf agent is
+   *     unavailable or a running daemon will set the tags
    * @throws IllegalArgumentException if the node does not have the service
    */
   public Outcome applyToFiles(

@@ -21,19 +21,24 @@ import java.util.stream.Stream;
 
 /**
  * The drained services of this node. Immutable.
- * @param drains the drains by entry. An entry is {@code shop/web:8080}, {@code shop/web} for all ports, {@code web} in the node's first product, {@link LocalServices#ALL}, {@link LocalServices#APPLICATIONS}, or {@linkplain Drains#entryOf one service ID}
+ *
+ * @param drains the drains by entry. An entry is {@code shop/web:8080}, {@code shop/web} for all
+ *     ports, {@code web} in the node's first product, {@link LocalServices#ALL}, {@link
+ *     LocalServices#APPLICATIONS}, or {@linkplain Drains#entryOf one service ID}
  */
 public record DrainedServices(Map<String, Drain> drains) {
   static final DrainedServices NONE = new DrainedServices(Map.of());
 
   /**
    * The start time, reason and owner of a drain. Immutable.
+   *
    * @param reason free text for operators; may be empty
    * @param owner the drain applies only to services that this owner may change
    */
   record Drain(Instant since, String reason, Owner owner) {
     /**
-     * Merges a later drain into this one: the start time is kept, the reason is replaced, and the more privileged owner applies.
+     * Merges a later drain into this one: the start time is kept, the reason is replaced, and the
+     * more privileged owner applies.
      */
     private Drain with(Drain next) {
       boolean isNext = next.owner.isTrusted() || !owner.isTrusted();
@@ -59,24 +64,21 @@ public record DrainedServices(Map<String, Drain> drains) {
   }
 
   /**
-   * Returns a copy with one more drained entry. An entry that is already drained keeps its start time and gets the new reason.
+   * Returns a copy with one more drained entry. An entry that is already drained keeps its start
+   * time and gets the new reason.
    */
   DrainedServices with(String entry, Drain drain) {
     return with(Set.of(entry), drain);
   }
 
-  /**
-   * Returns a copy in which several entries are drained together.
-   */
+  /** Returns a copy in which several entries are drained together. */
   DrainedServices with(Set<String> entries, Drain drain) {
     Map<String, Drain> all = new TreeMap<>(drains);
     entries.forEach(entry -> all.merge(entry, drain, Drain::with));
     return new DrainedServices(all);
   }
 
-  /**
-   * Returns a copy with an entry renamed, if the entry exists.
-   */
+  /** Returns a copy with an entry renamed, if the entry exists. */
   DrainedServices renamed(String entry, String name) {
     Drain drain = drains.get(entry);
     return drain == null ? this : without(entry::equals).with(name, drain);
@@ -88,9 +90,7 @@ public record DrainedServices(Map<String, Drain> drains) {
     return new DrainedServices(all);
   }
 
-  /**
-   * Returns the drains that apply to services of the given owner.
-   */
+  /** Returns the drains that apply to services of the given owner. */
   DrainedServices of(Owner service) {
     Map<String, Drain> all = new TreeMap<>(drains);
     return all.values().removeIf(drain -> !drain.owner.mayChange(service))
@@ -98,17 +98,13 @@ public record DrainedServices(Map<String, Drain> drains) {
         : this;
   }
 
-  /**
-   * Returns whether any of the entries matches a service.
-   */
+  /** Returns whether any of the entries matches a service. */
   public static boolean isAmong(
       Collection<String> entries, ServiceRegistration service, List<String> products) {
     return entriesOf(service, products).stream().anyMatch(entries::contains);
   }
 
-  /**
-   * Returns all possible entries that match a service.
-   */
+  /** Returns all possible entries that match a service. */
   private static List<String> entriesOf(ServiceRegistration service, List<String> products) {
     String name = service.product() + "/" + service.service();
     String port = ":" + service.port();
@@ -124,7 +120,9 @@ public record DrainedServices(Map<String, Drain> drains) {
   }
 
   /**
-   * Returns the drain of a service. If several apply, the result has the earliest start time and the first non-empty reason.
+   * Returns the drain of a service. If several apply, the result has the earliest start time and
+   * the first non-empty reason.
+   *
    * @param owner the owner of the service; only drains by owners that may change it apply
    * @param products the node's products; an entry without a product refers to the first one
    */
@@ -132,9 +130,7 @@ public record DrainedServices(Map<String, Drain> drains) {
     return of(service, owner, products, (entry, drain) -> true);
   }
 
-  /**
-   * Returns the drain of a service, considering only the drains that a filter accepts.
-   */
+  /** Returns the drain of a service, considering only the drains that a filter accepts. */
   Optional<Drain> of(
       ServiceRegistration service,
       Owner owner,
@@ -159,6 +155,7 @@ public record DrainedServices(Map<String, Drain> drains) {
 
   /**
    * Returns the stale entries, which match none of the given services, oldest first.
+   *
    * @param by only entries that this owner may change are returned
    */
   List<String> ended(List<ServiceRegistration> services, List<String> products, Owner by) {

@@ -17,14 +17,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Drains and undrains {@link LocalServices} for the commands and for the maintenance mode of the HTTP API. This class authorizes the changes, and {@link Drains} stores them. Thread-safe.
+ * Drains and undrains {@link LocalServices} for the commands and for the maintenance mode of the
+ * HTTP API. This class authorizes the changes, and {@link Drains} stores them. Thread-safe.
  */
 public final class Drainer {
   private static final int MAX_LISTED = 10;
 
-  /**
-   * Also the lock that guards all other fields.
-   */
+  /** Also the lock that guards all other fields. */
   private final LocalServices services;
 
   private final Registrations registrations;
@@ -47,6 +46,7 @@ public final class Drainer {
 
   /**
    * Executes a request of the command {@code drain} or {@code undrain}.
+   *
    * @throws IllegalArgumentException if the node does not have the service
    */
   public Outcome apply(DrainRequest request) {
@@ -88,7 +88,8 @@ public final class Drainer {
   }
 
   /**
-   * Resolves a service name as typed: adds the product, and substitutes the legal name if the service registered an illegal one.
+   * Resolves a service name as typed: adds the product, and substitutes the legal name if the
+   * service registered an illegal one.
    */
   private String find(String name, boolean mustExist) {
     Set<String> known = new TreeSet<>();
@@ -120,22 +121,24 @@ public final class Drainer {
   }
 
   /**
-   * Takes a service out of rotation until {@link #undrain} is called. The drain survives a restart of the node.
-   * @param service {@code shop/web:8080}, {@code shop/web} for all ports, {@code web} in the node's first product, or {@link LocalServices#ALL}
+   * Takes a service out of rotation until {@link #undrain} is called. The drain survives a restart
+   * of the node.
+   *
+   * @param service {@code shop/web:8080}, {@code shop/web} for all ports, {@code web} in the node's
+   *     first product, or {@link LocalServices#ALL}
    */
   public void drain(String service) {
     drain(service, "");
   }
 
-  /**
-   * Drains a service with a reason for operators, which may be empty.
-   */
+  /** Drains a service with a reason for operators, which may be empty. */
   public void drain(String service, String reason) {
     drain(service, reason, Owner.OPERATOR);
   }
 
   /**
    * Drains a service on behalf of an API client.
+   *
    * @throws NotAllowedException if the client may not change every matching instance
    */
   public void drain(String service, String reason, Owner by) {
@@ -160,7 +163,8 @@ public final class Drainer {
       }
       if (isEnabled) {
         requireMayChange(found.endpoint(), by);
-        String entry = registrations.sharesAddress(found) ? Drains.entryOf(found) : found.endpoint();
+        String entry =
+            registrations.sharesAddress(found) ? Drains.entryOf(found) : found.endpoint();
         drains.add(List.of(entry), reason, announcer.report().known(), by);
       } else {
         requireMayChange(found.name(), by); // This also ends drains that cover all ports.
@@ -170,7 +174,9 @@ public final class Drainer {
   }
 
   /**
-   * Drains or undrains each registered service individually for a client without a token. A drain of the whole node would also apply to services that other users add later.
+   * Drains or undrains each registered service individually for a client without a token. A drain
+   * of the whole node would also apply to services that other users add later.
+   *
    * @throws NotAllowedException if the client may not change all of the services
    */
   public void drainEach(boolean isDrained, String reason, Owner by) {
@@ -190,7 +196,8 @@ public final class Drainer {
   }
 
   /**
-   * Ends a {@link #drain} of the same service. Undraining {@link LocalServices#ALL} does not end the drains of individual services, and vice versa.
+   * Ends a {@link #drain} of the same service. Undraining {@link LocalServices#ALL} does not end
+   * the drains of individual services, and vice versa.
    */
   public void undrain(String service) {
     undrain(service, Owner.OPERATOR);
@@ -198,7 +205,9 @@ public final class Drainer {
 
   /**
    * Undrains a service on behalf of an API client.
-   * @throws NotAllowedException if the client may not change every matching instance, or another user drained the service
+   *
+   * @throws NotAllowedException if the client may not change every matching instance, or another
+   *     user drained the service
    */
   public void undrain(String service, Owner by) {
     synchronized (services) {
@@ -208,9 +217,7 @@ public final class Drainer {
     }
   }
 
-  /**
-   * Ends all drains, both of the node and of individual services.
-   */
+  /** Ends all drains, both of the node and of individual services. */
   public void undrainAll() {
     synchronized (services) {
       drains.change(present -> DrainedServices.NONE);
@@ -219,6 +226,7 @@ public final class Drainer {
 
   /**
    * Returns whether an owner may change all services that match an entry.
+   *
    * @param entry in the format of the tag {@code svc}
    */
   public boolean mayChange(String entry, Owner by) {
@@ -236,7 +244,8 @@ public final class Drainer {
   }
 
   /**
-   * Returns whether {@link LocalServices#ALL} is drained, in which case no single service can be undrained.
+   * Returns whether {@link LocalServices#ALL} is drained, in which case no single service can be
+   * undrained.
    */
   public boolean isNodeDrained() {
     synchronized (services) {
@@ -254,7 +263,8 @@ public final class Drainer {
   }
 
   /**
-   * Returns the maintenance check that represents a drain of the service itself rather than of the whole node.
+   * Returns the maintenance check that represents a drain of the service itself rather than of the
+   * whole node.
    */
   public Optional<Listing.Check> maintenance(LocalService service) {
     synchronized (services) {

@@ -26,15 +26,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks and persists which local services are drained, since when, and why. Used under the lock of {@link LocalServices}, and safe for concurrent use by several processes.
- * <p>A drain of one port follows its service to a new port or address. An undrained service returns to rotation only after its next successful check, because it may have been restarted since the last results.
+ * Tracks and persists which local services are drained, since when, and why. Used under the lock of
+ * {@link LocalServices}, and safe for concurrent use by several processes.
+ *
+ * <p>A drain of one port follows its service to a new port or address. An undrained service returns
+ * to rotation only after its next successful check, because it may have been restarted since the
+ * last results.
  */
 final class Drains {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /**
-   * Maximum number of drains kept for services that are gone but may return.
-   */
+  /** Maximum number of drains kept for services that are gone but may return. */
   private static final int MAX_STALE = 256;
 
   /** Precedes the service ID in the entry of a drain that applies to that ID alone. */
@@ -52,6 +54,7 @@ final class Drains {
 
   /**
    * Creates an empty set of drains.
+   *
    * @param changed called after each change made by this process
    */
   Drains(Registrations registrations, Clock clock, LongSupplier nanoTime, Runnable changed) {
@@ -64,7 +67,10 @@ final class Drains {
 
   /**
    * Loads the drains that a previous process saved in a directory, and saves future changes there.
-   * <p>If this process used another directory before, its state moves to the new one. The content found there is discarded as stale, except for drains by commands that already used the new settings.
+   *
+   * <p>If this process used another directory before, its state moves to the new one. The content
+   * found there is discarded as stale, except for drains by commands that already used the new
+   * settings.
    */
   void open(FileStore store, Path confDir) {
     boolean isFirst = file == null;
@@ -87,9 +93,7 @@ final class Drains {
     opened = now;
   }
 
-  /**
-   * Overwrites the file with the state of this process, and returns whether that succeeded.
-   */
+  /** Overwrites the file with the state of this process, and returns whether that succeeded. */
   private boolean overwrite(DrainFile to, String otherwise, Level level) {
     DrainedServices known = drained;
     try {
@@ -105,9 +109,7 @@ final class Drains {
     return drained;
   }
 
-  /**
-   * Returns the drain that applies to a service; empty if the service is not drained.
-   */
+  /** Returns the drain that applies to a service; empty if the service is not drained. */
   Optional<Drain> of(Registration service) {
     Optional<Drain> own = of(service.inCatalog(), service.owner()).or(() -> ofId(service));
     return own.isPresent() || !service.isAnonymous()
@@ -120,9 +122,7 @@ final class Drains {
     return ID_PREFIX + service.id();
   }
 
-  /**
-   * Returns whether an entry was created by {@link #entryOf}.
-   */
+  /** Returns whether an entry was created by {@link #entryOf}. */
   static boolean isOfId(String entry) {
     return entry.startsWith(ID_PREFIX);
   }
@@ -146,9 +146,7 @@ final class Drains {
     return ofId(service).isPresent() || isInMaintenance(service.inCatalog(), service.owner());
   }
 
-  /**
-   * Returns the drain of a service that exists only in the Serf agent's tags.
-   */
+  /** Returns the drain of a service that exists only in the Serf agent's tags. */
   Optional<Drain> of(ServiceRegistration service) {
     return of(service, Owner.OPERATOR);
   }
@@ -158,7 +156,9 @@ final class Drains {
   }
 
   /**
-   * Returns whether a client of the HTTP API has drained a service, which is Consul's maintenance mode.
+   * Returns whether a client of the HTTP API has drained a service, which is Consul's maintenance
+   * mode.
+   *
    * @param owner the owner of the service
    */
   boolean isInMaintenance(ServiceRegistration service, Owner owner) {
@@ -176,7 +176,8 @@ final class Drains {
   }
 
   /**
-   * Returns the maintenance check that represents a drain of the service itself rather than of its node.
+   * Returns the maintenance check that represents a drain of the service itself rather than of its
+   * node.
    */
   Optional<Listing.Check> check(Registration service) {
     // A drain of all applications also adds an entry for each service.
@@ -191,9 +192,7 @@ final class Drains {
         .map(drain -> Listing.Check.ofMaintenance(service.id(), drain.reason(), drain.encoded()));
   }
 
-  /**
-   * Returns the maintenance check that represents a drain of the node.
-   */
+  /** Returns the maintenance check that represents a drain of the node. */
   Optional<Listing.Check> nodeCheck(boolean withApplications) {
     Map<String, Drain> all = drained.drains();
     return Optional.ofNullable(
@@ -202,9 +201,7 @@ final class Drains {
         .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.encoded()));
   }
 
-  /**
-   * Returns the IDs of the drained services.
-   */
+  /** Returns the IDs of the drained services. */
   Set<String> ids() {
     return registrations.all().stream()
         .filter(one -> of(one).isPresent())
@@ -226,7 +223,8 @@ final class Drains {
   }
 
   /**
-   * Reruns failing checks immediately. Called for each drain or undrain command, because these commands usually surround a service restart.
+   * Reruns failing checks immediately. Called for each drain or undrain command, because these
+   * commands usually surround a service restart.
    */
   void expectRestarts() {
     commandedAt = nanoTime.getAsLong();
@@ -241,7 +239,8 @@ final class Drains {
   }
 
   /**
-   * Loads changes made by another process, and returns whether there were any. Also recreates the file if it was deleted.
+   * Loads changes made by another process, and returns whether there were any. Also recreates the
+   * file if it was deleted.
    */
   boolean refresh() {
     if (file == null
@@ -250,7 +249,8 @@ final class Drains {
     }
     Optional<DrainedServices> found = file.changed();
     if (found.isPresent()) {
-      // The file may be touched without a change: undrain does so after the restart of a service that was not drained.
+      // The file may be touched without a change: undrain does so after the restart of a service
+      // that was not drained.
       expectRestarts();
       set(found.get());
     }
@@ -259,6 +259,7 @@ final class Drains {
 
   /**
    * Changes which services are drained.
+   *
    * @throws StoreException if the change cannot be saved; it still takes effect in memory
    */
   void change(UnaryOperator<DrainedServices> change) {
@@ -276,6 +277,7 @@ final class Drains {
 
   /**
    * Drains services, or updates the reason of an existing drain.
+   *
    * @param reason free text for operators; may be empty
    * @param known the services of the node
    */
@@ -343,7 +345,7 @@ final class Drains {
     Drain drain = drained.drains().get(before);
     if (drain == null || registrations.at(before).isEmpty()) {
       move(before, after.endpoint());
-    // The IDs that remain at the old endpoint stay drained.
+      // The IDs that remain at the old endpoint stay drained.
     } else if (!before.equals(after.endpoint())) {
       change(present -> present.with(after.endpoint(), drain));
     }
@@ -368,7 +370,9 @@ final class Drains {
   }
 
   /**
-   * Moves the drains of services whose endpoint has changed in the settings. A move is detected by comparison with the last announced tags, which works even if the daemon was restarted to load the new settings.
+   * Moves the drains of services whose endpoint has changed in the settings. A move is detected by
+   * comparison with the last announced tags, which works even if the daemon was restarted to load
+   * the new settings.
    */
   void moveConfigured(Set<String> announced) {
     if (!registrations.checks.isMonitored() || registrations.products().isEmpty()) {
@@ -393,7 +397,8 @@ final class Drains {
   }
 
   /**
-   * Evicts the oldest drains of services that are gone once there are too many. Drains of known services are never evicted or refused, so no user can prevent others from draining.
+   * Evicts the oldest drains of services that are gone once there are too many. Drains of known
+   * services are never evicted or refused, so no user can prevent others from draining.
    */
   private DrainedServices withoutOldest(
       DrainedServices present, List<ServiceRegistration> known, Owner by) {
@@ -408,9 +413,7 @@ final class Drains {
     return present.without(Set.copyOf(ended.subList(0, surplus))::contains);
   }
 
-  /**
-   * Returns whether two entries name the same service and do not specify different ports.
-   */
+  /** Returns whether two entries name the same service and do not specify different ports. */
   private static boolean isSame(String one, String other) {
     String name = ServiceTags.withoutPort(one);
     return name.equals(ServiceTags.withoutPort(other))

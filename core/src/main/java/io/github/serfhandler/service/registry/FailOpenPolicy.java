@@ -40,13 +40,12 @@ import java.util.concurrent.TimeUnit;
 final class FailOpenPolicy {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /**
-   * The time that a state change needs to propagate through a service record.
-   */
+  /** The time that a state change needs to propagate through a service record. */
   private static final long RECORD_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
-   * The additional time that a state change needs to propagate through Serf's tags, whose updates are rate-limited.
+   * The additional time that a state change needs to propagate through Serf's tags, whose updates
+   * are rate-limited.
    */
   private static final long TAGS_NANOS = Duration.ofSeconds(10).toNanos();
 
@@ -64,9 +63,7 @@ final class FailOpenPolicy {
   /** The IDs of the failing services that have been in rotation through fail-open. */
   private final Set<String> failedOpen = new HashSet<>();
 
-  /**
-   * For each service in {@link #failedOpen}, since when another instance has been healthy.
-   */
+  /** For each service in {@link #failedOpen}, since when another instance has been healthy. */
   private final Map<String, Long> recoveredAt = new HashMap<>();
 
   /** When the next grace period ends; only valid if {@link #hasDeadline}. */
@@ -88,6 +85,7 @@ final class FailOpenPolicy {
 
   /**
    * Records the current state of the cluster. Thread-safe, and does not block.
+   *
    * @param catalog empty while the Serf agent is unavailable
    * @return whether {@link #update} has to be called
    */
@@ -96,9 +94,7 @@ final class FailOpenPolicy {
     return isUndecided;
   }
 
-  /**
-   * Evaluates the current states, and returns whether a service has become excluded.
-   */
+  /** Evaluates the current states, and returns whether a service has become excluded. */
   boolean update(long now) {
     Map<Registration, Long> failing = new HashMap<>();
     Set<String> ids = new HashSet<>();

@@ -36,18 +36,32 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry of this node's services, from the settings and from the HTTP API, with the states of their checks. Thread-safe. Only {@link #announce} blocks on the Serf agent; {@link ServiceMonitor} runs the checks.
- * <p>The registry lives as long as the process and survives a reload of the settings. Each part of its state has one owner: <ul> <li>{@link Registrations}: the services and the states of their checks <li>{@link Drains}: which services are drained <li>{@link AnnouncedTags}: what other nodes currently see <li>{@link Announcer}: what to announce, derived from the other three; {@link StateReport} explains the result </ul>
- * <p>This class is the lock for those objects, passes the settings and the Serf tags to them, and notifies listeners of each change. External requests go to its {@link #registrar} and its {@link #drainer}.
+ * The registry of this node's services, from the settings and from the HTTP API, with the states of
+ * their checks. Thread-safe. Only {@link #announce} blocks on the Serf agent; {@link
+ * ServiceMonitor} runs the checks.
+ *
+ * <p>The registry lives as long as the process and survives a reload of the settings. Each part of
+ * its state has one owner:
+ *
+ * <ul>
+ *   <li>{@link Registrations}: the services and the states of their checks
+ *   <li>{@link Drains}: which services are drained
+ *   <li>{@link AnnouncedTags}: what other nodes currently see
+ *   <li>{@link Announcer}: what to announce, derived from the other three; {@link StateReport}
+ *       explains the result
+ * </ul>
+ *
+ * <p>This class is the lock for those objects, passes the settings and the Serf tags to them, and
+ * notifies listeners of each change. External requests go to its {@link #registrar} and its {@link
+ * #drainer}.
  */
 public final class LocalServices {
-  /**
-   * The drain entry that matches all services of the node.
-   */
+  /** The drain entry that matches all services of the node. */
   public static final String ALL = "*";
 
   /**
-   * The drain entry that matches all current and future services registered anonymously without a token. Any local user can set it, so it must not affect services that other owners add later.
+   * The drain entry that matches all current and future services registered anonymously without a
+   * token. Any local user can set it, so it must not affect services that other owners add later.
    */
   public static final String APPLICATIONS = "*applications";
 
@@ -72,15 +86,11 @@ public final class LocalServices {
 
   private final FailOpenPolicy failOpen;
 
-  /**
-   * The configuration directory in which state is saved; null before {@link #open}.
-   */
+  /** The configuration directory in which state is saved; null before {@link #open}. */
   @GuardedBy("this")
   private @Nullable Path directory;
 
-  /**
-   * The states saved by the previous process, kept until the tags are first read.
-   */
+  /** The states saved by the previous process, kept until the tags are first read. */
   @GuardedBy("this")
   private SavedStates last = SavedStates.NONE;
 
@@ -92,9 +102,7 @@ public final class LocalServices {
   private volatile Runnable monitor = () -> {};
   private volatile @Nullable Runnable publisher;
 
-  /**
-   * Creates an empty registry, which saves nothing until {@link #open} is called.
-   */
+  /** Creates an empty registry, which saves nothing until {@link #open} is called. */
   public LocalServices(Clock clock) {
     this(clock, System::nanoTime);
   }
@@ -114,21 +122,22 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the entry point for registering and deregistering services and for reporting their status.
+   * Returns the entry point for registering and deregistering services and for reporting their
+   * status.
    */
   public Registrar registrar() {
     return registrar;
   }
 
-  /**
-   * Returns the entry point for draining and undraining services.
-   */
+  /** Returns the entry point for draining and undraining services. */
   public Drainer drainer() {
     return drainer;
   }
 
   /**
-   * Loads the state that a previous process saved in a configuration directory, and saves future changes there. Does nothing if the directory is already open. If another directory was open, the current state moves to the new one.
+   * Loads the state that a previous process saved in a configuration directory, and saves future
+   * changes there. Does nothing if the directory is already open. If another directory was open,
+   * the current state moves to the new one.
    */
   public synchronized void open(FileStore store, Path confDir) {
     Path old = directory;
@@ -151,7 +160,8 @@ public final class LocalServices {
   }
 
   /**
-   * Reloads the drains if another process has changed them. Also retries failed writes and recreates deleted files.
+   * Reloads the drains if another process has changed them. Also retries failed writes and
+   * recreates deleted files.
    */
   public synchronized void refresh() {
     registrations.retry();
@@ -162,7 +172,8 @@ public final class LocalServices {
   }
 
   /**
-   * Sets the exchange that replicates this node's service record, or null to announce services only through the tags.
+   * Sets the exchange that replicates this node's service record, or null to announce services only
+   * through the tags.
    */
   public void setRecordExchange(@Nullable RecordExchange exchange) {
     records = exchange;
@@ -172,7 +183,8 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the nanoseconds until nodes without service records are considered to run an older release: 0 if there are such nodes already, and {@link WorkerThread#NEVER} if there are none.
+   * Returns the nanoseconds until nodes without service records are considered to run an older
+   * release: 0 if there are such nodes already, and {@link WorkerThread#NEVER} if there are none.
    */
   public long olderNodesIn() {
     RecordExchange exchange = records;
@@ -198,7 +210,8 @@ public final class LocalServices {
   }
 
   /**
-   * Returns whether the registry uses this directory and has read the tags, so that it can serve requests for it.
+   * Returns whether the registry uses this directory and has read the tags, so that it can serve
+   * requests for it.
    */
   public synchronized boolean isCurrentFor(Path confDir) throws IOException {
     return directory != null && tags.isKnown() && Files.isSameFile(directory, confDir);
@@ -206,21 +219,21 @@ public final class LocalServices {
 
   /**
    * Returns the current content for the status file.
+   *
    * @param hasValues whether the reader may see unmasked values in check output
    */
   public String status(boolean hasValues) {
     return ServiceStatusFile.status(this, hasValues);
   }
 
-  /**
-   * Returns the content for the status file when the monitor stops.
-   */
+  /** Returns the content for the status file when the monitor stops. */
   String lastStatus() {
     return ServiceStatusFile.last(this, clock.instant());
   }
 
   /**
-   * Starts monitoring and sets the callback that notifies the monitor of each change. The callback must not block.
+   * Starts monitoring and sets the callback that notifies the monitor of each change. The callback
+   * must not block.
    */
   synchronized void onChange(Runnable task) {
     registrations.checks.startMonitoring();
@@ -229,15 +242,14 @@ public final class LocalServices {
   }
 
   /**
-   * Sets the callback that notifies the {@link MetadataPublisher} of each change, or null if there is no publisher. The callback must not block.
+   * Sets the callback that notifies the {@link MetadataPublisher} of each change, or null if there
+   * is no publisher. The callback must not block.
    */
   public void onMetadata(@Nullable Runnable task) {
     publisher = task;
   }
 
-  /**
-   * Notifies the record exchange, the monitor and the publisher of a change.
-   */
+  /** Notifies the record exchange, the monitor and the publisher of a change. */
   synchronized void changed() {
     announcer.changed();
     RecordExchange exchange = records;
@@ -259,7 +271,9 @@ public final class LocalServices {
   }
 
   /**
-   * Returns whether there is nothing to check, announce or withdraw, and the previous process's status file lists no service. The registry is not idle while a service record exists, because the record may still list a deregistered service.
+   * Returns whether there is nothing to check, announce or withdraw, and the previous process's
+   * status file lists no service. The registry is not idle while a service record exists, because
+   * the record may still list a deregistered service.
    */
   synchronized boolean isIdle() {
     RecordExchange exchange = records;
@@ -272,14 +286,16 @@ public final class LocalServices {
   }
 
   /**
-   * Returns why these services from the settings, together with those from all other sources, would exceed the limits of the service record, and the remedy; empty if they fit.
+   * Returns why these services from the settings, together with those from all other sources, would
+   * exceed the limits of the service record, and the remedy; empty if they fit.
    */
   public synchronized Optional<String> excess(List<LocalService> configured) {
     return new RecordAdmission(registrations, tags).excess(configured);
   }
 
   /**
-   * Returns the problems caused by data that was omitted because this node's service record is full.
+   * Returns the problems caused by data that was omitted because this node's service record is
+   * full.
    */
   List<Problem> recordProblems() {
     RecordExchange exchange = records;
@@ -287,7 +303,9 @@ public final class LocalServices {
   }
 
   /**
-   * Replaces the services defined in the settings. Unchanged checks keep their state. A service that has moved to another port is withdrawn from the old port, even if someone else announced it there.
+   * Replaces the services defined in the settings. Unchanged checks keep their state. A service
+   * that has moved to another port is withdrawn from the old port, even if someone else announced
+   * it there.
    */
   public synchronized void configure(List<LocalService> configured) {
     List<Registration> before = registrations.checked();
@@ -304,7 +322,9 @@ public final class LocalServices {
   }
 
   /**
-   * Returns a consistent snapshot of all services for the {@link MetadataPublisher}. It includes how each service was registered, which cannot be looked up once the service is deregistered.
+   * Returns a consistent snapshot of all services for the {@link MetadataPublisher}. It includes
+   * how each service was registered, which cannot be looked up once the service is deregistered.
+   *
    * @param node the address of this node; null while it is unknown
    */
   public synchronized List<MetadataPublisher.Source> sources(@Nullable InetAddress node) {
@@ -325,7 +345,8 @@ public final class LocalServices {
   }
 
   /**
-   * Sets whether this node signs its configuration updates. If it does, tags and metadata that any local user could have registered are not sent to other nodes.
+   * Sets whether this node signs its configuration updates. If it does, tags and metadata that any
+   * local user could have registered are not sent to other nodes.
    */
   public synchronized void signs(boolean hasKey) {
     registrations.setSigning(hasKey);
@@ -333,7 +354,8 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the checks that are due and marks them as running until {@link #finish}. Also fails expired TTL checks and deregisters services that have failed for too long.
+   * Returns the checks that are due and marks them as running until {@link #finish}. Also fails
+   * expired TTL checks and deregisters services that have failed for too long.
    */
   synchronized List<CheckTracker> start() {
     List<CheckTracker> due = new ArrayList<>();
@@ -361,10 +383,13 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the advertised address and port of a check's service; null if the service has no port or no address other than loopback.
+   * Returns the advertised address and port of a check's service; null if the service has no port
+   * or no address other than loopback.
+   *
    * @param node the address of this node; null while it is unknown
    */
-  synchronized @Nullable InetSocketAddress advertisedEndpoint(CheckTracker check, @Nullable InetAddress node) {
+  synchronized @Nullable InetSocketAddress advertisedEndpoint(
+      CheckTracker check, @Nullable InetAddress node) {
     Registration one = registrations.find(check.serviceId);
     InetAddress address = one == null || one.service.addr() == null ? node : one.service.addr();
     return one == null || one.service.port() == 0 || address == null || address.isLoopbackAddress()
@@ -372,9 +397,7 @@ public final class LocalServices {
         : new InetSocketAddress(address, one.service.port());
   }
 
-  /**
-   * Applies the result of a run. If the result is null, the check runs again shortly.
-   */
+  /** Applies the result of a run. If the result is null, the check runs again shortly. */
   synchronized void finish(CheckTracker check, @Nullable CheckResult result) {
     if (registrations.checks.finish(check, result)) {
       changed();
@@ -387,7 +410,8 @@ public final class LocalServices {
   }
 
   /**
-   * Records the node's current tags, using the last known products if the tags have lost them. On the first call, the tags provide the initial state of checks that have no result.
+   * Records the node's current tags, using the last known products if the tags have lost them. On
+   * the first call, the tags provide the initial state of checks that have no result.
    */
   public synchronized void adopt(ServiceTags present) {
     tags.see(present);
@@ -415,9 +439,7 @@ public final class LocalServices {
     announcer.record(records);
   }
 
-  /**
-   * Returns whether the service record has changed since the last call.
-   */
+  /** Returns whether the service record has changed since the last call. */
   synchronized boolean hasRecordChanged() {
     return announcer.hasRecordChanged(records);
   }
@@ -429,15 +451,14 @@ public final class LocalServices {
     return announcer.plan(present, records);
   }
 
-  /**
-   * Returns the nanoseconds until the result of {@link #plan} may change through time alone.
-   */
+  /** Returns the nanoseconds until the result of {@link #plan} may change through time alone. */
   synchronized long planIn() {
     return announcer.planIn();
   }
 
   /**
    * Updates the tags of the local Serf agent to match the services.
+   *
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public LocalTags.Change announce(SerfClient client) throws IOException, InterruptedException {
@@ -449,30 +470,28 @@ public final class LocalServices {
         client, confDir, this::next, warning -> LOG.log(Level.WARNING, warning));
   }
 
-  /**
-   * Returns the tags to set next, after saving the entries that they add.
-   */
+  /** Returns the tags to set next, after saving the entries that they add. */
   synchronized ServiceTags next(ServiceTags present) {
     read(present);
     return announcer.next(present, records);
   }
 
   /**
-   * Returns whether the tags have lost entries that serf-handler added. The Serf agent drops them when it reloads its configuration.
+   * Returns whether the tags have lost entries that serf-handler added. The Serf agent drops them
+   * when it reloads its configuration.
    */
   synchronized boolean hasLostTags(ServiceTags present) {
     return !tags.own().areIn(present);
   }
 
-  /**
-   * Returns whether a previously announced service has no check result yet.
-   */
+  /** Returns whether a previously announced service has no check result yet. */
   synchronized boolean isStarting() {
     return report().isStarting();
   }
 
   /**
-   * Returns the healthy services that have disappeared from this node's tags. The Serf agent drops them when it restarts or reloads its configuration, and they are restored within seconds.
+   * Returns the healthy services that have disappeared from this node's tags. The Serf agent drops
+   * them when it restarts or reloads its configuration, and they are restored within seconds.
    */
   public synchronized List<ServiceRegistration> missingIn(Node self) {
     return announcer.missingIn(new ServiceTags(self.tags()));
@@ -489,15 +508,14 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the services whose checks are ignored because another owner announces the same endpoint.
+   * Returns the services whose checks are ignored because another owner announces the same
+   * endpoint.
    */
   synchronized List<String> shadowed() {
     return tags.shadowedWithChecks();
   }
 
-  /**
-   * Returns the services that are not announced because their host names do not resolve.
-   */
+  /** Returns the services that are not announced because their host names do not resolve. */
   synchronized List<String> unresolved() {
     return registrations.all().stream()
         .filter(Registration::isUnresolved)
@@ -506,7 +524,8 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the services whose checks are ignored because the settings define the same service without checks.
+   * Returns the services whose checks are ignored because the settings define the same service
+   * without checks.
    */
   synchronized List<String> withIgnoredChecks() {
     return registrations.withIgnoredChecks();
@@ -532,7 +551,8 @@ public final class LocalServices {
   }
 
   /**
-   * Returns the response to {@link DownReasons#QUERY}. There is a response even if no service is down, because the sender waits for one.
+   * Returns the response to {@link DownReasons#QUERY}. There is a response even if no service is
+   * down, because the sender waits for one.
    */
   public synchronized byte[] downReasons() {
     return DownReasons.answer(report().downReasons());
@@ -545,22 +565,19 @@ public final class LocalServices {
     return report().drainedWithoutChecks();
   }
 
-  /**
-   * Creates a health gate for a change that is about to be applied.
-   */
+  /** Creates a health gate for a change that is about to be applied. */
   public synchronized HealthGate newHealthGate() {
     return new HealthGate(this, registrations.checks.failing());
   }
 
-  /**
-   * Resumes a health gate after a restart of the daemon; see {@link HealthGate#brokenBefore}.
-   */
+  /** Resumes a health gate after a restart of the daemon; see {@link HealthGate#brokenBefore}. */
   public HealthGate newHealthGate(Set<String> brokenBefore) {
     return new HealthGate(this, brokenBefore);
   }
 
   /**
-   * Reruns all checks as after a restart of the services, and returns the current {@link System#nanoTime} value.
+   * Reruns all checks as after a restart of the services, and returns the current {@link
+   * System#nanoTime} value.
    */
   synchronized long rerunChecks() {
     long now = nanoTime.getAsLong();

@@ -16,7 +16,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides whether a registration or new settings fit into this node's service record together with the services from all other sources. This class changes no state. Used under the lock of {@link LocalServices}.
+ * Decides whether a registration or new settings fit into this node's service record together with
+ * the services from all other sources. This class changes no state. Used under the lock of {@link
+ * LocalServices}.
  */
 final class RecordAdmission {
   private final Registrations registrations;
@@ -28,7 +30,10 @@ final class RecordAdmission {
   }
 
   /**
-   * Returns the registrations that must be evicted so that a new one fits; usually none. The newest registrations of the local user who uses the most space are evicted, so that no user can monopolize the service record.
+   * Returns the registrations that must be evicted so that a new one fits; usually none. The newest
+   * registrations of the local user who uses the most space are evicted, so that no user can
+   * monopolize the service record.
+   *
    * @throws IllegalArgumentException if the service does not fit even then
    */
   List<Registration> admit(LocalService service, Owner by) {
@@ -42,7 +47,8 @@ final class RecordAdmission {
     RecordUsage next = asked;
     while (next.excess(before).isPresent()) {
       Optional<Registration> newest =
-          Registrations.newestOfHeaviestUser(others, by, RecordAdmission::bytes, bytes(List.of(added)));
+          Registrations.newestOfHeaviestUser(
+              others, by, RecordAdmission::bytes, bytes(List.of(added)));
       if (newest.isEmpty() || !next.isTooLarge(before)) {
         String name = service.isNode() ? "a check of the node" : SafeText.quote(service.id());
         throw new IllegalArgumentException(
@@ -73,7 +79,9 @@ final class RecordAdmission {
   }
 
   /**
-   * Returns the problems of an incomplete service record. Admission control cannot always prevent this, because any settings are accepted at startup, and down reasons and maintenance entries also need space.
+   * Returns the problems of an incomplete service record. Admission control cannot always prevent
+   * this, because any settings are accepted at startup, and down reasons and maintenance entries
+   * also need space.
    */
   static List<Problem> problems(RecordLimits.Omitted omitted) {
     List<Problem> found = new ArrayList<>();

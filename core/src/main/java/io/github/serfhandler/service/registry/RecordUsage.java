@@ -19,7 +19,11 @@ import java.util.Optional;
 
 /**
  * The space that a set of services needs in the node's service record. Immutable.
- * <p>The size is computed from the definitions alone, so whether a service is accepted does not depend on its health. It excludes reasons and check output, which are dropped first when the record is full.
+ *
+ * <p>The size is computed from the definitions alone, so whether a service is accepted does not
+ * depend on its health. It excludes reasons and check output, which are dropped first when the
+ * record is full.
+ *
  * @param instances the number of distinct combinations of name, address and port
  * @param mostIds the largest number of service IDs that share one instance
  */
@@ -29,9 +33,12 @@ record RecordUsage(int instances, int mostIds, long bytes) {
 
   /**
    * The bytes that one registration needs. Immutable.
+   *
    * @param alone the size if no other ID has the same address
-   * @param shared the size if the address is shared, in which case the tags and metadata appear twice
-   * @param checks for a node pseudo-service, the size of its checks, which are repeated for each service ID
+   * @param shared the size if the address is shared, in which case the tags and metadata appear
+   *     twice
+   * @param checks for a node pseudo-service, the size of its checks, which are repeated for each
+   *     service ID
    */
   record Size(int alone, int shared, int checks) {
     static Size of(LocalService service) {

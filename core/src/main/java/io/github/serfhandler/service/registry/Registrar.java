@@ -23,15 +23,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the requests that applications send to {@link LocalServices} through the HTTP API: registering and deregistering services and checks, and reporting their status. Thread-safe.
- * <p>This class authorizes each request and decides which registration is evicted when a limit is reached. Invalid calls throw an {@link IllegalArgumentException} with a one-line message for the user.
+ * Handles the requests that applications send to {@link LocalServices} through the HTTP API:
+ * registering and deregistering services and checks, and reporting their status. Thread-safe.
+ *
+ * <p>This class authorizes each request and decides which registration is evicted when a limit is
+ * reached. Invalid calls throw an {@link IllegalArgumentException} with a one-line message for the
+ * user.
  */
 public final class Registrar {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /**
-   * Also the lock that guards all other fields.
-   */
+  /** Also the lock that guards all other fields. */
   private final LocalServices services;
 
   private final Registrations registrations;
@@ -53,7 +55,9 @@ public final class Registrar {
   }
 
   /**
-   * Registers a service for a trusted API client. It replaces the service with the same ID, and any that {@link Registrations} identifies as an earlier start of the same application. Unchanged checks keep their state.
+   * Registers a service for a trusted API client. It replaces the service with the same ID, and any
+   * that {@link Registrations} identifies as an earlier start of the same application. Unchanged
+   * checks keep their state.
    */
   public void register(LocalService service) {
     register(service, Owner.TRUSTED);
@@ -61,9 +65,13 @@ public final class Registrar {
 
   /**
    * Registers a service for an API client.
-   * @param by the client. Any local user can register without a token, so the tags and metadata of such a service are not signed, and its checks cannot take another owner's instance at the same endpoint out of rotation
+   *
+   * @param by the client. Any local user can register without a token, so the tags and metadata of
+   *     such a service are not signed, and its checks cannot take another owner's instance at the
+   *     same endpoint out of rotation
    * @throws NotAllowedException if the service would replace one of another user
-   * @throws io.github.serfhandler.files.StoreException if the registration cannot be saved; nothing has changed then, unless only the states of its TTL checks could not be saved
+   * @throws io.github.serfhandler.files.StoreException if the registration cannot be saved; nothing
+   *     has changed then, unless only the states of its TTL checks could not be saved
    */
   public void register(LocalService service, Owner by) {
     synchronized (services) {
@@ -122,7 +130,8 @@ public final class Registrar {
   }
 
   /**
-   * Evicts one registration when the number of services is at its limit. An application that keeps crashing may leave a registration at a new port each time.
+   * Evicts one registration when the number of services is at its limit. An application that keeps
+   * crashing may leave a registration at a new port each time.
    */
   private void evictForCount(LocalService added, Owner by) {
     Optional<ServiceState> failed = announcer.report().longestFailed(by);
@@ -142,7 +151,8 @@ public final class Registrar {
   }
 
   /**
-   * Evicts registrations until the new one fits the total size limit, so that no local user can use up the space with large registrations.
+   * Evicts registrations until the new one fits the total size limit, so that no local user can use
+   * up the space with large registrations.
    */
   private void evictForSize(LocalService added, Owner by) {
     Optional<Registration> leaving = registrations.evictionCandidate(added, by);
@@ -164,7 +174,8 @@ public final class Registrar {
   }
 
   /**
-   * Returns the products of this node, ignoring those of registrations without a token. Returns empty if they are unknown because the Serf agent has not responded yet.
+   * Returns the products of this node, ignoring those of registrations without a token. Returns
+   * empty if they are unknown because the Serf agent has not responded yet.
    */
   public Optional<Set<String>> ownProducts() {
     synchronized (services) {
@@ -173,7 +184,8 @@ public final class Registrar {
   }
 
   /**
-   * Removes services that were registered for foreign products before the node's products were known. The caller must hold the lock.
+   * Removes services that were registered for foreign products before the node's products were
+   * known. The caller must hold the lock.
    */
   void verify() {
     Set<String> products = ownProducts().orElse(Set.of());
@@ -194,7 +206,9 @@ public final class Registrar {
   }
 
   /**
-   * Downgrades owners that can no longer authenticate because the Unix socket or the token was disabled. Otherwise their applications could not change their own services.
+   * Downgrades owners that can no longer authenticate because the Unix socket or the token was
+   * disabled. Otherwise their applications could not change their own services.
+   *
    * @param hasUsers whether the API listens on a Unix socket
    * @param hasToken whether the API has a token
    */
@@ -205,7 +219,8 @@ public final class Registrar {
   }
 
   /**
-   * Returns the host names of the services that registered a name instead of an IP address, by service ID.
+   * Returns the host names of the services that registered a name instead of an IP address, by
+   * service ID.
    */
   public Map<String, String> hostNames() {
     synchronized (services) {
@@ -220,9 +235,7 @@ public final class Registrar {
     }
   }
 
-  /**
-   * Returns the owner of a service; {@link Owner#ANYBODY} if the ID is unknown.
-   */
+  /** Returns the owner of a service; {@link Owner#ANYBODY} if the ID is unknown. */
   public Owner ownerOf(String id) {
     synchronized (services) {
       Registration found = registrations.find(id);
@@ -232,6 +245,7 @@ public final class Registrar {
 
   /**
    * Updates the address of a service after its host name was resolved.
+   *
    * @param address the resolved address; null for the node's address
    * @param isAllowed decides whether a service registered without a token may use the new address
    */
@@ -259,17 +273,19 @@ public final class Registrar {
     }
   }
 
-  /**
-   * Calls {@link #deregister(String, Owner)} as a trusted client.
-   */
+  /** Calls {@link #deregister(String, Owner)} as a trusted client. */
   public boolean deregister(String id) {
     return deregister(id, Owner.TRUSTED);
   }
 
   /**
-   * Removes an API-registered service and its checks. A drain of exactly this port ends too, because the restarted application would otherwise stay out of rotation. Returns false if the service is unknown.
+   * Removes an API-registered service and its checks. A drain of exactly this port ends too,
+   * because the restarted application would otherwise stay out of rotation. Returns false if the
+   * service is unknown.
+   *
    * @throws NotAllowedException if another user registered the service
-   * @throws io.github.serfhandler.files.StoreException if the service was removed but the change cannot be saved, so that a daemon restart would restore it
+   * @throws io.github.serfhandler.files.StoreException if the service was removed but the change
+   *     cannot be saved, so that a daemon restart would restore it
    */
   public boolean deregister(String id, Owner by) {
     synchronized (services) {
@@ -284,7 +300,8 @@ public final class Registrar {
   }
 
   /**
-   * Removes a service when no client is waiting for the result. A failed write is retried later. Returns false if the service is unknown.
+   * Removes a service when no client is waiting for the result. A failed write is retried later.
+   * Returns false if the service is unknown.
    */
   boolean remove(String id) {
     synchronized (services) {
@@ -310,6 +327,7 @@ public final class Registrar {
 
   /**
    * Adds a check to an API-registered service, or replaces the check with the same ID.
+   *
    * @param serviceId empty for a node check, whose failure takes all services out of rotation
    * @param by the client; its node checks affect only services that it may change
    * @throws NotAllowedException if another user registered the service
@@ -333,6 +351,7 @@ public final class Registrar {
 
   /**
    * Removes a check that was registered through the API.
+   *
    * @return false if the check is unknown
    * @throws NotAllowedException if the check belongs to another user
    */
@@ -353,7 +372,8 @@ public final class Registrar {
   }
 
   /**
-   * Signals that the API has started to pass status reports to {@link #report}, which restarts all TTLs.
+   * Signals that the API has started to pass status reports to {@link #report}, which restarts all
+   * TTLs.
    */
   public void startAcceptingReports() {
     synchronized (services) {
@@ -364,6 +384,7 @@ public final class Registrar {
 
   /**
    * Applies a trusted status report for a ttl check. The status takes effect immediately.
+   *
    * @param output any text; it is reduced to one line of at most 500 characters
    * @return false if the check is unknown
    */
@@ -373,7 +394,9 @@ public final class Registrar {
 
   /**
    * Applies a status report for a ttl check on behalf of an API client.
-   * @throws NotAllowedException if the check belongs to another user, or another user reports for it
+   *
+   * @throws NotAllowedException if the check belongs to another user, or another user reports for
+   *     it
    * @throws io.github.serfhandler.files.StoreException if the report applies but cannot be saved
    */
   public boolean report(String checkId, HealthStatus status, String output, Owner by) {

@@ -13,29 +13,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A local service together with its owner and the state of its checks. Not thread-safe.
- * <p>Any local user can change a service that was registered without a token. If it was registered over the Unix socket, however, the only unprivileged user who can change it is the one who registered it.
+ *
+ * <p>Any local user can change a service that was registered without a token. If it was registered
+ * over the Unix socket, however, the only unprivileged user who can change it is the one who
+ * registered it.
  */
 final class Registration {
-  /**
-   * The persistent part of this registration.
-   */
+  /** The persistent part of this registration. */
   final RegistrationFile.Entry entry;
 
-  /**
-   * The service as it was registered.
-   */
+  /** The service as it was registered. */
   final LocalService service;
 
   final ServiceChecks checks;
 
-  /**
-   * Whether this is a pseudo-service that holds node checks.
-   */
+  /** Whether this is a pseudo-service that holds node checks. */
   final boolean isNode;
 
-  /**
-   * The service with its product filled in, if the product is known.
-   */
+  /** The service with its product filled in, if the product is known. */
   private LocalService resolved;
 
   private String endpoint;
@@ -43,15 +38,14 @@ final class Registration {
   private RecordUsage.@Nullable Size size;
 
   /**
-   * Cached result of {@link #metadata}, followed by its argument. Every change needs the metadata of all services of the node.
+   * Cached result of {@link #metadata}, followed by its argument. Every change needs the metadata
+   * of all services of the node.
    */
   private @Nullable InstanceMetadata metadata;
 
   private @Nullable InetAddress metadataAt;
 
-  /**
-   * Whether the tags still listed a previous service at this endpoint when this one registered.
-   */
+  /** Whether the tags still listed a previous service at this endpoint when this one registered. */
   boolean hasStaleTagEntry;
 
   /** The state that its {@link SharedAddress} keeps until one of the IDs has a check result. */
@@ -71,9 +65,7 @@ final class Registration {
     this.endpoint = resolved.toString();
   }
 
-  /**
-   * Returns a copy with another persistent entry and the same checks.
-   */
+  /** Returns a copy with another persistent entry and the same checks. */
   Registration with(RegistrationFile.Entry next, LocalService inProduct) {
     Registration copy = new Registration(next, inProduct, checks);
     copy.announcedFrom = announcedFrom;
@@ -84,9 +76,7 @@ final class Registration {
     return service.id();
   }
 
-  /**
-   * Assigns the product to a service that was registered without one.
-   */
+  /** Assigns the product to a service that was registered without one. */
   void resolve(LocalService inProduct) {
     resolved = inProduct;
     endpoint = inProduct.toString();
@@ -96,32 +86,24 @@ final class Registration {
     return resolved;
   }
 
-  /**
-   * Returns the service and its endpoint in the format of the tag {@code svc}.
-   */
+  /** Returns the service and its endpoint in the format of the tag {@code svc}. */
   String endpoint() {
     return endpoint;
   }
 
-  /**
-   * Returns the product and service name, without a port.
-   */
+  /** Returns the product and service name, without a port. */
   String name() {
     return ServiceTags.withoutPort(endpoint);
   }
 
-  /**
-   * Returns the serialized form for the registration file. It may be large and is cached.
-   */
+  /** Returns the serialized form for the registration file. It may be large and is cached. */
   String text() {
     String known = text == null ? RegistrationFile.text(entry) : text;
     text = known;
     return known;
   }
 
-  /**
-   * Returns the bytes that this registration needs in the node's service record.
-   */
+  /** Returns the bytes that this registration needs in the node's service record. */
   RecordUsage.Size size() {
     RecordUsage.Size known = size == null ? RecordUsage.Size.of(service) : size;
     size = known;
@@ -133,7 +115,9 @@ final class Registration {
   }
 
   /**
-   * Returns the metadata that may be replicated to other nodes in addition to the endpoint and state.
+   * Returns the metadata that may be replicated to other nodes in addition to the endpoint and
+   * state.
+   *
    * @param node the address of this node; null while it is unknown
    */
   InstanceMetadata metadata(@Nullable InetAddress node) {
@@ -177,15 +161,15 @@ final class Registration {
     return owner().equals(Owner.ANYBODY);
   }
 
-  /**
-   * Returns whether the given user registered the service over the Unix socket.
-   */
+  /** Returns whether the given user registered the service over the Unix socket. */
   boolean isOf(String user) {
     return !user.isEmpty() && owner().user().equals(user);
   }
 
   /**
-   * Returns whether marking this service as down would also take the other instance out of rotation. That is the case if product and name are equal, the ports are equal or this service has no port, and the addresses are equal or either one is missing.
+   * Returns whether marking this service as down would also take the other instance out of
+   * rotation. That is the case if product and name are equal, the ports are equal or this service
+   * has no port, and the addresses are equal or either one is missing.
    */
   boolean overlaps(ServiceRegistration other) {
     ServiceRegistration own = inCatalog();

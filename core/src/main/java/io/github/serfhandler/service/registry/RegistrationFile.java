@@ -27,8 +27,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The format of {@code registrations.json}, which stores the services registered through the HTTP API. Stateless.
- * <p>Older releases read the fields other than {@link #ALL}. They must not lose services after a downgrade, and a single entry that they reject would make them discard the whole file. They support neither headers nor grpc checks, so such a check is written for them as a tcp check of the same port. A kind of check that they do not know is stored in a field that they ignore, so the service continues without that check. Node checks are in a separate file.
+ * The format of {@code registrations.json}, which stores the services registered through the HTTP
+ * API. Stateless.
+ *
+ * <p>Older releases read the fields other than {@link #ALL}. They must not lose services after a
+ * downgrade, and a single entry that they reject would make them discard the whole file. They
+ * support neither headers nor grpc checks, so such a check is written for them as a tcp check of
+ * the same port. A kind of check that they do not know is stored in a field that they ignore, so
+ * the service continues without that check. Node checks are in a separate file.
  */
 final class RegistrationFile {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -41,29 +47,25 @@ final class RegistrationFile {
   private static final String UNRESOLVED = "Unresolved";
 
   /**
-   * The field for alias checks. Older releases reject a registration that has them among its regular checks.
+   * The field for alias checks. Older releases reject a registration that has them among its
+   * regular checks.
    */
   private static final String ALIASES = "Aliases";
 
-  /**
-   * The field for all kinds of check that were introduced after alias checks.
-   */
+  /** The field for all kinds of check that were introduced after alias checks. */
   private static final String NEWER = "NewerChecks";
 
-  /**
-   * The kinds of check allowed in the field {@code Checks}. Never add a new kind here.
-   */
+  /** The kinds of check allowed in the field {@code Checks}. Never add a new kind here. */
   private static final Set<CheckKind> LEGACY_KINDS =
       Set.of(CheckKind.HTTP, CheckKind.TCP, CheckKind.GRPC, CheckKind.TTL);
 
   /**
-   * The field for the complete registration, written if the backward-compatible fields cannot represent it.
+   * The field for the complete registration, written if the backward-compatible fields cannot
+   * represent it.
    */
   private static final String ALL = "Registration";
 
-  /**
-   * Maximum length of a tag or metadata entry in older releases.
-   */
+  /** Maximum length of a tag or metadata entry in older releases. */
   private static final int MAX_ENTRY = 512;
 
   /** The longest interval that earlier versions accept. */
@@ -71,6 +73,7 @@ final class RegistrationFile {
 
   /**
    * A service and its owner. Immutable.
+   *
    * @param isUnverified whether the service was registered before the node's products were known
    */
   record Entry(LocalService service, Owner owner, boolean isUnverified) {
@@ -163,13 +166,12 @@ final class RegistrationFile {
                     service.tags().stream().filter(tag -> tag.length() <= MAX_ENTRY).toList()))
             .with("Name", JsonValue.of(service.name()))
             .with("Meta", meta.build())
-            .with(CHECKS, JsonArray.of(others.stream().map(RegistrationFile::legacyCheck).toList()));
+            .with(
+                CHECKS, JsonArray.of(others.stream().map(RegistrationFile::legacyCheck).toList()));
     return read(known).equals(one) ? known : known.with(ALL, all);
   }
 
-  /**
-   * Returns the JSON field in which a check is stored.
-   */
+  /** Returns the JSON field in which a check is stored. */
   private static String member(CheckSpec check) {
     return LEGACY_KINDS.contains(check.kind())
         ? CHECKS
@@ -183,7 +185,8 @@ final class RegistrationFile {
   }
 
   /**
-   * Returns the closest equivalent of a check that older releases support, with durations in nanoseconds.
+   * Returns the closest equivalent of a check that older releases support, with durations in
+   * nanoseconds.
    */
   private static JsonObject legacyCheck(CheckSpec check) {
     CheckOptions.Request request = check.options().request();

@@ -35,16 +35,28 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's services by ID, with the states of their checks. They come from the settings and from the HTTP API; the latter are persisted in a file. Not thread-safe.
- * <p>Registrations with different IDs may share a name, port and address; see {@link SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older one at the same address if both have the same tags and checks. Workers without a port are the same if they share a check ID. Two owners share an address only if exactly one has the tag {@code udp}.
- * <p>A configured service hides an API registration at the same address, although the application can still register and report. The exception is a trusted registration that adds a tag to definitions with explicit IDs.
- * <p>Two containers of a service may have checks with the same ID. Both checks run, but a request that names the ID refers to the newest registration of each service, because the older container may have crashed.
- * <p>A service without a product belongs to the node's first product. It stays in that product as long as the node has it, even if another product becomes the first.
+ * This node's services by ID, with the states of their checks. They come from the settings and from
+ * the HTTP API; the latter are persisted in a file. Not thread-safe.
+ *
+ * <p>Registrations with different IDs may share a name, port and address; see {@link
+ * SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older
+ * one at the same address if both have the same tags and checks. Workers without a port are the
+ * same if they share a check ID. Two owners share an address only if exactly one has the tag {@code
+ * udp}.
+ *
+ * <p>A configured service hides an API registration at the same address, although the application
+ * can still register and report. The exception is a trusted registration that adds a tag to
+ * definitions with explicit IDs.
+ *
+ * <p>Two containers of a service may have checks with the same ID. Both checks run, but a request
+ * that names the ID refers to the newest registration of each service, because the older container
+ * may have crashed.
+ *
+ * <p>A service without a product belongs to the node's first product. It stays in that product as
+ * long as the node has it, even if another product becomes the first.
  */
 final class Registrations {
-  /**
-   * The file in {@link StateFile#FOLDER} that stores the services registered through the API.
-   */
+  /** The file in {@link StateFile#FOLDER} that stores the services registered through the API. */
   static final String FILE = "registrations.json";
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -52,21 +64,21 @@ final class Registrations {
   private static final int NEARLY_FULL = 900;
 
   /**
-   * Size at which {@link #assignedProducts} is pruned; a node cannot have more service names than this.
+   * Size at which {@link #assignedProducts} is pruned; a node cannot have more service names than
+   * this.
    */
   private static final int MAX_ASSIGNED_PRODUCTS = 1000;
 
   /**
-   * Maximum total size of the saved registrations, in characters. Several copies of that much text fit into the memory of a small node.
+   * Maximum total size of the saved registrations, in characters. Several copies of that much text
+   * fit into the memory of a small node.
    */
   private static final int MAX_LENGTH = 4 * 1024 * 1024;
 
   /** Registrations may contain secrets in URLs. */
   private static final FileAccess PRIVATE = FileAccess.mode(0600);
 
-  /**
-   * The services by ID. A registration replaces the whole map, after the file has been written.
-   */
+  /** The services by ID. A registration replaces the whole map, after the file has been written. */
   private Map<String, Registration> services = new LinkedHashMap<>();
 
   /** The states of the checks. */
@@ -78,16 +90,12 @@ final class Registrations {
   private List<String> products = List.of();
   private boolean isSigning;
 
-  /**
-   * The product assigned to each service that was registered without one, by service name.
-   */
+  /** The product assigned to each service that was registered without one, by service name. */
   private final Map<String, String> assignedProducts = new HashMap<>();
 
   private @Nullable StateFile file;
 
-  /**
-   * Node checks have their own file because older releases would mistake them for a service.
-   */
+  /** Node checks have their own file because older releases would mistake them for a service. */
   private @Nullable StateFile nodeFile;
 
   Registrations(Clock clock, LongSupplier nanoTime) {
@@ -96,7 +104,8 @@ final class Registrations {
   }
 
   /**
-   * Loads the registrations that a previous process saved in a directory, and saves future changes there.
+   * Loads the registrations that a previous process saved in a directory, and saves future changes
+   * there.
    */
   void open(FileStore store, Path confDir) {
     boolean isFirst = file == null;
@@ -114,9 +123,7 @@ final class Registrations {
     reports.open(store, confDir);
   }
 
-  /**
-   * Retries failed writes.
-   */
+  /** Retries failed writes. */
   void retry() {
     if (file != null && nodeFile != null) {
       file.retry();
@@ -144,7 +151,9 @@ final class Registrations {
   }
 
   /**
-   * Ensures that the file holds the current services, so that a restart cannot restore a removed one.
+   * Ensures that the file holds the current services, so that a restart cannot restore a removed
+   * one.
+   *
    * @throws StoreException if the file cannot be written
    */
   void requireSaved() {
@@ -153,7 +162,9 @@ final class Registrations {
 
   /**
    * Sets the node's products. The first one is the default for new services without a product.
-   * @param announced the services that the node has announced before, in the format of the tag {@code svc}
+   *
+   * @param announced the services that the node has announced before, in the format of the tag
+   *     {@code svc}
    */
   void setProducts(List<String> names, Set<String> announced) {
     boolean isNew = !products.isEmpty() && !products.get(0).equals(names.get(0));
@@ -217,25 +228,19 @@ final class Registrations {
     return products.contains(assignedProduct) ? assignedProduct : products.get(0);
   }
 
-  /**
-   * Adds the product, if it is known, to an entry of the tag {@code svc} or to a drain entry.
-   */
+  /** Adds the product, if it is known, to an entry of the tag {@code svc} or to a drain entry. */
   String full(String entry) {
     boolean isFull =
         entry.indexOf('/') >= 0 || entry.startsWith(LocalServices.ALL) || Drains.isOfId(entry);
     return isFull || products.isEmpty() ? entry : assignedProduct(entry) + "/" + entry;
   }
 
-  /**
-   * Returns all registrations, including the pseudo-services for node checks.
-   */
+  /** Returns all registrations, including the pseudo-services for node checks. */
   List<Registration> checked() {
     return List.copyOf(services.values());
   }
 
-  /**
-   * Returns the pseudo-services that hold the node checks.
-   */
+  /** Returns the pseudo-services that hold the node checks. */
   List<Registration> nodes() {
     return services.values().stream().filter(one -> one.isNode).toList();
   }
@@ -245,9 +250,7 @@ final class Registrations {
     return services.values().stream().filter(one -> !one.isNode).toList();
   }
 
-  /**
-   * Returns the effective services, which are those that no configured service hides.
-   */
+  /** Returns the effective services, which are those that no configured service hides. */
   List<Registration> effective() {
     return effective(services.values());
   }
@@ -260,7 +263,8 @@ final class Registrations {
             .collect(Collectors.groupingBy(Registration::endpoint));
     return all.stream()
         .filter(
-            one -> !one.isNode && !isHidden(one, configured.getOrDefault(one.endpoint(), List.of())))
+            one ->
+                !one.isNode && !isHidden(one, configured.getOrDefault(one.endpoint(), List.of())))
         .toList();
   }
 
@@ -302,22 +306,23 @@ final class Registrations {
   }
 
   /**
-   * Returns the services that share an endpoint with a service that their owner may not change, for example by using the same port for UDP. Other nodes see one instance at that endpoint, and only the more privileged owner describes it. Between two local users, the first to register does.
+   * Returns the services that share an endpoint with a service that their owner may not change, for
+   * example by using the same port for UDP. Other nodes see one instance at that endpoint, and only
+   * the more privileged owner describes it. Between two local users, the first to register does.
    */
   Set<Registration> guests() {
     Map<String, Owner> hosts = new HashMap<>();
     List<Registration> all = all().stream().filter(one -> !one.isUnresolved()).toList();
     for (Registration one : all) {
-      hosts.merge(one.endpoint(), one.owner(), (first, next) -> next.mayChange(first) ? next : first);
+      hosts.merge(
+          one.endpoint(), one.owner(), (first, next) -> next.mayChange(first) ? next : first);
     }
     return all.stream()
         .filter(one -> !one.owner().mayChange(hosts.getOrDefault(one.endpoint(), Owner.ANYBODY)))
         .collect(Collectors.toSet());
   }
 
-  /**
-   * Returns the configured service that hides a registration, or else the registration itself.
-   */
+  /** Returns the configured service that hides a registration, or else the registration itself. */
   Registration effectiveFor(Registration one) {
     List<Registration> configured =
         at(one.endpoint()).stream().filter(other -> other.service.configured()).toList();
@@ -325,7 +330,8 @@ final class Registrations {
   }
 
   /**
-   * Returns the services whose checks are ignored because the settings define the same service without checks.
+   * Returns the services whose checks are ignored because the settings define the same service
+   * without checks.
    */
   List<String> withIgnoredChecks() {
     Set<String> unchecked =
@@ -347,6 +353,7 @@ final class Registrations {
 
   /**
    * Requires that a client may change every registration that a service would replace.
+   *
    * @throws NotAllowedException if the client may not
    */
   void requireMayRegister(LocalService service, Owner by) {
@@ -356,7 +363,8 @@ final class Registrations {
   }
 
   /**
-   * Requires that a client may change a service. The error message quotes the ID that the client used.
+   * Requires that a client may change a service. The error message quotes the ID that the client
+   * used.
    */
   static void requireMayChange(Registration service, String id, Owner by) {
     if (!service.service.configured() && !by.mayChange(service.owner())) {
@@ -379,9 +387,7 @@ final class Registrations {
         });
   }
 
-  /**
-   * Marks the products of all services as verified.
-   */
+  /** Marks the products of all services as verified. */
   void setVerified() {
     if (services.values().stream().anyMatch(one -> one.entry.isUnverified())) {
       services.replaceAll(
@@ -390,9 +396,7 @@ final class Registrations {
     }
   }
 
-  /**
-   * Replaces a registration with a copy at another address.
-   */
+  /** Replaces a registration with a copy at another address. */
   Registration move(Registration one, LocalService moved) {
     Registration next =
         one.with(new Entry(moved, one.owner(), one.entry.isUnverified()), resolved(moved));
@@ -402,7 +406,10 @@ final class Registrations {
   }
 
   /**
-   * Returns the services to which a client's check ID refers: the newest one of each name. If the user has registered matching services over the Unix socket, only those are considered, because another user may have chosen the same check ID on purpose.
+   * Returns the services to which a client's check ID refers: the newest one of each name. If the
+   * user has registered matching services over the Unix socket, only those are considered, because
+   * another user may have chosen the same check ID on purpose.
+   *
    * @throws NotAllowedException if all checks with this ID belong to other users
    */
   List<Registration> withCheck(String checkId, Owner by) {
@@ -424,7 +431,9 @@ final class Registrations {
 
   /**
    * Replaces the services defined in the settings. Unchanged services keep their state.
-   * @return the old endpoints of the services that have moved to another port, in the format of the tag {@code svc}
+   *
+   * @return the old endpoints of the services that have moved to another port, in the format of the
+   *     tag {@code svc}
    */
   List<String> configure(List<LocalService> configured) {
     List<Registration> before = checked().stream().filter(one -> one.service.configured()).toList();
@@ -464,9 +473,11 @@ final class Registrations {
 
   /**
    * Adds a service registered through the API.
+   *
    * @param by the client, which becomes the owner regardless of who owned the replaced registration
    * @param isUnverified whether the node's products are not known yet
-   * @throws IllegalArgumentException if there are too many services, or the ID belongs to a configured service
+   * @throws IllegalArgumentException if there are too many services, or the ID belongs to a
+   *     configured service
    * @throws StoreException if the registration cannot be saved; nothing has changed then
    */
   Registration register(LocalService service, Owner by, boolean isUnverified) {
@@ -498,7 +509,8 @@ final class Registrations {
   }
 
   /**
-   * Requires that the new set of services is within the size limit, or no larger than the current set.
+   * Requires that the new set of services is within the size limit, or no larger than the current
+   * set.
    */
   private void requireSpace(Map<String, Registration> next) {
     if (isTooLong(length(next.values()))) {
@@ -512,9 +524,7 @@ final class Registrations {
     return next > MAX_LENGTH && next > length(services.values());
   }
 
-  /**
-   * Returns the next service to evict if a new registration would exceed the total size limit.
-   */
+  /** Returns the next service to evict if a new registration would exceed the total size limit. */
   Optional<Registration> evictionCandidate(LocalService service, Owner by) {
     long present = length(services.values());
     if (present < MAX_LENGTH / 2) {
@@ -556,8 +566,11 @@ final class Registrations {
   }
 
   /**
-   * Returns whether a service can coexist with a registration that has another ID and the same address.
-   * @param isUpdate whether the service's own ID is already registered there, so that this is not a restart
+   * Returns whether a service can coexist with a registration that has another ID and the same
+   * address.
+   *
+   * @param isUpdate whether the service's own ID is already registered there, so that this is not a
+   *     restart
    */
   private static boolean canShare(
       Registration other, LocalService service, Owner by, boolean isUpdate) {
@@ -575,9 +588,7 @@ final class Registrations {
     return service.details().isUnresolved() ? service.details().address() : "";
   }
 
-  /**
-   * Returns whether another service must be evicted before this one can register.
-   */
+  /** Returns whether another service must be evicted before this one can register. */
   boolean isFullFor(LocalService service, Owner by) {
     return all().size() >= MAX_SERVICES && !service.isNode() && replacedBy(service, by).isEmpty();
   }
@@ -601,14 +612,17 @@ final class Registrations {
   }
 
   /**
-   * Returns the newest service of the local user with the most registrations, if the client would still have fewer than that user. This keeps one user from taking all slots. The settings and token holders always take precedence.
+   * Returns the newest service of the local user with the most registrations, if the client would
+   * still have fewer than that user. This keeps one user from taking all slots. The settings and
+   * token holders always take precedence.
    */
   Optional<Registration> newestOfHeaviestUser(Owner by) {
     return newestOfHeaviestUser(all(), by, List::size, 1);
   }
 
   /**
-   * Returns the newest service of the local user with the largest usage, as measured by {@code amount}, if the client's usage including {@code added} would still be smaller.
+   * Returns the newest service of the local user with the largest usage, as measured by {@code
+   * amount}, if the client's usage including {@code added} would still be smaller.
    */
   static Optional<Registration> newestOfHeaviestUser(
       List<Registration> all, Owner by, ToLongFunction<List<Registration>> amount, long added) {
@@ -633,9 +647,7 @@ final class Registrations {
     }
   }
 
-  /**
-   * Removes an API-registered service and returns it; null if the ID is unknown.
-   */
+  /** Removes an API-registered service and returns it; null if the ID is unknown. */
   @Nullable Registration remove(String id) {
     requireChangeable(id, "remove");
     Registration removed = services.remove(id);
@@ -646,9 +658,7 @@ final class Registrations {
     return removed;
   }
 
-  /**
-   * Restores a saved registration. An invalid one is skipped without affecting the others.
-   */
+  /** Restores a saved registration. An invalid one is skipped without affecting the others. */
   private void restore(JsonValue saved) {
     try {
       Entry entry = RegistrationFile.read(saved.asObject());

@@ -53,14 +53,10 @@ final class SavedReports {
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /**
-   * Maximum time by which the modification time of a file can lag behind the last report.
-   */
+  /** Maximum time by which the modification time of a file can lag behind the last report. */
   private static final Duration PRECISION = Duration.ofSeconds(1);
 
-  /**
-   * The files are private because check output can contain secrets.
-   */
+  /** The files are private because check output can contain secrets. */
   private static final FileAccess PRIVATE = FileAccess.mode(0600);
 
   private static final String CHECKS = "checks";
@@ -196,9 +192,7 @@ final class SavedReports {
     }
   }
 
-  /**
-   * Retries failed writes.
-   */
+  /** Retries failed writes. */
   void retry() {
     for (String id : List.copyOf(failures.keySet())) {
       Registration service = registrations.find(id);
@@ -292,7 +286,8 @@ final class SavedReports {
   }
 
   /**
-   * Returns the file name for a service ID. It is a hash because an ID may contain any printable characters.
+   * Returns the file name for a service ID. It is a hash because an ID may contain any printable
+   * characters.
    */
   private static String name(String id) {
     return HexFormat.of().formatHex(Sha256.of(id.getBytes(UTF_8))) + ".json";

@@ -13,11 +13,14 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The states of services and checks that the previous process left in its {@link ServiceStatusFile status file}. Not modified after it is read.
+ * The states of services and checks that the previous process left in its {@link ServiceStatusFile
+ * status file}. Not modified after it is read.
+ *
  * @param times when each service and check entered its status, by {@link #key}
  * @param results the check results by service ID and then by check ID
  * @param stopped when that process stopped; the epoch if it was killed
- * @param isOfEarlierBoot whether the machine has rebooted since, so that every service has restarted
+ * @param isOfEarlierBoot whether the machine has rebooted since, so that every service has
+ *     restarted
  */
 record SavedStates(
     Map<String, Instant> times,
@@ -39,7 +42,8 @@ record SavedStates(
     for (JsonValue service : file.required("services").asArray()) {
       addTime(times, service);
       Map<String, CheckResult> ofService =
-          results.computeIfAbsent(normalizedId(service.required("id").asText()), id -> new HashMap<>());
+          results.computeIfAbsent(
+              normalizedId(service.required("id").asText()), id -> new HashMap<>());
       for (JsonValue check : service.required("checks").asArray()) {
         addTime(times, check);
         for (HealthStatus status : HealthStatus.values()) {
@@ -76,15 +80,14 @@ record SavedStates(
   }
 
   /**
-   * Maps all node pseudo-services to one ID, because the file does not record the owner of a node check.
+   * Maps all node pseudo-services to one ID, because the file does not record the owner of a node
+   * check.
    */
   private static String normalizedId(String serviceId) {
     return LocalService.isNode(serviceId) ? LocalService.NODE : serviceId;
   }
 
-  /**
-   * Returns the results of a service's checks, or of all node checks, by check ID.
-   */
+  /** Returns the results of a service's checks, or of all node checks, by check ID. */
   Map<String, CheckResult> of(String serviceId) {
     return results.getOrDefault(normalizedId(serviceId), Map.of());
   }

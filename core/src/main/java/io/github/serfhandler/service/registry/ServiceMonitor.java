@@ -40,54 +40,58 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the checks of the {@link LocalServices} when they are due, and announces the services' states in the tags of the Serf agent. Thread-safe.
- * <p>One thread runs the checks with a {@link CheckRunner}, and another sets the tags. Both threads start once a snapshot has arrived and there is work to do.
+ * Runs the checks of the {@link LocalServices} when they are due, and announces the services'
+ * states in the tags of the Serf agent. Thread-safe.
+ *
+ * <p>One thread runs the checks with a {@link CheckRunner}, and another sets the tags. Both threads
+ * start once a snapshot has arrived and there is work to do.
  */
 public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
   public static final String STATUS_FILE = "checks.json";
 
   /**
-   * The name of the status file with unmasked check output, which only the daemon's user and root can read. It exists only while some output is masked.
+   * The name of the status file with unmasked check output, which only the daemon's user and root
+   * can read. It exists only while some output is masked.
    */
   public static final String PRIVATE_STATUS_FILE = "checks-private.json";
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
-  /**
-   * Minimum average interval between tag updates, because each update is gossiped to all nodes.
-   */
+  /** Minimum average interval between tag updates, because each update is gossiped to all nodes. */
   private static final long TAG_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /**
-   * Number of tag updates allowed without delay, because applications often start together.
-   */
+  /** Number of tag updates allowed without delay, because applications often start together. */
   private static final int BURST = 3;
 
-  /**
-   * Time until a tag update shows up in the next snapshot.
-   */
+  /** Time until a tag update shows up in the next snapshot. */
   private static final long READ_NANOS = Duration.ofMillis(300).toNanos();
 
   /**
-   * Minimum interval before an urgent tag update, which restores lost healthy services or takes an instance out of rotation. Each service has to be announced first, so there are no more urgent updates than regular ones.
+   * Minimum interval before an urgent tag update, which restores lost healthy services or takes an
+   * instance out of rotation. Each service has to be announced first, so there are no more urgent
+   * updates than regular ones.
    */
   private static final long URGENT_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
-   * How long the first tag update after startup waits for the first check results of previously announced services. Announced one at a time, each service would wait for {@link #TAG_INTERVAL_NANOS}.
+   * How long the first tag update after startup waits for the first check results of previously
+   * announced services. Announced one at a time, each service would wait for {@link
+   * #TAG_INTERVAL_NANOS}.
    */
   private static final long START_NANOS = Duration.ofSeconds(2).toNanos();
 
   /**
-   * Number of services from which computing a tag plan takes milliseconds, so that planning is throttled.
+   * Number of services from which computing a tag plan takes milliseconds, so that planning is
+   * throttled.
    */
   private static final int THROTTLE_THRESHOLD = 100;
 
   private static final long PLAN_NANOS_PER_SERVICE = Duration.ofNanos(500_000).toNanos();
 
   /**
-   * Delay before updating the Serf tags and status file, so that direct messages about the same change go out first.
+   * Delay before updating the Serf tags and status file, so that direct messages about the same
+   * change go out first.
    */
   private static final long TAG_UPDATE_DELAY_NANOS = Duration.ofMillis(25).toNanos();
 
@@ -101,9 +105,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private final WorkerThread checker = new WorkerThread();
   private final WorkerThread announcer = new WorkerThread();
 
-  /**
-   * The checks that are currently running.
-   */
+  /** The checks that are currently running. */
   private final Set<CheckTracker> running = ConcurrentHashMap.newKeySet();
 
   private volatile boolean isAgentAvailable;
@@ -114,9 +116,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The tags of the last snapshot; null before the first. */
   private volatile @Nullable ServiceTags present;
 
-  /**
-   * The advertised address of this node; null while it is unknown.
-   */
+  /** The advertised address of this node; null while it is unknown. */
   private volatile @Nullable InetAddress address;
 
   private final long begin;
@@ -132,6 +132,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   /**
    * Creates a monitor, which stays idle until the first snapshot.
+   *
    * @param client the client of the local Serf agent, whose tags are set
    */
   public ServiceMonitor(
@@ -152,7 +153,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
     isAgentAvailable = false;
-    boolean unused = services.updateCluster("", Catalog.EMPTY); // The states of other nodes become stale.
+    boolean unused =
+        services.updateCluster("", Catalog.EMPTY); // The states of other nodes become stale.
   }
 
   @Override
@@ -185,7 +187,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Starts the due checks and advances the running ones. Returns the nanoseconds until the next call, normally 0.
+   * Starts the due checks and advances the running ones. Returns the nanoseconds until the next
+   * call, normally 0.
    */
   private long check() {
     for (CheckTracker check : services.start()) {
@@ -206,7 +209,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Applies a result, unless this monitor was closed. In that case the next monitor reruns the check.
+   * Applies a result, unless this monitor was closed. In that case the next monitor reruns the
+   * check.
    */
   private void finish(CheckTracker check, CheckResult result) {
     if (running.remove(check)) {
@@ -292,7 +296,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the current problems, such as services that other nodes do not see and checks that cannot run.
+   * Returns the current problems, such as services that other nodes do not see and checks that
+   * cannot run.
    */
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
@@ -368,9 +373,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     return found;
   }
 
-  /**
-   * Reports the number of checks by status as metrics.
-   */
+  /** Reports the number of checks by status as metrics. */
   public void collect(MetricSink sink) {
     Map<HealthStatus, Integer> numbers = new EnumMap<>(HealthStatus.class);
     int problems = 0;
@@ -393,7 +396,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Stops the threads and any running check programs, and leaves the tags unchanged. A new monitor can then rerun all checks, including those that hang here.
+   * Stops the threads and any running check programs, and leaves the tags unchanged. A new monitor
+   * can then rerun all checks, including those that hang here.
    */
   @Override
   public void close() {

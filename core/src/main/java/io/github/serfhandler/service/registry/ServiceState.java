@@ -9,9 +9,11 @@ import java.time.Instant;
 
 /**
  * A snapshot of the state of a local service. Immutable.
+ *
  * @param service the service, with its product if that is known
  * @param status the worst status of its checks
- * @param unmaskedReason why the service is unhealthy or out of rotation; otherwise empty. Only for privileged readers, see {@link CheckSecrets}
+ * @param unmaskedReason why the service is unhealthy or out of rotation; otherwise empty. Only for
+ *     privileged readers, see {@link CheckSecrets}
  * @param since when the service entered this status or was drained
  * @param drained whether the service is drained, which overrides its checks
  */

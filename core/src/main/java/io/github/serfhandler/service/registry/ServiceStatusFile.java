@@ -16,7 +16,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Generates the status file of the services. The command {@code checks} prints it, and the next process reads it as its {@link SavedStates}. Stateless.
+ * Generates the status file of the services. The command {@code checks} prints it, and the next
+ * process reads it as its {@link SavedStates}. Stateless.
  */
 final class ServiceStatusFile {
   static final String BOOT = "boot";
@@ -24,9 +25,7 @@ final class ServiceStatusFile {
 
   private ServiceStatusFile() {}
 
-  /**
-   * Returns the Linux boot ID, or an empty string if it is unavailable.
-   */
+  /** Returns the Linux boot ID, or an empty string if it is unavailable. */
   static String bootId() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
@@ -37,14 +36,17 @@ final class ServiceStatusFile {
 
   /**
    * Returns the content of a status file, which the command {@code checks} reads.
-   * @param unmasked whether to include unmasked output; only for a file that is restricted to privileged users
+   *
+   * @param unmasked whether to include unmasked output; only for a file that is restricted to
+   *     privileged users
    */
   static String status(LocalServices services, boolean unmasked) {
     return json(services, unmasked).build().indented() + "\n";
   }
 
   /**
-   * Returns the final content of the public status file, which includes the time at which the process stops.
+   * Returns the final content of the public status file, which includes the time at which the
+   * process stops.
    */
   static String last(LocalServices services, Instant now) {
     return json(services, /* unmasked= */ false).put(STOPPED, time(now)).build().indented() + "\n";
@@ -100,18 +102,14 @@ final class ServiceStatusFile {
         .put("services", JsonArray.of(all));
   }
 
-  /**
-   * Returns the origin of a service: the settings, the Serf agent's tags or the API.
-   */
+  /** Returns the origin of a service: the settings, the Serf agent's tags or the API. */
   private static String source(LocalService service, List<String> ofOthers) {
     return service.configured()
         ? "settings"
         : ofOthers.contains(service.toString()) ? "tags" : "api";
   }
 
-  /**
-   * Formats a node check as an entry in the list of services.
-   */
+  /** Formats a node check as an entry in the list of services. */
   private static JsonObject ofNode(CheckState check, boolean unmasked) {
     boolean configured = check.serviceId().equals(LocalService.CONFIGURED_NODE);
     return JsonObject.builder()

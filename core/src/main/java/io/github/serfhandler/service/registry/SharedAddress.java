@@ -116,7 +116,8 @@ record SharedAddress(
   }
 
   /**
-   * Returns whether both services run the same probes, so that the order in which they fail is arbitrary.
+   * Returns whether both services run the same probes, so that the order in which they fail is
+   * arbitrary.
    */
   private static boolean failsTogether(LocalService one, LocalService other) {
     return one.hasSameChecks(other)

@@ -26,8 +26,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes the state of each local service and why it is out of rotation, which explains the decisions of {@link Announcer}. Created for each request, and used under the lock of {@link LocalServices}.
- * <p>The reason is chosen in this order: a drain, a failed node check, the worst of the service's own checks, and whatever keeps a healthy service from being announced.
+ * Describes the state of each local service and why it is out of rotation, which explains the
+ * decisions of {@link Announcer}. Created for each request, and used under the lock of {@link
+ * LocalServices}.
+ *
+ * <p>The reason is chosen in this order: a drain, a failed node check, the worst of the service's
+ * own checks, and whatever keeps a healthy service from being announced.
+ *
  * @param nodes the pseudo-services that hold the node checks
  * @param missing the services that do not fit into the tags
  * @param now the current {@link System#nanoTime} value
@@ -40,13 +45,16 @@ record StateReport(
     Set<String> missing,
     long now) {
   /**
-   * Maximum number of unannounced services in a query response, which has no room for all of them if the node's tags are full.
+   * Maximum number of unannounced services in a query response, which has no room for all of them
+   * if the node's tags are full.
    */
   private static final int MAX_UNANNOUNCED = 5;
 
   /**
    * Returns a failed node check that takes an owner's services out of rotation.
-   * @param owner the owner of the services; {@link Owner#OPERATOR} for services that are only in the tags
+   *
+   * @param owner the owner of the services; {@link Owner#OPERATOR} for services that are only in
+   *     the tags
    */
   Optional<CheckState> nodeFailure(Owner owner) {
     return nodes.stream()
@@ -63,9 +71,7 @@ record StateReport(
     return known;
   }
 
-  /**
-   * Returns whether a previously announced service has no check result yet.
-   */
+  /** Returns whether a previously announced service has no check result yet. */
   boolean isStarting() {
     return registrations.effective().stream()
         .anyMatch(
@@ -123,7 +129,9 @@ record StateReport(
   }
 
   /**
-   * Returns the API-registered service that has been failing for the longest time; empty if none is failing.
+   * Returns the API-registered service that has been failing for the longest time; empty if none is
+   * failing.
+   *
    * @param by only services that this owner may change are considered
    */
   Optional<ServiceState> longestFailed(Owner by) {
@@ -135,7 +143,8 @@ record StateReport(
   }
 
   /**
-   * Returns the reason for each service that the tags announce as down, and for a few services that are not announced at all. The reasons for the remaining services are in the service record.
+   * Returns the reason for each service that the tags announce as down, and for a few services that
+   * are not announced at all. The reasons for the remaining services are in the service record.
    */
   Map<String, Reason> downReasons() {
     Map<String, Reason> reasons = new TreeMap<>();

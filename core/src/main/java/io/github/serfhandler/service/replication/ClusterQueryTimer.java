@@ -13,9 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterQueryTimer {
   private final Backoff backoff = new Backoff(Duration.ofSeconds(1), Duration.ofHours(1));
 
-  /**
-   * When the next query is due; null while no query is needed.
-   */
+  /** When the next query is due; null while no query is needed. */
   private @Nullable Long due;
 
   /**

@@ -53,21 +53,18 @@ import org.jspecify.annotations.Nullable;
  * busy: sending continues, and {@link #hasFailed} stays false.
  */
 public final class DirectMessages implements RecordExchange.Sender, AutoCloseable {
-  /**
-   * The name of the Serf queries that carry direct messages.
-   */
+  /** The name of the Serf queries that carry direct messages. */
   public static final String NAME = "node_record";
 
-  /**
-   * Prefix of a self-test payload. No deflated payload starts with these bytes.
-   */
+  /** Prefix of a self-test payload. No deflated payload starts with these bytes. */
   private static final byte[] TEST = "node_test ".getBytes(UTF_8);
 
   private static final Duration TEST_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration TEST_INTERVAL = Duration.ofSeconds(30);
 
   /**
-   * Number of failed self-tests after which sending is suspended. A single failure may only mean that the Serf agent is busy.
+   * Number of failed self-tests after which sending is suspended. A single failure may only mean
+   * that the Serf agent is busy.
    */
   private static final int MAX_FAILURES = 3;
 
@@ -75,51 +72,52 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private static final int UDP_TESTS = 2;
 
   /**
-   * How long self-tests must fail, counted from the first failure, before {@link #hasFailed} returns true.
+   * How long self-tests must fail, counted from the first failure, before {@link #hasFailed}
+   * returns true.
    */
   private static final Duration FAILURE_GRACE_PERIOD = Duration.ofMinutes(5);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
 
-  /**
-   * Maximum random delay, per member, before a query that advances the Lamport clocks.
-   */
+  /** Maximum random delay, per member, before a query that advances the Lamport clocks. */
   private static final Duration CLOCK_DELAY_PER_MEMBER = Duration.ofMillis(300);
 
-  /**
-   * Maximum random delay, per member, before Serf's keys are listed.
-   */
+  /** Maximum random delay, per member, before Serf's keys are listed. */
   private static final Duration KEY_DELAY_PER_MEMBER = Duration.ofMillis(20);
 
   /**
-   * Upper bound of the delay before the keys are listed. Other nodes wait about 15 seconds for a response from a newly started node.
+   * Upper bound of the delay before the keys are listed. Other nodes wait about 15 seconds for a
+   * response from a newly started node.
    */
   private static final Duration MAX_KEY_DELAY = Duration.ofSeconds(5);
 
   /**
-   * Average number of direct messages after which one node sends an ordinary query. Serf agents keep the IDs of all messages since the last ordinary query, and search them for each new message.
+   * Average number of direct messages after which one node sends an ordinary query. Serf agents
+   * keep the IDs of all messages since the last ordinary query, and search them for each new
+   * message.
    */
   private static final int MESSAGES_PER_QUERY = 1000;
 
   /**
-   * How long the Serf agent's Lamport time is cached. Members accept messages that are up to 512 ticks behind.
+   * How long the Serf agent's Lamport time is cached. Members accept messages that are up to 512
+   * ticks behind.
    */
   private static final Duration LAMPORT_CACHE_TIME = Duration.ofSeconds(1);
 
   /**
-   * Maximum lag of a message's Lamport time. It is half of the 512 ticks that members accept, because they may have seen queries that the local agent has not.
+   * Maximum lag of a message's Lamport time. It is half of the 512 ticks that members accept,
+   * because they may have seen queries that the local agent has not.
    */
   private static final int MAX_BEHIND = 256;
 
   /**
-   * Within this time, a repeated payload is sent as the identical query, which Serf agents drop as a duplicate.
+   * Within this time, a repeated payload is sent as the identical query, which Serf agents drop as
+   * a duplicate.
    */
   private static final Duration REPEAT_TIME = Duration.ofMillis(500);
 
-  /**
-   * A sent message and the {@link System#nanoTime} of its first transmission.
-   */
+  /** A sent message and the {@link System#nanoTime} of its first transmission. */
   private record Sent(Payload payload, Payload query, long time) {}
 
   private final SerfClient client;
@@ -137,9 +135,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private final ClusterQueryTimer keyQuery = new ClusterQueryTimer();
   private final ClusterQueryTimer clockQuery = new ClusterQueryTimer();
 
-  /**
-   * Whether a self-test has passed on the current connection to the Serf agent.
-   */
+  /** Whether a self-test has passed on the current connection to the Serf agent. */
   private boolean hasPassed;
 
   /** When the first test since the last success was sent; null if none was. */
@@ -151,42 +147,33 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** Whether a change of this node is waiting for a new key. */
   private final AtomicBoolean isKeyUrgent = new AtomicBoolean();
 
-  /**
-   * Whether no self-test has started yet on the current connection.
-   */
+  /** Whether no self-test has started yet on the current connection. */
   private final AtomicBoolean isNew = new AtomicBoolean();
 
   /** Tests that have failed since the last success. */
   private final AtomicInteger failures = new AtomicInteger();
 
-  /**
-   * Number of messages still to receive before this node sends an ordinary query.
-   */
+  /** Number of messages still to receive before this node sends an ordinary query. */
   private final AtomicInteger untilQuery = new AtomicInteger(MESSAGES_PER_QUERY);
 
   private final AtomicBoolean works = new AtomicBoolean();
 
   /**
-   * Since when self-tests have been failing although the Serf agent is neither busy nor unavailable; otherwise null.
+   * Since when self-tests have been failing although the Serf agent is neither busy nor
+   * unavailable; otherwise null.
    */
   private volatile @Nullable Long failingSince;
 
-  /**
-   * Whether the last self-test was delayed at a Serf agent that has event handler scripts.
-   */
+  /** Whether the last self-test was delayed at a Serf agent that has event handler scripts. */
   private volatile boolean isRunningScript;
 
-  /**
-   * Why the last self-test failed.
-   */
+  /** Why the last self-test failed. */
   private volatile String reason = "";
 
   /** Where the local agent listens, and whether it encrypts. */
   private record LocalPort(InetSocketAddress address, boolean isEncrypted) {}
 
-  /**
-   * The port of the local Serf agent; null before the first self-test.
-   */
+  /** The port of the local Serf agent; null before the first self-test. */
   private volatile @Nullable LocalPort local;
 
   /**
@@ -195,9 +182,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   @GuardedBy("this")
   private @Nullable Long due;
 
-  /**
-   * When a self-test message last arrived on the event stream; null if none has.
-   */
+  /** When a self-test message last arrived on the event stream; null if none has. */
   @GuardedBy("this")
   private @Nullable Long returned;
 
@@ -213,7 +198,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /**
    * Creates a sender, which becomes usable shortly after {@link #connected} is called.
-   * @param client the client of the local Serf agent; the caller closes it after closing this sender
+   *
+   * @param client the client of the local Serf agent; the caller closes it after closing this
+   *     sender
    * @param serfKey may already know the key, for example after a reload
    */
   public DirectMessages(SerfClient client, SerfKey serfKey, Logger log) {
@@ -260,7 +247,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   @Override
   public boolean hasFailed() {
     Long since = failingSince;
-    return !works() && since != null && failureClock.getAsLong() - since > FAILURE_GRACE_PERIOD.toNanos();
+    return !works()
+        && since != null
+        && failureClock.getAsLong() - since > FAILURE_GRACE_PERIOD.toNanos();
   }
 
   @Override
@@ -269,7 +258,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Adds a listener that runs when the result of {@link #works} changes. The listener must not block.
+   * Adds a listener that runs when the result of {@link #works} changes. The listener must not
+   * block.
    */
   public void onChange(Runnable listener) {
     listeners.add(listener);
@@ -299,7 +289,10 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Sends a payload to members, in one UDP packet each or over TCP if it is too long. This method never waits for a member and does not report delivery. It does nothing while {@link #works} is false. If the same payload is sent again within half a second, only members that missed it receive it.
+   * Sends a payload to members, in one UDP packet each or over TCP if it is too long. This method
+   * never waits for a member and does not report delivery. It does nothing while {@link #works} is
+   * false. If the same payload is sent again within half a second, only members that missed it
+   * receive it.
    */
   @Override
   public void send(Collection<Member> members, byte[] payload) {
@@ -340,7 +333,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Sends a payload with minimum latency by using the cached Lamport time, however old it is. Querying the Serf agent first would take as long as the transmission itself. If the time has advanced meanwhile, a retransmission is a new query.
+   * Sends a payload with minimum latency by using the cached Lamport time, however old it is.
+   * Querying the Serf agent first would take as long as the transmission itself. If the time has
+   * advanced meanwhile, a retransmission is a new query.
    */
   @Override
   public void sendFirst(Collection<Member> members, byte[] payload) {
@@ -374,9 +369,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         : Optional.empty();
   }
 
-  /**
-   * Encodes a payload as a Serf query. Returns an empty array if the Lamport time is unknown.
-   */
+  /** Encodes a payload as a Serf query. Returns an empty array if the Lamport time is unknown. */
   private byte[] query(byte[] payload) {
     long now = lamportTime();
     return now < 0 ? new byte[0] : SerfMessage.query(NAME, payload, now);
@@ -429,7 +422,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Returns the Lamport time of the last query that the Serf agent has seen, or -1 if it is unknown. A later time would advance the members' clocks, and members ignore queries that are far behind their clock.
+   * Returns the Lamport time of the last query that the Serf agent has seen, or -1 if it is
+   * unknown. A later time would advance the members' clocks, and members ignore queries that are
+   * far behind their clock.
    */
   private long lamportTime() {
     synchronized (this) {
@@ -453,7 +448,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Inspects the payload of a received query. Returns false if it is a self-test, which the caller should ignore.
+   * Inspects the payload of a received query. Returns false if it is a self-test, which the caller
+   * should ignore.
    */
   public boolean received(byte[] payload) {
     if (!Arrays.equals(payload, 0, Math.min(payload.length, TEST.length), TEST, 0, TEST.length)) {
@@ -474,9 +470,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return false;
   }
 
-  /**
-   * Runs a self-test if one is due, and returns the nanoseconds until the next call.
-   */
+  /** Runs a self-test if one is due, and returns the nanoseconds until the next call. */
   private long work() throws InterruptedException {
     synchronized (this) {
       if (due == null) {
@@ -497,9 +491,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return 0;
   }
 
-  /**
-   * Runs a self-test, and returns the delay until the next attempt, or zero if the test passed.
-   */
+  /** Runs a self-test, and returns the delay until the next attempt, or zero if the test passed. */
   private Duration test() throws InterruptedException {
     if (isNew.getAndSet(false)) {
       reset();
@@ -610,9 +602,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     clockQuery.reset();
   }
 
-  /**
-   * Enables or suspends sending, and returns whether the state changed.
-   */
+  /** Enables or suspends sending, and returns whether the state changed. */
   @CanIgnoreReturnValue
   private boolean setEnabled(boolean now) {
     if (works.getAndSet(now) == now) {
@@ -643,7 +633,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Advances the Lamport clocks if that is due, and returns whether it did. A Serf agent that has started from a snapshot ignores messages that are not newer than the snapshot, until some node sends an ordinary query.
+   * Advances the Lamport clocks if that is due, and returns whether it did. A Serf agent that has
+   * started from a snapshot ignores messages that are not newer than the snapshot, until some node
+   * sends an ordinary query.
    */
   private boolean advanceClocksIfDue(AgentStats agent, long members) {
     if (!clockQuery.tryStart(System.nanoTime(), CLOCK_DELAY_PER_MEMBER.multipliedBy(members))) {
@@ -654,7 +646,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Advances the Lamport clocks of all members by sending an ordinary query that is filtered to this node.
+   * Advances the Lamport clocks of all members by sending an ordinary query that is filtered to
+   * this node.
    */
   private void advanceClocks(String self) {
     QueryOutcome unused =
@@ -676,7 +669,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Sends a self-test to the local Serf agent, and returns whether it or an earlier one arrived on the event stream.
+   * Sends a self-test to the local Serf agent, and returns whether it or an earlier one arrived on
+   * the event stream.
    */
   private boolean selfTestArrives(InetSocketAddress port) throws InterruptedException {
     long sent = System.nanoTime();
@@ -706,7 +700,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Returns the address at which the local Serf agent can be reached from this machine. Behind NAT, only other nodes can reach the advertised address. The result is then the address of the socket bound to the same port, or the RPC host if that socket listens on all addresses.
+   * Returns the address at which the local Serf agent can be reached from this machine. Behind NAT,
+   * only other nodes can reach the advertised address. The result is then the address of the socket
+   * bound to the same port, or the RPC host if that socket listens on all addresses.
    */
   private InetSocketAddress onThisMachine(InetSocketAddress announced) {
     try {
@@ -724,9 +720,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return new InetSocketAddress(client.options().address().getHostString(), announced.getPort());
   }
 
-  /**
-   * Stops immediately. Messages that are waiting for a TCP connection are dropped.
-   */
+  /** Stops immediately. Messages that are waiting for a TCP connection are dropped. */
   @Override
   public void close() {
     worker.close();

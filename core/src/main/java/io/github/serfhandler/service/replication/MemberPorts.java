@@ -30,7 +30,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends bytes to the Serf ports of members over UDP or TCP. Thread-safe. Errors are only logged at level DEBUG, because a node that misses a message requests the data again.
+ * Sends bytes to the Serf ports of members over UDP or TCP. Thread-safe. Errors are only logged at
+ * level DEBUG, because a node that misses a message requests the data again.
  */
 final class MemberPorts implements AutoCloseable {
   /**
@@ -43,9 +44,7 @@ final class MemberPorts implements AutoCloseable {
   private static final int PING_TIMEOUT_MILLIS = 3000;
   private static final int MAX_PING_RESPONSE = 1024;
 
-  /**
-   * Maximum bytes queued for TCP. Further messages are dropped.
-   */
+  /** Maximum bytes queued for TCP. Further messages are dropped. */
   private static final int MAX_WAITING = 8 << 20;
 
   private final Logger log;
@@ -78,7 +77,8 @@ final class MemberPorts implements AutoCloseable {
   }
 
   /**
-   * Returns the local address to which a UDP port is bound; empty if it is bound to all addresses or not bound.
+   * Returns the local address to which a UDP port is bound; empty if it is bound to all addresses
+   * or not bound.
    */
   static Optional<InetAddress> boundAt(int port) throws IOException {
     Pattern local = Pattern.compile(" *[0-9]+: ([0-9A-F]{8}|[0-9A-F]{32}):%04X ".formatted(port));
@@ -116,9 +116,7 @@ final class MemberPorts implements AutoCloseable {
     }
   }
 
-  /**
-   * Sends a UDP packet.
-   */
+  /** Sends a UDP packet. */
   void packet(InetSocketAddress to, byte[] bytes) {
     try {
       DatagramSocket open = socket();
@@ -139,6 +137,7 @@ final class MemberPorts implements AutoCloseable {
 
   /**
    * Sends a message over TCP, asynchronously on another thread.
+   *
    * @param key supplies the key at the time of sending; if it returns none, the message is dropped
    */
   void stream(InetSocketAddress to, byte[] bytes, Supplier<Optional<byte[]>> key) {
@@ -170,9 +169,7 @@ final class MemberPorts implements AutoCloseable {
     log.log(Level.DEBUG, "cannot send a message to " + to + ": " + reason.getMessage());
   }
 
-  /**
-   * Stops immediately and drops queued messages.
-   */
+  /** Stops immediately and drops queued messages. */
   @Override
   public void close() {
     var unused = connections.shutdownNow();

@@ -20,8 +20,13 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /**
- * A service record: the list of all services of a node, with their states and metadata. Immutable. Only the node itself changes its record.
- * <p>The {@link #hash} is published in the node's tag {@link Node#RECORD}, which only that node can set. A change arrives before the tag does, so it authenticates itself with a hash chain: it reveals the secret whose hash the previous record contains.
+ * A service record: the list of all services of a node, with their states and metadata. Immutable.
+ * Only the node itself changes its record.
+ *
+ * <p>The {@link #hash} is published in the node's tag {@link Node#RECORD}, which only that node can
+ * set. A change arrives before the tag does, so it authenticates itself with a hash chain: it
+ * reveals the secret whose hash the previous record contains.
+ *
  * <pre>{@code
  * {"node": "docker1", "next": "q83vASNFZ4kBI0Vn",
  *  "services": {"shop/web:8080": {"state": "works", "svc": true, "tags": ["v3"]}}}
@@ -29,23 +34,18 @@ import java.util.TreeMap;
  */
 final class NodeRecord {
   /**
-   * Maximum number of services in a record. It exceeds the registration limit because the node's tags may list additional services.
+   * Maximum number of services in a record. It exceeds the registration limit because the node's
+   * tags may list additional services.
    */
   static final int MAX_SERVICES = 1500;
 
-  /**
-   * Maximum total size of the services, in bytes.
-   */
+  /** Maximum total size of the services, in bytes. */
   static final int MAX_SIZE = 1 << 20;
 
-  /**
-   * Maximum length of a service key, which consists of product, service, address and port.
-   */
+  /** Maximum length of a service key, which consists of product, service, address and port. */
   private static final int MAX_SERVICE_KEY = 200;
 
-  /**
-   * The length of a record hash, in characters.
-   */
+  /** The length of a record hash, in characters. */
   static final int HASH_CHARACTERS = 11;
 
   private final String node;
@@ -56,6 +56,7 @@ final class NodeRecord {
 
   /**
    * Creates a record.
+   *
    * @param next the {@link #secretHash} of the secret that the next change will reveal
    * @param services the JSON object of each service, keyed as in the tag {@code svc}
    */
@@ -86,7 +87,8 @@ final class NodeRecord {
   }
 
   /**
-   * Returns the hash of a secret. A record contains this hash, and the next change reveals the secret.
+   * Returns the hash of a secret. A record contains this hash, and the next change reveals the
+   * secret.
    */
   static String secretHash(String secret) {
     return text(Sha256.of(secret.getBytes(UTF_8))).substring(0, 2 * HASH_CHARACTERS);
@@ -96,9 +98,7 @@ final class NodeRecord {
     return node;
   }
 
-  /**
-   * Returns the JSON object of each service, keyed as in the tag {@code svc}.
-   */
+  /** Returns the JSON object of each service, keyed as in the tag {@code svc}. */
   SortedMap<String, String> services() {
     return services;
   }
@@ -141,6 +141,7 @@ final class NodeRecord {
 
   /**
    * Parses the result of {@link #json}. The input is untrusted, because any member can send it.
+   *
    * @throws JsonException if the object is not a service record
    * @throws IllegalArgumentException if the record is too large or has an invalid service key
    */
@@ -175,6 +176,7 @@ final class NodeRecord {
 
   /**
    * Returns the delta from this record to a later record of the same node.
+   *
    * @param secret the secret whose hash this record contains
    */
   JsonObject changeTo(NodeRecord later, String secret) {
@@ -196,7 +198,8 @@ final class NodeRecord {
   }
 
   /**
-   * Returns whether a change is based on this record and reveals the correct secret, which proves that it comes from the node.
+   * Returns whether a change is based on this record and reveals the correct secret, which proves
+   * that it comes from the node.
    */
   boolean isFollowedBy(JsonObject change) {
     return change.member("from").equals(Optional.of(JsonValue.of(hash)))
@@ -205,7 +208,9 @@ final class NodeRecord {
   }
 
   /**
-   * Applies a change that {@linkplain #isFollowedBy follows} this record, and returns the new record.
+   * Applies a change that {@linkplain #isFollowedBy follows} this record, and returns the new
+   * record.
+   *
    * @throws IllegalArgumentException if the result does not have the hash stated in the change
    */
   NodeRecord after(JsonObject change) {

@@ -24,35 +24,39 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's copies of the service records of all nodes. It merges the recorded services into a catalog, so that readers of the catalog see all services and not only those that fit into the Serf tags. Thread-safe.
- * <p>A copy applies while its node has the tag {@link Node#RECORD}, and for some seconds after the tag disappears, because a Serf agent drops tags when it reloads its configuration. That grace period does not apply if the node was down in the meantime, because it may have rebooted. Without a copy, the tags apply. Unless the copy is newer than the tags, the tags decide whether the services that they list exist and are down: the tags may have been edited while serf-handler was not running on that node, or this node may have missed the latest changes.
+ * This node's copies of the service records of all nodes. It merges the recorded services into a
+ * catalog, so that readers of the catalog see all services and not only those that fit into the
+ * Serf tags. Thread-safe.
+ *
+ * <p>A copy applies while its node has the tag {@link Node#RECORD}, and for some seconds after the
+ * tag disappears, because a Serf agent drops tags when it reloads its configuration. That grace
+ * period does not apply if the node was down in the meantime, because it may have rebooted. Without
+ * a copy, the tags apply. Unless the copy is newer than the tags, the tags decide whether the
+ * services that they list exist and are down: the tags may have been edited while serf-handler was
+ * not running on that node, or this node may have missed the latest changes.
  */
 public final class NodeRecords implements UnaryOperator<Catalog> {
-  /**
-   * A placeholder with the length of a record hash that matches no record.
-   */
+  /** A placeholder with the length of a record hash that matches no record. */
   public static final String ANY_HASH = "-".repeat(NodeRecord.HASH_CHARACTERS);
 
-  /**
-   * Grace period during which a node's tag may lag behind its record or be missing.
-   */
+  /** Grace period during which a node's tag may lag behind its record or be missing. */
   private static final long GRACE_NANOS = Duration.ofSeconds(20).toNanos();
 
   /**
-   * Maximum age at which a record file is assumed to come from a running daemon, and so to be newer than a tag that does not match it.
+   * Maximum age at which a record file is assumed to come from a running daemon, and so to be newer
+   * than a tag that does not match it.
    */
   private static final Duration RECENT = Duration.ofMinutes(1);
 
   private static final int MAX_REPLACED = 64;
 
   /**
-   * Maximum total size of all copies, in bytes. In parsed form they need several times as much memory.
+   * Maximum total size of all copies, in bytes. In parsed form they need several times as much
+   * memory.
    */
   private static final long MAX_SIZE = Runtime.getRuntime().maxMemory() / 8;
 
-  /**
-   * Fixed overhead of a copy, in bytes.
-   */
+  /** Fixed overhead of a copy, in bytes. */
   private static final int COPY_SIZE = 500;
 
   /** The copy of one node's record. */
@@ -60,28 +64,24 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     final NodeRecord record;
 
     /**
-     * The hashes that this copy supersedes, each with the time at which it was superseded, oldest first.
+     * The hashes that this copy supersedes, each with the time at which it was superseded, oldest
+     * first.
      */
     final Map<String, Long> replaced = new LinkedHashMap<>();
 
     /**
-     * The modification time of the file from which the copy was loaded; {@link Instant#MIN} if it was not loaded from a file.
+     * The modification time of the file from which the copy was loaded; {@link Instant#MIN} if it
+     * was not loaded from a file.
      */
     final Instant writtenAt;
 
-    /**
-     * Whether the node has had the record tag and has been alive ever since.
-     */
+    /** Whether the node has had the record tag and has been alive ever since. */
     boolean isConfirmed;
 
-    /**
-     * When the node lost the record tag; null while it has the tag.
-     */
+    /** When the node lost the record tag; null while it has the tag. */
     @Nullable Long lostAt;
 
-    /**
-     * Cache of the last merge: this input node, whether the copy was newer, and the result.
-     */
+    /** Cache of the last merge: this input node, whether the copy was newer, and the result. */
     @Nullable Node from;
 
     boolean fromNewer;
@@ -93,7 +93,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     }
 
     /**
-     * Returns whether the file is recent enough to come from a running daemon. The difference is absolute because the clock may have been set back.
+     * Returns whether the file is recent enough to come from a running daemon. The difference is
+     * absolute because the clock may have been set back.
      */
     boolean isRecent() {
       return Duration.between(writtenAt, Instant.now()).abs().compareTo(RECENT) < 0;
@@ -109,20 +110,21 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private final Map<String, Copy> copies = new HashMap<>();
 
-  /**
-   * Total size of all copies, in bytes.
-   */
+  /** Total size of all copies, in bytes. */
   @GuardedBy("this")
   private long size;
 
   /**
-   * Cache of the parsed services, keyed by their JSON text. In a large cluster, many nodes run identical services.
+   * Cache of the parsed services, keyed by their JSON text. In a large cluster, many nodes run
+   * identical services.
    */
   @GuardedBy("this")
   private final Map<String, RecordedService> known = new WeakHashMap<>();
 
   /**
-   * For each node without a copy, when its tags first referred to a record. The services that the record tag has displaced from the tags are retained for a grace period until the record arrives.
+   * For each node without a copy, when its tags first referred to a record. The services that the
+   * record tag has displaced from the tags are retained for a grace period until the record
+   * arrives.
    */
   @GuardedBy("this")
   private final Map<String, Long> awaited = new HashMap<>();
@@ -134,13 +136,12 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   private final long maxSize;
 
   /**
-   * Reloads the record files that the daemon has changed; null if this process maintains the copies itself.
+   * Reloads the record files that the daemon has changed; null if this process maintains the copies
+   * itself.
    */
   private @Nullable Runnable reader;
 
-  /**
-   * The node whose record this process writes; empty until it writes one.
-   */
+  /** The node whose record this process writes; empty until it writes one. */
   @GuardedBy("this")
   private String own = "";
 
@@ -152,18 +153,14 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private Catalog result = Catalog.EMPTY;
 
-  /**
-   * When the cached result expires; null if it does not.
-   */
+  /** When the cached result expires; null if it does not. */
   @GuardedBy("this")
   private @Nullable Long resultExpiry;
 
   @GuardedBy("this")
   private boolean isChanged;
 
-  /**
-   * Creates an empty store.
-   */
+  /** Creates an empty store. */
   public NodeRecords() {
     this(System::nanoTime);
   }
@@ -178,7 +175,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   /**
-   * Returns a view, for a command, of the copies that the daemon keeps in a configuration directory. Each {@link #apply} reads their current state. If no daemon is running, a copy applies only if the tags confirm it.
+   * Returns a view, for a command, of the copies that the daemon keeps in a configuration
+   * directory. Each {@link #apply} reads their current state. If no daemon is running, a copy
+   * applies only if the tags confirm it.
    */
   public static NodeRecords read(FileStore store, Path confDir) {
     NodeRecords records = new NodeRecords();
@@ -198,30 +197,25 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return records;
   }
 
-  /**
-   * Returns whether this process maintains the copies and requests missing records.
-   */
+  /** Returns whether this process maintains the copies and requests missing records. */
   private boolean maintainsCopies() {
     return reader == null;
   }
 
   /**
-   * Returns the logger. It is not a constant because initializing logging would slow down short-lived commands.
+   * Returns the logger. It is not a constant because initializing logging would slow down
+   * short-lived commands.
    */
   private static System.Logger log() {
     return System.getLogger("io.github.serfhandler.record");
   }
 
-  /**
-   * Adds a listener that runs after each change of a copy. The listener must not block.
-   */
+  /** Adds a listener that runs after each change of a copy. The listener must not block. */
   public void onChange(Runnable listener) {
     listeners.add(listener);
   }
 
-  /**
-   * Removes a listener that was added with {@link #onChange}.
-   */
+  /** Removes a listener that was added with {@link #onChange}. */
   public void removeListener(Runnable listener) {
     listeners.remove(listener);
   }
@@ -236,16 +230,17 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return copies.values().stream().map(copy -> copy.record).toList();
   }
 
-  /**
-   * Stores a copy, replacing the node's previous one.
-   */
+  /** Stores a copy, replacing the node's previous one. */
   void put(NodeRecord record) {
     boolean unused = put(record, record.hash());
   }
 
   /**
-   * Stores a copy, replacing the node's previous one, unless the record was recently superseded. A response can arrive after a later change.
-   * @param older the hash of a record that this one is known to supersede, or its own hash; the tag may still show it for a while
+   * Stores a copy, replacing the node's previous one, unless the record was recently superseded. A
+   * response can arrive after a later change.
+   *
+   * @param older the hash of a record that this one is known to supersede, or its own hash; the tag
+   *     may still show it for a while
    * @return whether a copy of the node's record is stored now
    */
   boolean put(NodeRecord record, String older) {
@@ -275,9 +270,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return hasCopy;
   }
 
-  /**
-   * Stores a copy, and evicts the largest copies while the total size exceeds the limit.
-   */
+  /** Stores a copy, and evicts the largest copies while the total size exceeds the limit. */
   @GuardedBy("this")
   private void keep(Copy copy) {
     size += size(copy) - size(copies.put(copy.record.node(), copy));
@@ -308,9 +301,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return copy == null ? 0 : copy.record.size() + COPY_SIZE;
   }
 
-  /**
-   * Stores a copy that was read from a file.
-   */
+  /** Stores a copy that was read from a file. */
   synchronized void restore(NodeRecord record, Instant writtenAt) {
     Copy copy = new Copy(record, writtenAt);
     Copy old = copies.get(record.node());
@@ -321,9 +312,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     keep(copy);
   }
 
-  /**
-   * Stores this node's own record, which applies regardless of the tags.
-   */
+  /** Stores this node's own record, which applies regardless of the tags. */
   void putOwn(NodeRecord record) {
     NodeRecord last;
     synchronized (this) {
@@ -335,9 +324,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     }
   }
 
-  /**
-   * Removes a copy, so that the node's tags apply until a new copy arrives.
-   */
+  /** Removes a copy, so that the node's tags apply until a new copy arrives. */
   void remove(String node) {
     synchronized (this) {
       own = own.equals(node) ? "" : own;
@@ -391,24 +378,21 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
             || !(hash.equals(copy.record.hash()) || isNewer(copy, node, nanoTime.getAsLong())));
   }
 
-  /**
-   * Returns whether a copy is newer than its node's tags, or the record tag was recently lost.
-   */
+  /** Returns whether a copy is newer than its node's tags, or the record tag was recently lost. */
   @GuardedBy("this")
   private boolean isNewer(Copy copy, Node node, long now) {
     return node.name().equals(own) || isWithinGrace(tagStaleSince(copy, node), now);
   }
 
-  /**
-   * Returns since when a node's tags have lacked the hash of its copy; null if that is unknown.
-   */
+  /** Returns since when a node's tags have lacked the hash of its copy; null if that is unknown. */
   private static @Nullable Long tagStaleSince(Copy copy, Node node) {
     String hash = node.tags().get(Node.RECORD);
     return hash == null ? copy.lostAt : copy.replaced.get(hash);
   }
 
   /**
-   * Returns whether the grace period that began at the given time is still running. If so, the cached result expires no later than that period.
+   * Returns whether the grace period that began at the given time is still running. If so, the
+   * cached result expires no later than that period.
    */
   @GuardedBy("this")
   private boolean isWithinGrace(@Nullable Long since, long now) {
@@ -421,7 +405,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   /**
-   * Returns the catalog with the recorded services merged in. The same object is returned while nothing has changed.
+   * Returns the catalog with the recorded services merged in. The same object is returned while
+   * nothing has changed.
    */
   @Override
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
@@ -429,7 +414,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     long now = nanoTime.getAsLong();
     if (reader != null) {
       reader.run();
-    } else if (catalog == ofTags && !isChanged && (resultExpiry == null || now - resultExpiry < 0)) {
+    } else if (catalog == ofTags
+        && !isChanged
+        && (resultExpiry == null || now - resultExpiry < 0)) {
       return result;
     }
     awaited.keySet().removeIf(name -> catalog.node(name).isEmpty());
@@ -442,7 +429,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   /**
-   * Merges the recorded services into a catalog like {@link #apply}, but bypasses the cache. This is for occasional callers with a different member list.
+   * Merges the recorded services into a catalog like {@link #apply}, but bypasses the cache. This
+   * is for occasional callers with a different member list.
    */
   synchronized Catalog complete(Catalog catalog) {
     return complete(catalog, nanoTime.getAsLong());
@@ -504,9 +492,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return next;
   }
 
-  /**
-   * Returns the local node with the services added that are in its record but not in its tags.
-   */
+  /** Returns the local node with the services added that are in its record but not in its tags. */
   synchronized Node withUntagged(String name, Node node) {
     Copy copy = copies.get(name);
     return copy == null ? node : merged(copy, node, /* isNewer= */ false);

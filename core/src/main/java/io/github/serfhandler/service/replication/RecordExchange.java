@@ -40,133 +40,131 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates the service records of all nodes through direct messages. Thread-safe; sends on its own thread.
- * <p>This node's record holds the services last passed to {@link #update}. Each change is sent directly to all nodes that have requested the record before. A node that sees an unknown hash in another node's tags, or a change that does not follow its copy, requests the record from that node. Lost messages are therefore harmless, and nodes that can neither send nor receive direct messages fall back to the tags.
+ * Replicates the service records of all nodes through direct messages. Thread-safe; sends on its
+ * own thread.
+ *
+ * <p>This node's record holds the services last passed to {@link #update}. Each change is sent
+ * directly to all nodes that have requested the record before. A node that sees an unknown hash in
+ * another node's tags, or a change that does not follow its copy, requests the record from that
+ * node. Lost messages are therefore harmless, and nodes that can neither send nor receive direct
+ * messages fall back to the tags.
+ *
  * <pre>{@code
  * {"node": "web1", "hash": …, "from": …, "secret": …, "next": …, "set": {…}, "remove": […]}
  * {"node": "web1", "hash": …}                  after a change that is too large, and at startup
  * {"ask": "web1", "to": "web1", "by": "lb1", "id": …, "have": …}    a request
  * {"id": …, "node": "web1", "record": {…}}     its response; no record if the requester has it
  * }</pre>
+ *
  * <p>Where UDP packets do not arrive, messages use TCP; see {@link TcpFallback}.
- * <p>Any member can send any of these messages, so their processing is rate-limited. Excess messages are dropped or queued, which only delays replication.
+ *
+ * <p>Any member can send any of these messages, so their processing is rate-limited. Excess
+ * messages are dropped or queued, which only delays replication.
  */
 public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.record");
 
   /**
-   * Delay before each change is sent a second time. Otherwise a lost packet would delay the change until the tags have propagated.
+   * Delay before each change is sent a second time. Otherwise a lost packet would delay the change
+   * until the tags have propagated.
    */
   private static final long REPEAT_NANOS = Duration.ofMillis(200).toNanos();
 
   /** A message of this length fits the smallest MTU of IPv4, 576 bytes, with all its headers. */
   private static final int SMALL_MESSAGE = 400;
 
-  /**
-   * Maximum number of nodes listed in a problem.
-   */
+  /** Maximum number of nodes listed in a problem. */
   private static final int NAMED_NODES = 3;
 
-  /**
-   * Minimum interval between writes of the record files while changes continue.
-   */
+  /** Minimum interval between writes of the record files while changes continue. */
   private static final long SAVE_NANOS = Duration.ofMillis(500).toNanos();
 
   /**
-   * Delay before an isolated change is written to the files that commands read, so that its messages go out first.
+   * Delay before an isolated change is written to the files that commands read, so that its
+   * messages go out first.
    */
   private static final long FIRST_SAVE_NANOS = Duration.ofMillis(50).toNanos();
 
   /**
-   * Maximum random delay of a request, per cluster node, so that nodes do not all request a record at the same moment.
+   * Maximum random delay of a request, per cluster node, so that nodes do not all request a record
+   * at the same moment.
    */
   private static final long REQUEST_JITTER_NANOS_PER_NODE = Duration.ofMillis(1).toNanos();
 
-  /**
-   * Maximum random delay, per cluster node, of a request that only verifies an existing copy.
-   */
+  /** Maximum random delay, per cluster node, of a request that only verifies an existing copy. */
   private static final long VERIFY_JITTER_NANOS_PER_NODE = Duration.ofMillis(50).toNanos();
 
-  /**
-   * Time after which all nodes have noticed that a node has started.
-   */
+  /** Time after which all nodes have noticed that a node has started. */
   private static final long STARTUP_ANNOUNCE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /**
-   * Delay after the first attempt of a request. Each further delay is longer by this amount.
-   */
+  /** Delay after the first attempt of a request. Each further delay is longer by this amount. */
   private static final long PAUSE_NANOS = Duration.ofMillis(500).toNanos();
 
   /**
-   * Number of requests to a record's owner before other nodes are asked too, because the owner may not be running serf-handler.
+   * Number of requests to a record's owner before other nodes are asked too, because the owner may
+   * not be running serf-handler.
    */
   private static final int REQUESTS_TO_OWNER = 3;
 
   /**
-   * Number of unanswered requests, about 15 seconds, after which a restarted node is assumed to have no service record.
+   * Number of unanswered requests, about 15 seconds, after which a restarted node is assumed to
+   * have no service record.
    */
   private static final int MAX_VERIFY_ATTEMPTS = 8;
 
-  /**
-   * Interval at which a restarted node announces its record while it cannot receive requests.
-   */
+  /** Interval at which a restarted node announces its record while it cannot receive requests. */
   private static final long ANNOUNCE_NANOS = Duration.ofSeconds(5).toNanos();
 
   private static final int MAX_ANNOUNCEMENTS = 24;
 
   /**
-   * Minimum time that another node is given to request this node's record before it is assumed to run an older release.
+   * Minimum time that another node is given to request this node's record before it is assumed to
+   * run an older release.
    */
   private static final long SETTLE_NANOS = Duration.ofSeconds(5).toNanos();
 
   /**
-   * Time allowed per cluster member for the first request. In a larger cluster, a node waits longer for Serf's key.
+   * Time allowed per cluster member for the first request. In a larger cluster, a node waits longer
+   * for Serf's key.
    */
   private static final long SETTLE_NANOS_PER_NODE = Duration.ofSeconds(1).toNanos();
 
   /**
-   * Maximum time allowed for the first request. It always applies to a node with a record tag, which can run an older release only if the tag is left over.
+   * Maximum time allowed for the first request. It always applies to a node with a record tag,
+   * which can run an older release only if the tag is left over.
    */
   private static final long MAX_SETTLE_NANOS = Duration.ofMinutes(6).toNanos();
 
   /**
-   * Average send rate. With the burst below, it allows one change per second to 1,000 nodes, or seven changes at once.
+   * Average send rate. With the burst below, it allows one change per second to 1,000 nodes, or
+   * seven changes at once.
    */
   private static final int SENT_BYTES_PER_SECOND = 1 << 20;
 
   private static final Duration SEND_BURST = Duration.ofSeconds(8);
 
   /**
-   * Average rate for processing received messages. The burst below covers the records of 1,000 nodes.
+   * Average rate for processing received messages. The burst below covers the records of 1,000
+   * nodes.
    */
   private static final int READ_BYTES_PER_SECOND = 8 << 20;
 
   private static final Duration READ_BURST = Duration.ofSeconds(4);
 
-  /**
-   * Fixed cost of a message for rate limiting, in bytes, in addition to its length.
-   */
+  /** Fixed cost of a message for rate limiting, in bytes, in addition to its length. */
   private static final int MESSAGE_OVERHEAD = 200;
 
-  /**
-   * Compressing this many bytes takes as long as sending one byte.
-   */
+  /** Compressing this many bytes takes as long as sending one byte. */
   private static final int TEXT_PER_BYTE = 8;
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * The transport that delivers direct messages to members.
-   */
+  /** The transport that delivers direct messages to members. */
   public interface Sender {
-    /**
-     * Sends a message to members. Does not block, and does not report delivery.
-     */
+    /** Sends a message to members. Does not block, and does not report delivery. */
     void send(Collection<Member> members, byte[] message);
 
-    /**
-     * Sends a latency-critical message, which the caller soon repeats with {@link #send}.
-     */
+    /** Sends a latency-critical message, which the caller soon repeats with {@link #send}. */
     default void sendFirst(Collection<Member> members, byte[] message) {
       send(members, message);
     }
@@ -176,14 +174,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       send(members, message);
     }
 
-    /**
-     * Returns the maximum length of a message that fits into one UDP packet.
-     */
+    /** Returns the maximum length of a message that fits into one UDP packet. */
     int maxPacket();
 
-    /**
-     * Returns whether messages can currently be delivered.
-     */
+    /** Returns whether messages can currently be delivered. */
     boolean works();
 
     /**
@@ -198,17 +192,17 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * An outstanding request for a record. It is kept until shortly after the copy arrives. Guarded by the lock of the exchange.
+   * An outstanding request for a record. It is kept until shortly after the copy arrives. Guarded
+   * by the lock of the exchange.
    */
   private static final class OutgoingRequest {
     /**
-     * The request ID. All attempts use the same ID, because a slow node's responses would otherwise always be too late.
+     * The request ID. All attempts use the same ID, because a slow node's responses would otherwise
+     * always be too late.
      */
     final String id;
 
-    /**
-     * Whether the request verifies an existing copy, which only the record's owner can confirm.
-     */
+    /** Whether the request verifies an existing copy, which only the record's owner can confirm. */
     final boolean isVerification;
 
     /**
@@ -219,9 +213,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     int attempts;
     boolean isAnswered;
 
-    /**
-     * When the request is sent again or discarded.
-     */
+    /** When the request is sent again or discarded. */
     long due;
 
     OutgoingRequest(String id, boolean isVerification) {
@@ -233,12 +225,13 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /**
    * A request from another node that awaits its response, with the hash of the requester's copy.
    */
-  private record IncomingRequest(String node, String by, String id, String have, boolean needsTcp) {}
+  private record IncomingRequest(
+      String node, String by, String id, String have, boolean needsTcp) {}
 
   private final Sender sender;
   private final NodeRecords records;
   private final RecordFiles files;
-  private final OwnRecord own;
+  private final LocalRecord own;
   private final TcpFallback tcp;
   private final LongSupplier nanoTime;
   private final RandomGenerator random;
@@ -249,35 +242,34 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private volatile Runnable source = () -> {};
 
   /**
-   * For each alive node that has not requested this node's record, since when it could have done so.
+   * For each alive node that has not requested this node's record, since when it could have done
+   * so.
    */
   private final Map<String, Long> unsubscribedSince = new ConcurrentHashMap<>();
 
   /**
-   * When the first node in {@link #unsubscribedSince} is assumed to run an older release; null if there is none.
+   * When the first node in {@link #unsubscribedSince} is assumed to run an older release; null if
+   * there is none.
    */
   private volatile @Nullable Long olderAt;
 
   @GuardedBy("this")
   private final Map<String, OutgoingRequest> pendingRequests = new HashMap<>();
 
-  /**
-   * The latest unanswered request from each node.
-   */
+  /** The latest unanswered request from each node. */
   @GuardedBy("this")
   private final Map<String, IncomingRequest> asked = new LinkedHashMap<>();
 
   /**
-   * Whether the source may have changes. Polling the source takes time for each service, so it is done only when this is set.
+   * Whether the source may have changes. Polling the source takes time for each service, so it is
+   * done only when this is set.
    */
   private final AtomicBoolean isWoken = new AtomicBoolean();
 
   /** Whether a file has to be written. */
   private volatile boolean isUnsaved;
 
-  /**
-   * Confined to the thread that receives messages.
-   */
+  /** Confined to the thread that receives messages. */
   private final RateLimiter reading;
 
   // The following fields are confined to the worker thread.
@@ -290,7 +282,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private final RateLimiter sending;
 
   /**
-   * Creates an exchange and loads the records that a previous process saved in a configuration directory.
+   * Creates an exchange and loads the records that a previous process saved in a configuration
+   * directory.
    */
   public RecordExchange(Sender sender, NodeRecords records, FileStore store, Path confDir) {
     this(
@@ -330,7 +323,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Sets the source callback, which calls {@link #update} if the services have changed. It runs on the sending thread after each {@link #wake}.
+   * Sets the source callback, which calls {@link #update} if the services have changed. It runs on
+   * the sending thread after each {@link #wake}.
    */
   public void setSource(Runnable action) {
     source = action;
@@ -338,7 +332,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Wakes the sending thread, because messages can be delivered again or the services may have changed.
+   * Wakes the sending thread, because messages can be delivered again or the services may have
+   * changed.
    */
   public void wake() {
     isWoken.set(true);
@@ -347,8 +342,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /**
    * Updates this node's service record. Does not block.
+   *
    * @param services the services, keyed as in the tag {@code svc}
-   * @return the value for the tag {@link Node#RECORD}; empty if this node has no service record, so that its tags apply
+   * @return the value for the tag {@link Node#RECORD}; empty if this node has no service record, so
+   *     that its tags apply
    */
   public String update(SortedMap<String, RecordedService> services) {
     if (self.isEmpty() || sender.hasFailed()) {
@@ -359,9 +356,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return record.map(NodeRecord::hash).orElse("");
   }
 
-  /**
-   * Discards this node's service record, so that its tags apply. Returns an empty hash.
-   */
+  /** Discards this node's service record, so that its tags apply. Returns an empty hash. */
   public String end() {
     own.end();
     records.remove(self);
@@ -405,16 +400,12 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             .fix("allow UDP from any source port to Serf's port, in both directions"));
   }
 
-  /**
-   * Returns whether a local service is new to the service record or is recorded as starting.
-   */
+  /** Returns whether a local service is new to the service record or is recorded as starting. */
   public boolean isStarting(String place) {
     return own.isStarting(place);
   }
 
-  /**
-   * Returns this node with the services added that are in its record but not in its tags.
-   */
+  /** Returns this node with the services added that are in its record but not in its tags. */
   public Node withUntagged(Node node) {
     return records.withUntagged(self, node);
   }
@@ -435,9 +426,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     worker.start("records", this::work, LOG);
   }
 
-  /**
-   * Updates the member list, and requests the records that are missing.
-   */
+  /** Updates the member list, and requests the records that are missing. */
   void updateMembers(String node, Catalog members) {
     self = node;
     catalog = members;
@@ -467,7 +456,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the nanoseconds until a node that has not requested this node's record is assumed to run an older release without service records: 0 if there are such nodes already, and {@link WorkerThread#NEVER} if there are none.
+   * Returns the nanoseconds until a node that has not requested this node's record is assumed to
+   * run an older release without service records: 0 if there are such nodes already, and {@link
+   * WorkerThread#NEVER} if there are none.
    */
   public long olderNodesIn() {
     Long at = olderAt;
@@ -480,7 +471,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Notes that serf-handler has started on a node, which every release signals by querying the state of all other nodes. The node may now run an older release that has no service records and leaves the record tag unchanged. A node with records therefore announces its hash after it starts, and the other nodes send it a request if no announcement arrives.
+   * Notes that serf-handler has started on a node, which every release signals by querying the
+   * state of all other nodes. The node may now run an older release that has no service records and
+   * leaves the record tag unchanged. A node with records therefore announces its hash after it
+   * starts, and the other nodes send it a request if no announcement arrives.
    */
   public void started(String node) {
     if (!tag(node).isEmpty()) {
@@ -489,7 +483,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Schedules a request for a node's record, unless one is due soon or was already sent for the same hash. At most two requests per second are sent, because any member can send changes that do not follow the copy.
+   * Schedules a request for a node's record, unless one is due soon or was already sent for the
+   * same hash. At most two requests per second are sent, because any member can send changes that
+   * do not follow the copy.
+   *
    * @param hash the hash of the record; empty if only its node knows it
    */
   private void ask(String node, String hash, boolean isVerification) {
@@ -498,16 +495,24 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       OutgoingRequest last = pendingRequests.get(node);
       boolean isOpen = last != null && !last.isAnswered;
       OutgoingRequest next = last;
-      if (next == null || !isOpen || (next.isVerification && !isVerification && !next.seen.equals(hash))) {
-        next = new OutgoingRequest(OwnRecord.secret(random), isVerification);
+      if (next == null
+          || !isOpen
+          || (next.isVerification && !isVerification && !next.seen.equals(hash))) {
+        next = new OutgoingRequest(LocalRecord.secret(random), isVerification);
         pendingRequests.put(node, next);
       } else if (next.due - now <= PAUSE_NANOS || next.seen.equals(hash)) {
         return;
       }
-      long spread = catalog.nodes().size() * (isVerification ? VERIFY_JITTER_NANOS_PER_NODE : REQUEST_JITTER_NANOS_PER_NODE);
+      long spread =
+          catalog.nodes().size()
+              * (isVerification ? VERIFY_JITTER_NANOS_PER_NODE : REQUEST_JITTER_NANOS_PER_NODE);
       long wait = random.nextLong(spread + 1);
       next.attempts = 0;
-      next.due = now + (node.equals(self) ? STARTUP_ANNOUNCE_NANOS : isVerification ? 2 * STARTUP_ANNOUNCE_NANOS + wait : wait);
+      next.due =
+          now
+              + (node.equals(self)
+                  ? STARTUP_ANNOUNCE_NANOS
+                  : isVerification ? 2 * STARTUP_ANNOUNCE_NANOS + wait : wait);
       if (last != null && last.isAnswered && last.due - next.due > 0) {
         next.due = last.due;
       }
@@ -516,7 +521,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Processes a direct message. The message is untrusted, because any member can send it. Does not block.
+   * Processes a direct message. The message is untrusted, because any member can send it. Does not
+   * block.
    */
   public void received(byte[] payload) {
     try {
@@ -534,9 +540,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /**
-   * Decompresses a message. Returns an empty array if the rate limit is exceeded.
-   */
+  /** Decompresses a message. Returns an empty array if the rate limit is exceeded. */
   private byte[] text(byte[] payload) {
     long now = nanoTime.getAsLong();
     if (reading.waitAt(now) > 0) {
@@ -550,7 +554,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private void asked(JsonObject question) {
     String node = question.required("ask").asText();
     String by = question.required("by").asText();
-    // Check the addressee, because a request may have been sent to all nodes to make them all respond.
+    // Check the addressee, because a request may have been sent to all nodes to make them all
+    // respond.
     if (!question.required("to").asText().equals(self)
         || !isAlive(by)
         || records.get(node).isEmpty()) {
@@ -722,9 +727,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return message.build();
   }
 
-  /**
-   * Sends a request. The length of its ID alone decides whether it uses TCP.
-   */
+  /** Sends a request. The length of its ID alone decides whether it uses TCP. */
   private void sendRequest(String to, JsonObject request, long now) {
     send(members(List.of(to)), RecordMessage.write(request), now);
   }
@@ -747,9 +750,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     files.keep(own, /* isUrgent= */ true);
   }
 
-  /**
-   * Sends a message to all readers of this node's record, and schedules one repetition.
-   */
+  /** Sends a message to all readers of this node's record, and schedules one repetition. */
   private void publishToReaders(byte[] message, long now) {
     List<Member> readers = members(own.readers());
     sender.sendFirst(readers, message);
@@ -759,9 +760,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     repeatAt = now + REPEAT_NANOS;
   }
 
-  /**
-   * Returns a message that announces the hash of this node's record.
-   */
+  /** Returns a message that announces the hash of this node's record. */
   private JsonObject hash(String hash) {
     return JsonObject.builder().put("node", self).put("hash", hash).build();
   }
@@ -849,7 +848,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             hasStarted = true;
             continue;
           } else if (question.isAnswered
-              || (question.isVerification ? !isAlive(node) : question.attempts > 0 && !isMissing(node))) {
+              || (question.isVerification
+                  ? !isAlive(node)
+                  : question.attempts > 0 && !isMissing(node))) {
             // The request was answered, the node is gone, or its tags match the copy again.
             all.remove();
             continue;
@@ -872,12 +873,14 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
     if (hasStarted) {
       announcementsLeft = 0;
-      own.record().ifPresent(record -> publishToReaders(RecordMessage.write(hash(record.hash())), now));
+      own.record()
+          .ifPresent(record -> publishToReaders(RecordMessage.write(hash(record.hash())), now));
     }
     due.forEach(one -> sendRequest(one.getKey(), one.getValue(), now));
     for (String node : older) {
       records.remove(node);
-      // A node that was never a reader may be starting for the first time and still waiting for Serf's key.
+      // A node that was never a reader may be starting for the first time and still waiting for
+      // Serf's key.
       if (own.removeReader(node)) {
         unsubscribedSince.put(node, now - MAX_SETTLE_NANOS);
         isUnsaved = true;
@@ -890,9 +893,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return catalog.node(node).map(records::isMissing).orElse(false);
   }
 
-  /**
-   * Returns a random other node that is known to keep service records; empty if there is none.
-   */
+  /** Returns a random other node that is known to keep service records; empty if there is none. */
   private String otherThan(String node) {
     List<String> others = new ArrayList<>(own.readers());
     records.all().forEach(record -> others.add(record.node()));
@@ -901,7 +902,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Writes the record files after a delay that batches changes. Returns the nanoseconds until the write is due.
+   * Writes the record files after a delay that batches changes. Returns the nanoseconds until the
+   * write is due.
    */
   private long save(long now) {
     if (!isUnsaved) {
@@ -929,9 +931,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     files.write(records, present);
   }
 
-  /**
-   * Stops the worker thread and saves pending changes.
-   */
+  /** Stops the worker thread and saves pending changes. */
   @Override
   public void close() {
     worker.close();

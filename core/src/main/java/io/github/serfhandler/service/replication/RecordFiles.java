@@ -29,15 +29,15 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Persists service records in the configuration directory: this node's record with its secret, and one file for each copy. A restarted daemon therefore needs no requests, and commands see the same services as the daemon. Confined to one thread.
+ * Persists service records in the configuration directory: this node's record with its secret, and
+ * one file for each copy. A restarted daemon therefore needs no requests, and commands see the same
+ * services as the daemon. Confined to one thread.
  */
 class RecordFiles {
   private static final String FOLDER = "records";
   private static final int MAX_BYTES = 2 * NodeRecord.MAX_SIZE;
 
-  /**
-   * How long the record of a departed node is kept in case the node returns.
-   */
+  /** How long the record of a departed node is kept in case the node returns. */
   private static final Duration MAX_AGE = Duration.ofDays(30);
 
   private final FileStore store;
@@ -48,9 +48,7 @@ class RecordFiles {
   /** The hashes of the records in the files. */
   private final Map<String, String> written = new HashMap<>();
 
-  /**
-   * The fingerprint of each file when it was last read.
-   */
+  /** The fingerprint of each file when it was last read. */
   private final Map<Path, FileFingerprint> read = new HashMap<>();
 
   RecordFiles(FileStore store, Path confDir, System.Logger log) {
@@ -65,19 +63,19 @@ class RecordFiles {
     return confDir.resolve(StateFile.FOLDER).resolve(FOLDER);
   }
 
-  /**
-   * Loads this node's record as a previous process saved it.
-   */
-  OwnRecord own(RandomGenerator random) {
+  /** Loads this node's record as a previous process saved it. */
+  LocalRecord own(RandomGenerator random) {
     return own.read(
-        new OwnRecord(JsonObject.EMPTY, random), saved -> new OwnRecord(saved.asObject(), random));
+        new LocalRecord(JsonObject.EMPTY, random),
+        saved -> new LocalRecord(saved.asObject(), random));
   }
 
   /**
    * Saves this node's record.
+   *
    * @param isUrgent true to skip syncing to disk, which a later call does
    */
-  void keep(OwnRecord record, boolean isUrgent) {
+  void keep(LocalRecord record, boolean isUrgent) {
     if (isUrgent) {
       own.writeUnsynced(record.text());
     } else {
@@ -85,9 +83,7 @@ class RecordFiles {
     }
   }
 
-  /**
-   * Loads all copies on the first call, and the changed ones on later calls.
-   */
+  /** Loads all copies on the first call, and the changed ones on later calls. */
   void read(NodeRecords into) {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.json")) {
       for (Path file : files) {
@@ -119,7 +115,10 @@ class RecordFiles {
   }
 
   /**
-   * Writes the changed copies, and deletes the files of removed copies and of nodes that have been gone for a long time. The files are not synced to disk; after a machine crash, the records are requested again.
+   * Writes the changed copies, and deletes the files of removed copies and of nodes that have been
+   * gone for a long time. The files are not synced to disk; after a machine crash, the records are
+   * requested again.
+   *
    * @param present the current members of the cluster
    */
   void write(NodeRecords records, Set<String> present) {

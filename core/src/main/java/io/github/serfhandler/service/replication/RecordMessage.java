@@ -10,9 +10,7 @@ import java.util.zip.Inflater;
 
 /** The content of a direct message: a JSON object, compressed by raw deflate. Stateless. */
 final class RecordMessage {
-  /**
-   * Maximum size of a decompressed message: the largest record plus its JSON framing.
-   */
+  /** Maximum size of a decompressed message: the largest record plus its JSON framing. */
   private static final int MAX_BYTES = NodeRecord.MAX_SIZE + (1 << 16);
 
   private RecordMessage() {}
@@ -38,6 +36,7 @@ final class RecordMessage {
 
   /**
    * Decompresses the result of {@link #write}, truncating it at {@link #MAX_BYTES} bytes.
+   *
    * @throws IllegalArgumentException if the message is not valid deflate data
    */
   static byte[] text(byte[] message) {
@@ -68,6 +67,7 @@ final class RecordMessage {
 
   /**
    * Parses a decompressed message.
+   *
    * @throws JsonException if the text is not a JSON object
    * @throws IllegalArgumentException if the text was truncated at the size limit
    */

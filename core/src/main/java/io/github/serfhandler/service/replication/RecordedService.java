@@ -13,11 +13,14 @@ import java.util.Optional;
 
 /**
  * The entry for one service in a node's service record, without its endpoint. Immutable.
- * @param isInTags whether the node's Serf tags also list the service, in which case operators can change it there
+ *
+ * @param isInTags whether the node's Serf tags also list the service, in which case operators can
+ *     change it there
  * @param reason why the service is in this state, in one line; empty if it is healthy
  * @param since when the state began, in seconds since 1970; 0 if unknown
  * @param metadata the metadata that the application registered
- * @param share identifies the local user who registered the service without a token; otherwise empty. It is not sent to other nodes
+ * @param share identifies the local user who registered the service without a token; otherwise
+ *     empty. It is not sent to other nodes
  */
 public record RecordedService(
     State state,
@@ -26,9 +29,7 @@ public record RecordedService(
     long since,
     InstanceMetadata metadata,
     String share) {
-  /**
-   * Maximum length of a reason, in characters.
-   */
+  /** Maximum length of a reason, in characters. */
   public static final int MAX_REASON = 200;
 
   private static final String STATE = "state";
@@ -36,14 +37,10 @@ public record RecordedService(
   private static final String REASON = "reason";
   private static final String SINCE = "since";
 
-  /**
-   * The state of a service, which determines whether it is in rotation.
-   */
+  /** The state of a service, which determines whether it is in rotation. */
   public enum State {
     WORKS,
-    /**
-     * In rotation, although a check has the status warning.
-     */
+    /** In rotation, although a check has the status warning. */
     WARNS,
     FAILS,
     /** Out of rotation, and excluded from fail-open. */
@@ -52,9 +49,7 @@ public record RecordedService(
 
     private static final State[] ALL = values();
 
-    /**
-     * Returns whether the service is out of rotation.
-     */
+    /** Returns whether the service is out of rotation. */
     public boolean isDown() {
       return compareTo(FAILS) >= 0;
     }
@@ -63,9 +58,7 @@ public record RecordedService(
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /**
-     * Parses a state. An unknown state from a newer release is treated as failing.
-     */
+    /** Parses a state. An unknown state from a newer release is treated as failing. */
     private static State of(String word) {
       for (State one : ALL) {
         if (one.word().equals(word)) {
@@ -76,30 +69,25 @@ public record RecordedService(
     }
   }
 
-  /**
-   * Creates an entry that is not attributed to a local user.
-   */
+  /** Creates an entry that is not attributed to a local user. */
   public RecordedService(
       State state, boolean isInTags, String reason, long since, InstanceMetadata metadata) {
     this(state, isInTags, reason, since, metadata, "");
   }
 
-  /**
-   * Returns a copy that is attributed to a local user.
-   */
+  /** Returns a copy that is attributed to a local user. */
   public RecordedService of(String user) {
     return new RecordedService(state, isInTags, reason, since, metadata, user);
   }
 
-  /**
-   * Returns a copy with other metadata.
-   */
+  /** Returns a copy with other metadata. */
   RecordedService with(InstanceMetadata other) {
     return new RecordedService(state, isInTags, reason, since, other, share);
   }
 
   /**
-   * Returns whether two entries are equal except for their reason and local user. Such a difference is not replicated.
+   * Returns whether two entries are equal except for their reason and local user. Such a difference
+   * is not replicated.
    */
   boolean equalsIgnoringReason(RecordedService other) {
     return state == other.state
@@ -117,9 +105,7 @@ public record RecordedService(
     return new String(json.canonical(), UTF_8);
   }
 
-  /**
-   * Parses an entry written by another node, ignoring invalid fields.
-   */
+  /** Parses an entry written by another node, ignoring invalid fields. */
   static RecordedService parse(String text) {
     JsonObject json = JsonValue.parse(text).asObject();
     State state = State.of(text(json, STATE));

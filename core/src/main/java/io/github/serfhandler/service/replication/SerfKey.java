@@ -41,7 +41,8 @@ public final class SerfKey {
   private static final long CONFIRMED_NANOS = Duration.ofMillis(20).toNanos();
 
   /**
-   * Maximum number of keys to try. Any member can add keys to the list, so the work must be bounded.
+   * Maximum number of keys to try. Any member can add keys to the list, so the work must be
+   * bounded.
    */
   private static final int MAX_CANDIDATES = 1000;
 

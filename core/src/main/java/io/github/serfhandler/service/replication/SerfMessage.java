@@ -14,12 +14,16 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Encodes Serf queries and user events in the wire format of a member's Serf port. Stateless.
- * <p>A query is a {@code messageQuery} ({@code serf/messages.go}). It has the flag "no broadcast", which is "used to selectively send queries to individual members", and no timeout, so that no member responds. A {@code messageUserEvent} has no such flag; members drop events that they have already received. Both are sent as a memberlist {@code userMsg} ({@code net.go}, {@code security.go}), in one UDP packet or over TCP. All Serf versions (0.8 to 0.11) decode maps by field name and accept strings in MessagePack's old format.
+ *
+ * <p>A query is a {@code messageQuery} ({@code serf/messages.go}). It has the flag "no broadcast",
+ * which is "used to selectively send queries to individual members", and no timeout, so that no
+ * member responds. A {@code messageUserEvent} has no such flag; members drop events that they have
+ * already received. Both are sent as a memberlist {@code userMsg} ({@code net.go}, {@code
+ * security.go}), in one UDP packet or over TCP. All Serf versions (0.8 to 0.11) decode maps by
+ * field name and accept strings in MessagePack's old format.
  */
 final class SerfMessage {
-  /**
-   * The maximum packet size that memberlist itself uses ({@code UDPBufferSize}).
-   */
+  /** The maximum packet size that memberlist itself uses ({@code UDPBufferSize}). */
   static final int MAX_PACKET = 1400;
 
   private static final int USER_EVENT = 3; // messageUserEventType
@@ -51,6 +55,7 @@ final class SerfMessage {
 
   /**
    * Encodes a query. Members ignore a duplicate, which is a query with the same time and ID.
+   *
    * @param time a Lamport time
    */
   static byte[] query(String name, byte[] payload, long time) {
@@ -62,9 +67,7 @@ final class SerfMessage {
     return out.string("Payload").oldRaw(payload).toByteArray();
   }
 
-  /**
-   * Encodes a user event as its original sender broadcast it.
-   */
+  /** Encodes a user event as its original sender broadcast it. */
   static byte[] userEvent(UserEvent event) {
     MsgpackWriter out = start(USER_EVENT, 3);
     out.string("LTime").uint64(event.ltime());
@@ -74,6 +77,7 @@ final class SerfMessage {
 
   /**
    * Wraps a message for sending as a UDP packet.
+   *
    * @param key the cluster's encryption key; empty if the cluster is not encrypted
    */
   static byte[] packet(byte[] message, byte[] key) {
@@ -82,18 +86,14 @@ final class SerfMessage {
     return key.length == 0 ? content : encrypted(content, key, new byte[0]);
   }
 
-  /**
-   * Wraps a message of any length for sending over TCP.
-   */
+  /** Wraps a message of any length for sending over TCP. */
   static byte[] stream(byte[] message, byte[] key) {
     byte[] head = start(USER_MESSAGE, 1).string("UserMsgLen").uint64(message.length).toByteArray();
     return framed(
         ByteBuffer.allocate(head.length + message.length).put(head).put(message).array(), key);
   }
 
-  /**
-   * Encodes memberlist's TCP ping. The Serf agent encrypts its response with its primary key.
-   */
+  /** Encodes memberlist's TCP ping. The Serf agent encrypts its response with its primary key. */
   static byte[] ping(byte[] key) {
     return framed(start(PING, 1).string("SeqNo").unsigned(0).toByteArray(), key);
   }

@@ -35,9 +35,7 @@ import java.util.random.RandomGenerator;
 final class TcpFallback {
   private static final int UDP_ATTEMPTS = 2;
 
-  /**
-   * Interval between the requests of one probe.
-   */
+  /** Interval between the requests of one probe. */
   private static final long PAUSE_NANOS = Duration.ofMillis(500).toNanos();
 
   private static final long MIN_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
@@ -150,7 +148,7 @@ final class TcpFallback {
   synchronized void startProbing(String node, long now) {
     if (!probes.containsKey(node)) {
       Probe probe = new Probe();
-      probe.id = OwnRecord.secret(random);
+      probe.id = LocalRecord.secret(random);
       probe.due =
           now + PAUSE_NANOS + random.nextLong(clusterSize.getAsInt() * SPREAD_NANOS_PER_NODE + 1);
       probes.put(node, probe);
@@ -189,7 +187,7 @@ final class TcpFallback {
         probe.tcpResponses = probe.isAnswered ? probe.tcpResponses : 0;
         probe.isAnswered = false;
         probe.attempts = 0;
-        probe.id = OwnRecord.secret(random);
+        probe.id = LocalRecord.secret(random);
       }
       boolean usesTcp = ++probe.attempts > UDP_ATTEMPTS;
       probe.due = now + (usesTcp ? interval() : PAUSE_NANOS);

@@ -23,12 +23,16 @@ import org.jspecify.annotations.Nullable;
 /** Changes the tags of the local Serf agent that describe its services. Stateless. */
 public final class LocalTags {
   /**
-   * The lock file that serializes tag changes. Serf replaces a tag as a whole, so concurrent read-modify-write cycles would lose a change. Only users who can write to the configuration directory can take this lock. Other users have a lock for their own commands only; see {@link #ownLock}.
+   * The lock file that serializes tag changes. Serf replaces a tag as a whole, so concurrent
+   * read-modify-write cycles would lose a change. Only users who can write to the configuration
+   * directory can take this lock. Other users have a lock for their own commands only; see {@link
+   * #ownLock}.
    */
   private static final String LOCK = "tags.lock";
 
   /**
-   * Maximum wait for the lock. Several processes may be queued, and Serf can take 5 s for each change.
+   * Maximum wait for the lock. Several processes may be queued, and Serf can take 5 s for each
+   * change.
    */
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(30);
 
@@ -38,7 +42,9 @@ public final class LocalTags {
   private LocalTags() {}
 
   /**
-   * Reads the tags, applies a function to them and sets the result, all under a lock. Nothing is set if the tags are unchanged.
+   * Reads the tags, applies a function to them and sets the result, all under a lock. Nothing is
+   * set if the tags are unchanged.
+   *
    * @param confDir the configuration directory; null for none
    * @param warnings receives a message if another process does not release the lock
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
@@ -82,9 +88,7 @@ public final class LocalTags {
     }
   }
 
-  /**
-   * Returns the lock file that serializes only the commands of the current user.
-   */
+  /** Returns the lock file that serializes only the commands of the current user. */
   private static Path ownLock() throws IOException {
     return Path.of(
         System.getProperty("java.io.tmpdir", "/tmp"), "serf-handler-" + user().getName() + ".lock");

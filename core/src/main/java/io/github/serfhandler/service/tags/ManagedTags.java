@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The entries that serf-handler has added to the node's Serf tags. They are tracked so that it never withdraws other entries. Immutable.
+ * The entries that serf-handler has added to the node's Serf tags. They are tracked so that it
+ * never withdraws other entries. Immutable.
+ *
  * @param services the entries added to the tag {@code svc}
  * @param products the last non-empty value of the tag {@code products}
  * @param added the entries added to the tag {@code products}
@@ -27,9 +29,7 @@ public record ManagedTags(
     Set<String> starting) {
   private static final String ADDED_PRODUCTS = "added_products";
 
-  /**
-   * No managed entries.
-   */
+  /** No managed entries. */
   public static final ManagedTags NONE =
       new ManagedTags(Set.of(), "", Set.of(), Set.of(), Set.of());
 
@@ -40,9 +40,7 @@ public record ManagedTags(
     starting = Set.copyOf(starting);
   }
 
-  /**
-   * Parses the result of {@link #json}.
-   */
+  /** Parses the result of {@link #json}. */
   public static ManagedTags parse(JsonValue json) {
     return new ManagedTags(
         texts(json.required(ServiceTags.SVC)),
@@ -72,33 +70,25 @@ public record ManagedTags(
     return JsonArray.ofTexts(texts.stream().sorted().toList());
   }
 
-  /**
-   * Returns a copy with one more entry of the tag {@code svc}.
-   */
+  /** Returns a copy with one more entry of the tag {@code svc}. */
   public ManagedTags withService(String entry) {
     Set<String> all = new HashSet<>(services);
     all.add(entry);
     return new ManagedTags(all, products, added, down, starting);
   }
 
-  /**
-   * Returns a copy with another set of services that are excluded from fail-open.
-   */
+  /** Returns a copy with another set of services that are excluded from fail-open. */
   public ManagedTags withStarting(Set<String> entries) {
     return new ManagedTags(services, products, added, down, entries);
   }
 
-  /**
-   * Returns a copy that remembers the products of these tags, if they have any.
-   */
+  /** Returns a copy that remembers the products of these tags, if they have any. */
   public ManagedTags withProducts(ServiceTags tags) {
     String text = products(tags);
     return text.isEmpty() ? this : new ManagedTags(services, text, added, down, starting);
   }
 
-  /**
-   * Returns the tags without the products that serf-handler added and that no service uses.
-   */
+  /** Returns the tags without the products that serf-handler added and that no service uses. */
   ServiceTags withoutUnusedProducts(ServiceTags tags, Set<String> used) {
     List<String> kept = new ArrayList<>(NameRules.names(products(tags)));
     return kept.removeIf(product -> added.contains(product) && !used.contains(product))
@@ -112,7 +102,8 @@ public record ManagedTags(
   }
 
   /**
-   * Restores the last known products if the tags have none and there is space. The Serf agent does not keep products that were set at run time.
+   * Restores the last known products if the tags have none and there is space. The Serf agent does
+   * not keep products that were set at run time.
    */
   public ServiceTags restoreProducts(ServiceTags tags) {
     ServiceTags restored = tags.with(ServiceTags.PRODUCTS, products);
@@ -127,9 +118,7 @@ public record ManagedTags(
         && tags.entries(ServiceTags.DOWN).containsAll(down);
   }
 
-  /**
-   * Returns the managed entries after a change of the tags.
-   */
+  /** Returns the managed entries after a change of the tags. */
   ManagedTags after(ServiceTags before, ServiceTags after) {
     return new ManagedTags(
             own(services, before.entries(ServiceTags.SVC), after.entries(ServiceTags.SVC)),
@@ -147,7 +136,8 @@ public record ManagedTags(
   }
 
   /**
-   * Returns the tag entries that can denote a service: with and without its address, because another tag may set the address.
+   * Returns the tag entries that can denote a service: with and without its address, because
+   * another tag may set the address.
    */
   public static List<String> entries(ServiceRegistration service) {
     return List.of(

@@ -16,7 +16,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The Serf tags of a node, with operations on the services that they describe. The tags are parsed by the catalog, so they have the same meaning here as everywhere else. Immutable.
+ * The Serf tags of a node, with operations on the services that they describe. The tags are parsed
+ * by the catalog, so they have the same meaning here as everywhere else. Immutable.
+ *
  * @param all all tags of the node
  */
 public record ServiceTags(Map<String, String> all) {
@@ -30,7 +32,8 @@ public record ServiceTags(Map<String, String> all) {
   public static final String DOWN = "down";
 
   /**
-   * The tag with those services in {@link #DOWN} that are excluded from fail-open, for example because they have not been healthy since they registered.
+   * The tag with those services in {@link #DOWN} that are excluded from fail-open, for example
+   * because they have not been healthy since they registered.
    */
   public static final String STARTING = "starting";
 
@@ -82,7 +85,8 @@ public record ServiceTags(Map<String, String> all) {
   }
 
   /**
-   * Removes a service from the tag {@code svc}; an entry without a port removes all its ports. The product and services described by other tags are kept.
+   * Removes a service from the tag {@code svc}; an entry without a port removes all its ports. The
+   * product and services described by other tags are kept.
    */
   public ServiceTags remove(String entry) {
     String wanted = normalized(entry);
@@ -90,7 +94,10 @@ public record ServiceTags(Map<String, String> all) {
   }
 
   /**
-   * Removes the entries that match a filter from a tag that lists services. The filter receives normalized entries. A trailing comma in {@code svc} tells other nodes that the services were removed on purpose, as opposed to a restart of the Serf agent, which resets the list to its configuration.
+   * Removes the entries that match a filter from a tag that lists services. The filter receives
+   * normalized entries. A trailing comma in {@code svc} tells other nodes that the services were
+   * removed on purpose, as opposed to a restart of the Serf agent, which resets the list to its
+   * configuration.
    */
   ServiceTags removeIf(String tag, Predicate<String> filter) {
     List<String> kept = new ArrayList<>(parts(tag));
@@ -99,17 +106,13 @@ public record ServiceTags(Map<String, String> all) {
         : this;
   }
 
-  /**
-   * Returns the services that match an entry; an entry without a port matches all ports.
-   */
+  /** Returns the services that match an entry; an entry without a port matches all ports. */
   public List<ServiceRegistration> services(String entry) {
     String wanted = normalized(entry);
     return node().services().stream().filter(one -> isOf(one.toString(), wanted)).toList();
   }
 
-  /**
-   * Returns the normalized entries of the services that are not {@link #DOWN down}.
-   */
+  /** Returns the normalized entries of the services that are not {@link #DOWN down}. */
   public Set<String> inRotation() {
     return node().services().stream()
         .filter(service -> !service.down())
@@ -117,9 +120,7 @@ public record ServiceTags(Map<String, String> all) {
         .collect(Collectors.toSet());
   }
 
-  /**
-   * Returns the entries of {@code svc} that the other tags do not have.
-   */
+  /** Returns the entries of {@code svc} that the other tags do not have. */
   public List<String> entriesWithout(ServiceTags other) {
     List<String> entries = new ArrayList<>(entries(SVC));
     entries.removeAll(other.entries(SVC));
@@ -133,9 +134,7 @@ public record ServiceTags(Map<String, String> all) {
         .toList();
   }
 
-  /**
-   * Returns advice on how to make the tags shorter.
-   */
+  /** Returns advice on how to make the tags shorter. */
   public String spaceRemedy() {
     List<ServiceRegistration> longForm = new ArrayList<>(node().services());
     longForm.removeAll(inShortForm());
@@ -152,23 +151,17 @@ public record ServiceTags(Map<String, String> all) {
     return service.product() + "." + service.service() + ".service_port";
   }
 
-  /**
-   * Returns the entries of a tag that lists services, in normalized form.
-   */
+  /** Returns the entries of a tag that lists services, in normalized form. */
   public List<String> entries(String tag) {
     return parts(tag).stream().map(ServiceTags::normalized).toList();
   }
 
-  /**
-   * Returns the entries of a tag that lists services, without normalizing them.
-   */
+  /** Returns the entries of a tag that lists services, without normalizing them. */
   private List<String> parts(String tag) {
     return ServiceRegistration.entries(all.getOrDefault(tag, ""));
   }
 
-  /**
-   * Returns an entry in the catalog's notation. An invalid entry is returned unchanged.
-   */
+  /** Returns an entry in the catalog's notation. An invalid entry is returned unchanged. */
   private static String normalized(String entry) {
     List<ServiceRegistration> services = read(Map.of(SVC, entry.strip())).services();
     return services.size() == 1 ? services.get(0).toString() : entry.strip();
@@ -189,9 +182,7 @@ public record ServiceTags(Map<String, String> all) {
     return with(tag, kept.isEmpty() ? text : kept + separator + text);
   }
 
-  /**
-   * Returns a copy with one tag changed. An empty value removes the tag.
-   */
+  /** Returns a copy with one tag changed. An empty value removes the tag. */
   public ServiceTags with(String tag, String value) {
     Map<String, String> tags = new HashMap<>(all);
     if (value.isEmpty()) {
@@ -208,9 +199,7 @@ public record ServiceTags(Map<String, String> all) {
     return Catalog.of(List.of(member)).nodes().get(0);
   }
 
-  /**
-   * Returns whether an instance matches a service name that was given with or without a port.
-   */
+  /** Returns whether an instance matches a service name that was given with or without a port. */
   public static boolean matches(String instance, String named) {
     return instance.equals(named) || withoutPort(instance).equals(named);
   }

@@ -21,9 +21,23 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The Serf tags that a node should have. A plan is computed only from the current tags, the services and the drains, so earlier plans and restarts do not affect it. Immutable.
- * <p>A service enters the tag {@code svc} after its first check result and stays there while it is registered. While it is out of rotation, it is also in {@link ServiceTags#DOWN down}. Entries added by others are left unchanged, except that a healthy service is removed from {@link ServiceTags#DOWN down}. If all instances of a service are down, consumers fail open, but not to instances that have never been healthy or that {@link io.github.serfhandler.service.registry.FailOpenPolicy} excludes. Until such an instance is in rotation, it is also in {@link ServiceTags#STARTING}, if there is space.
- * <p>The plan fits into Serf's 512 bytes if the current tags do. Scarce space is allocated in this order: marking announced services as down, services that are already announced, new services. A healthy service evicts services whose checks fail. If it comes from the settings or from a token holder, it also evicts services registered by unprivileged users. For example, an application that keeps crashing and restarting on a new port never runs out of space.
+ * The Serf tags that a node should have. A plan is computed only from the current tags, the
+ * services and the drains, so earlier plans and restarts do not affect it. Immutable.
+ *
+ * <p>A service enters the tag {@code svc} after its first check result and stays there while it is
+ * registered. While it is out of rotation, it is also in {@link ServiceTags#DOWN down}. Entries
+ * added by others are left unchanged, except that a healthy service is removed from {@link
+ * ServiceTags#DOWN down}. If all instances of a service are down, consumers fail open, but not to
+ * instances that have never been healthy or that {@link
+ * io.github.serfhandler.service.registry.FailOpenPolicy} excludes. Until such an instance is in
+ * rotation, it is also in {@link ServiceTags#STARTING}, if there is space.
+ *
+ * <p>The plan fits into Serf's 512 bytes if the current tags do. Scarce space is allocated in this
+ * order: marking announced services as down, services that are already announced, new services. A
+ * healthy service evicts services whose checks fail. If it comes from the settings or from a token
+ * holder, it also evicts services registered by unprivileged users. For example, an application
+ * that keeps crashing and restarting on a new port never runs out of space.
+ *
  * @param own the entries that serf-handler manages once the plan is applied
  * @param missing the services that cannot be announced, or whose state cannot be
  * @param problem why services are missing, and how to fix it; otherwise empty
@@ -31,22 +45,14 @@ import java.util.stream.Collectors;
 public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, String problem) {
   private static final int MAX_LISTED = 2;
 
-  /**
-   * The state to announce for a service.
-   */
+  /** The state to announce for a service. */
   public enum State {
-    /**
-     * The service has no check result yet and is therefore not announced.
-     */
+    /** The service has no check result yet and is therefore not announced. */
     PENDING,
     WORKS,
-    /**
-     * Out of rotation, but expected to return.
-     */
+    /** Out of rotation, but expected to return. */
     OUT,
-    /**
-     * Out of rotation because its checks fail. A healthy service may evict it from the tags.
-     */
+    /** Out of rotation because its checks fail. A healthy service may evict it from the tags. */
     FAILED;
 
     public boolean isDown() {
@@ -56,6 +62,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
 
   /**
    * A service to be announced, with its state. Immutable.
+   *
    * @param service the service with its product, unless the node has none
    * @param isTrusted whether the service comes from the settings or a trusted client
    */
@@ -64,9 +71,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
       return state.isDown();
     }
 
-    /**
-     * Returns whether this service is evicted from the tags if the other one does not fit.
-     */
+    /** Returns whether this service is evicted from the tags if the other one does not fit. */
     private boolean isEvictedBy(Candidate other) {
       return other.state == State.WORKS
           && (state == State.FAILED || (state == State.WORKS && !isTrusted && other.isTrusted));
@@ -75,10 +80,15 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
 
   /**
    * Computes a plan.
+   *
    * @param own the entries of the current tags that serf-handler has added
-   * @param drained entries of additional services to mark as down, including services announced by others; {@link LocalServices#ALL} for all
-   * @param hasRecord whether other nodes see all services in this node's service record, regardless of what fits into the tags
-   * @param dropsUnusedProducts whether a product used only by a removed service may be dropped from the tags. Otherwise it stays unless the space is needed, so that a restarting application still finds its configuration
+   * @param drained entries of additional services to mark as down, including services announced by
+   *     others; {@link LocalServices#ALL} for all
+   * @param hasRecord whether other nodes see all services in this node's service record, regardless
+   *     of what fits into the tags
+   * @param dropsUnusedProducts whether a product used only by a removed service may be dropped from
+   *     the tags. Otherwise it stays unless the space is needed, so that a restarting application
+   *     still finds its configuration
    * @param spare the bytes that new services must leave free for other tags
    */
   public static TagPlan of(
@@ -151,15 +161,15 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
         problem);
   }
 
-  /**
-   * Returns a copy with another service record hash in the tags.
-   */
+  /** Returns a copy with another service record hash in the tags. */
   public TagPlan withRecord(String hash) {
     return new TagPlan(tags.with(Node.RECORD, hash), own, missing, problem);
   }
 
   /**
-   * Returns the eviction candidates if any service is missing. Failed instances of a missing service come first, then other failed services, then the rest; within each group, the newest comes first.
+   * Returns the eviction candidates if any service is missing. Failed instances of a missing
+   * service come first, then other failed services, then the rest; within each group, the newest
+   * comes first.
    */
   private List<Candidate> evictionOrder(List<Candidate> services) {
     if (missing.isEmpty()) {
@@ -177,18 +187,14 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     return leaving;
   }
 
-  /**
-   * Returns the number of healthy services that do not fit.
-   */
+  /** Returns the number of healthy services that do not fit. */
   private long countMissingHealthy(List<Candidate> services) {
     return services.stream()
         .filter(one -> one.state() == State.WORKS && missing.contains(one.service().toString()))
         .count();
   }
 
-  /**
-   * Returns whether a missing service is entitled to evict this candidate.
-   */
+  /** Returns whether a missing service is entitled to evict this candidate. */
   private boolean isNeededBy(Candidate one, List<Candidate> services) {
     return !missing.contains(one.service().toString())
         && services.stream()
@@ -197,7 +203,8 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   }
 
   /**
-   * Returns the services that are out of rotation and have not been in rotation since they were added.
+   * Returns the services that are out of rotation and have not been in rotation since they were
+   * added.
    */
   private static Set<String> starting(
       ServiceTags present, ManagedTags own, Map<String, Boolean> wanted) {
@@ -216,6 +223,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
 
   /**
    * Returns a plan that announces as many of the services as fit.
+   *
    * @param wanted whether each service is down, by its entry in the tag {@code svc}
    * @param limit the tag size up to which new services are added
    */
@@ -231,7 +239,8 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
             ServiceTags.SVC, entry -> own.services().contains(entry) && !wanted.containsKey(entry));
     Set<String> out = outOfService(tags, wanted, drained);
     tags =
-        tags.removeIf(ServiceTags.DOWN, entry -> isStaleDownEntry(entry, own, present, wanted.keySet(), out));
+        tags.removeIf(
+            ServiceTags.DOWN, entry -> isStaleDownEntry(entry, own, present, wanted.keySet(), out));
     Set<String> entries = new LinkedHashSet<>(out);
     wanted.keySet().stream()
         .filter(entry -> !wanted.getOrDefault(entry, true))
@@ -242,7 +251,8 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     Set<String> known = new HashSet<>();
     tags.node().services().forEach(service -> known.addAll(ManagedTags.entries(service)));
     for (String entry : entries) {
-      // Skip early, because parsing the tags for each of many services that do not fit would be slow.
+      // Skip early, because parsing the tags for each of many services that do not fit would be
+      // slow.
       if (!missing.isEmpty()
           && !known.contains(entry)
           && Node.encodedSize(tags.all()) + entry.length() >= limit) {
@@ -293,7 +303,9 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   }
 
   /**
-   * Returns whether an entry of {@link ServiceTags#DOWN down} must be removed. An entry added by someone else is removed if all its services are known to be healthy, because it may come from a serf-handler whose state files were lost.
+   * Returns whether an entry of {@link ServiceTags#DOWN down} must be removed. An entry added by
+   * someone else is removed if all its services are known to be healthy, because it may come from a
+   * serf-handler whose state files were lost.
    */
   private static boolean isStaleDownEntry(
       String entry, ManagedTags own, ServiceTags tags, Collection<String> wanted, Set<String> out) {

@@ -38,18 +38,26 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * A snapshot of the files {@code PRODUCT/KEY.json}, {@code .yml} or {@code .yaml} in a directory tree, without their contents. Confined to one thread.
- * <p>Names that begin with a dot, other extensions and deeper directories are ignored, and there may be any number of them; see {@link FolderNames}. A symbolic link is followed if its target is inside the tree, because a Kubernetes ConfigMap consists of such links.
- * <p>A product that cannot be read or has too many files does not affect the others: it is {@link #unreadable}, and the nodes keep its keys. If all products together have too many files, new files of the largest product are left out. For example, if someone adds the directory {@code fixtures} with 50,000 JSON files, the keys of {@code shop} are synced as before. If {@code shop} itself has one file too many, that file is left out until others are removed.
+ * A snapshot of the files {@code PRODUCT/KEY.json}, {@code .yml} or {@code .yaml} in a directory
+ * tree, without their contents. Confined to one thread.
+ *
+ * <p>Names that begin with a dot, other extensions and deeper directories are ignored, and there
+ * may be any number of them; see {@link FolderNames}. A symbolic link is followed if its target is
+ * inside the tree, because a Kubernetes ConfigMap consists of such links.
+ *
+ * <p>A product that cannot be read or has too many files does not affect the others: it is {@link
+ * #unreadable}, and the nodes keep its keys. If all products together have too many files, new
+ * files of the largest product are left out. For example, if someone adds the directory {@code
+ * fixtures} with 50,000 JSON files, the keys of {@code shop} are synced as before. If {@code shop}
+ * itself has one file too many, that file is left out until others are removed.
  */
 final class DirectoryScan {
-  /**
-   * Maximum number of skipped names that are reported.
-   */
+  /** Maximum number of skipped names that are reported. */
   private static final int MAX_SKIPPED = 1000;
 
   /**
-   * Maximum number of a product's subdirectories that are searched for misplaced files. The next constant limits the names examined in each.
+   * Maximum number of a product's subdirectories that are searched for misplaced files. The next
+   * constant limits the names examined in each.
    */
   private static final int MAX_FOLDERS = 20;
 
@@ -59,9 +67,7 @@ final class DirectoryScan {
 
   private static final String RULE = "files must be named PRODUCT/KEY.json, .yml or .yaml";
 
-  /**
-   * File extensions of configuration formats that are not supported.
-   */
+  /** File extensions of configuration formats that are not supported. */
   static final Set<String> OTHER_FORMATS =
       Set.of(
           ".cfg",
@@ -77,6 +83,7 @@ final class DirectoryScan {
 
   /**
    * The file of one key.
+   *
    * @param file the path, with symbolic links resolved
    * @param problem why the file cannot be used, in one line; empty if it can
    */
@@ -88,6 +95,7 @@ final class DirectoryScan {
 
     /**
      * Reads the file.
+     *
      * @return empty if the file has changed since the scan
      */
     Optional<byte[]> read() throws IOException, InterruptedException {
@@ -107,55 +115,38 @@ final class DirectoryScan {
     }
 
     /**
-     * Returns whether the path still refers to the scanned file. This check ensures, for example, that a named pipe is never opened.
+     * Returns whether the path still refers to the scanned file. This check ensures, for example,
+     * that a named pipe is never opened.
      */
     boolean isUnchanged() {
       return FileFingerprint.withStatusTime(file, LinkOption.NOFOLLOW_LINKS).equals(fingerprint);
     }
   }
 
-  /**
-   * The file of each key.
-   */
+  /** The file of each key. */
   final SortedMap<Key, Item> items = new TreeMap<>();
 
-  /**
-   * Files that look like configuration but are not keys, each with the reason.
-   */
+  /** Files that look like configuration but are not keys, each with the reason. */
   final SortedMap<String, String> skipped = new TreeMap<>();
 
-  /**
-   * Files in subdirectories of products, which are not read.
-   */
+  /** Files in subdirectories of products, which are not read. */
   final SortedSet<String> tooDeep = new TreeSet<>();
 
-  /**
-   * Files of products that are in an unsupported configuration format.
-   */
+  /** Files of products that are in an unsupported configuration format. */
   final SortedSet<String> otherFormats = new TreeSet<>();
 
-  /**
-   * The products whose files could not be listed completely, each with the reason.
-   */
+  /** The products whose files could not be listed completely, each with the reason. */
   final SortedMap<String, String> unreadable = new TreeMap<>();
 
-  /**
-   * The top-level directories that contain no key file.
-   */
+  /** The top-level directories that contain no key file. */
   final List<Path> withoutKeys = new ArrayList<>();
 
-  /**
-   * The results of the previous scan.
-   */
+  /** The results of the previous scan. */
   interface Known {
-    /**
-     * Returns whether the previous scan found the key.
-     */
+    /** Returns whether the previous scan found the key. */
     boolean contains(Key key);
 
-    /**
-     * Returns the previous item for a key, if its file does not need to be checked for changes.
-     */
+    /** Returns the previous item for a key, if its file does not need to be checked for changes. */
     Optional<Item> unchanged(Key key);
   }
 
@@ -174,9 +165,7 @@ final class DirectoryScan {
 
   private final Path root;
 
-  /**
-   * The products whose directories have the same entries as in the previous scan.
-   */
+  /** The products whose directories have the same entries as in the previous scan. */
   private final Set<String> unchanged = new HashSet<>();
 
   private DirectoryScan(Path root) throws SourceException {
@@ -190,6 +179,7 @@ final class DirectoryScan {
 
   /**
    * Scans a tree.
+   *
    * @param maxKeys maximum number of keys
    * @param known the results of the previous scan
    * @param folders caches the entries of large directories between scans
@@ -289,7 +279,8 @@ final class DirectoryScan {
     } catch (FolderNames.TooManyException e) {
       unreadable.put(name(entry), "has more than " + maxKeys + " files" + REMEDY);
     } catch (IOException e) {
-      // A directory that is being removed is not a problem, but a dangling link is. A directory that cannot be a product, such as lost+found, is ignored.
+      // A directory that is being removed is not a problem, but a dangling link is. A directory
+      // that cannot be a product, such as lost+found, is ignored.
       boolean isGone = e instanceof NoSuchFileException && !Files.isSymbolicLink(entry);
       if (!isGone && NameRules.isLegal(name(entry))) {
         unreadable.put(name(entry), problem(e));
@@ -298,9 +289,7 @@ final class DirectoryScan {
     return List.of();
   }
 
-  /**
-   * Records a file that looks like a key in a subdirectory of a product.
-   */
+  /** Records a file that looks like a key in a subdirectory of a product. */
   private void findMisplacedFile(Path folder) {
     // Appending "." avoids blocking if the path is a named pipe.
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder.resolve("."))) {
@@ -324,7 +313,8 @@ final class DirectoryScan {
   }
 
   /**
-   * Drops up to {@code surplus} files of a product, new files first, and returns how many were dropped.
+   * Drops up to {@code surplus} files of a product, new files first, and returns how many were
+   * dropped.
    */
   private int leaveOut(
       int surplus, Map.Entry<String, List<Path>> product, int maxKeys, Predicate<Key> isSynced) {
@@ -390,7 +380,8 @@ final class DirectoryScan {
   }
 
   /**
-   * Resolves a symbolic link, whose target must be inside the tree. Other paths are returned unchanged.
+   * Resolves a symbolic link, whose target must be inside the tree. Other paths are returned
+   * unchanged.
    */
   private Path target(Path entry) throws IOException {
     if (!Files.isSymbolicLink(entry)) {
@@ -406,6 +397,7 @@ final class DirectoryScan {
 
   /**
    * Looks up the file of one key.
+   *
    * @throws SourceException if its product cannot be read
    */
   static Optional<Item> find(Path root, Key key) throws SourceException {
@@ -449,9 +441,7 @@ final class DirectoryScan {
     return new SourceException("the directory " + directory + " " + problem(e), e);
   }
 
-  /**
-   * Describes why a file or directory cannot be read, and the remedy, without naming the path.
-   */
+  /** Describes why a file or directory cannot be read, and the remedy, without naming the path. */
   static String problem(IOException e) {
     String reason = "cannot be read";
     if (e instanceof NoSuchFileException) {

@@ -26,13 +26,22 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * A configuration source that reads a directory tree of {@code PRODUCT/KEY.json}, {@code .yml} or {@code .yaml} files: a git checkout, a Kubernetes ConfigMap, or manually edited files. Thread-safe; only one thread may list.
- * <p>The files are compared every second by size, inode and change time. A file is read once it has been unchanged for 2 s, so that partially written files are not published. Missing files are treated as deleted once no further file has disappeared for 8 s, because a directory may be in the middle of being replaced or removed.
- * <p>In a git checkout, the files of a new commit are reported together, after git has written all of them; see {@link GitCheckout}.
+ * A configuration source that reads a directory tree of {@code PRODUCT/KEY.json}, {@code .yml} or
+ * {@code .yaml} files: a git checkout, a Kubernetes ConfigMap, or manually edited files.
+ * Thread-safe; only one thread may list.
+ *
+ * <p>The files are compared every second by size, inode and change time. A file is read once it has
+ * been unchanged for 2 s, so that partially written files are not published. Missing files are
+ * treated as deleted once no further file has disappeared for 8 s, because a directory may be in
+ * the middle of being replaced or removed.
+ *
+ * <p>In a git checkout, the files of a new commit are reported together, after git has written all
+ * of them; see {@link GitCheckout}.
  */
 public final class DirectorySource implements ConfigSource {
   /**
-   * How long a file must be unchanged before it is read. Some file systems store change times with a precision of 2 s.
+   * How long a file must be unchanged before it is read. Some file systems store change times with
+   * a precision of 2 s.
    */
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -41,7 +50,8 @@ public final class DirectorySource implements ConfigSource {
   private static final int MAX_BATCH = 64;
 
   /**
-   * Above this number of files, only some of the files in unchanged directories are checked each second.
+   * Above this number of files, only some of the files in unchanged directories are checked each
+   * second.
    */
   private static final int LARGE = 1000;
 
@@ -62,41 +72,32 @@ public final class DirectorySource implements ConfigSource {
   /** The last commit whose files were all reported. */
   private String reportedCommit = "";
 
-  /**
-   * When files were last found missing; initially the time of the first listing.
-   */
+  /** When files were last found missing; initially the time of the first listing. */
   private volatile long lastLoss;
 
   private volatile boolean listed;
 
   /**
-   * The files that {@link #watch} polls: all files of a large tree once everything is reported, and otherwise none.
+   * The files that {@link #watch} polls: all files of a large tree once everything is reported, and
+   * otherwise none.
    */
   private List<FileState> unchanged = List.of();
 
-  /**
-   * Index of the next file in {@link #unchanged} to check.
-   */
+  /** Index of the next file in {@link #unchanged} to check. */
   private int next;
 
-  /**
-   * Files that were modified since the last listing.
-   */
+  /** Files that were modified since the last listing. */
   private final Set<Path> written = new HashSet<>();
 
   private final CountDownLatch closing = new CountDownLatch(1);
 
   private int round;
 
-  /**
-   * The tracked state of a key's file. Confined to the thread that lists.
-   */
+  /** The tracked state of a key's file. Confined to the thread that lists. */
   private static final class FileState {
     Item item;
 
-    /**
-     * Since when the file has been unchanged.
-     */
+    /** Since when the file has been unchanged. */
     long since;
 
     boolean reported;
@@ -209,9 +210,7 @@ public final class DirectorySource implements ConfigSource {
     return isComplete ? SourceListing.COMPLETE : SourceListing.INCOMPLETE;
   }
 
-  /**
-   * Reports the files that look like configuration but yield no key.
-   */
+  /** Reports the files that look like configuration but yield no key. */
   private void explainMissingKeys(DirectoryScan scan, long now, SourceFeed feed) {
     Set<String> withValues = new HashSet<>();
     for (Item item : scan.items.values()) {
@@ -234,7 +233,8 @@ public final class DirectorySource implements ConfigSource {
   }
 
   /**
-   * Blocks while a large tree is unchanged. This avoids repeated listings, which take about 50 ms for 10,000 files.
+   * Blocks while a large tree is unchanged. This avoids repeated listings, which take about 50 ms
+   * for 10,000 files.
    */
   @Override
   public void watch(SourceListing from, SourceFeed feed) throws InterruptedException {
@@ -246,7 +246,8 @@ public final class DirectorySource implements ConfigSource {
   }
 
   /**
-   * Checks the directories, the files reported as modified, and the next batch of files in round-robin order. Returns whether all are unchanged.
+   * Checks the directories, the files reported as modified, and the next batch of files in
+   * round-robin order. Returns whether all are unchanged.
    */
   boolean isUnchanged() throws InterruptedException {
     if (unchanged.isEmpty()
@@ -274,7 +275,9 @@ public final class DirectorySource implements ConfigSource {
   }
 
   /**
-   * The files of the last listing. Replacing a file changes its directory, which is checked every second, and in-place writes are reported by the operating system. If no such event arrives and there are more than {@link #LARGE} files, the change is found by the round-robin check.
+   * The files of the last listing. Replacing a file changes its directory, which is checked every
+   * second, and in-place writes are reported by the operating system. If no such event arrives and
+   * there are more than {@link #LARGE} files, the change is found by the round-robin check.
    */
   private final class LastScan implements DirectoryScan.Known {
     private final int rounds = files.size() > LARGE ? 1 + files.size() / FILES_PER_ROUND : 1;
@@ -295,7 +298,8 @@ public final class DirectorySource implements ConfigSource {
   }
 
   /**
-   * Returns how long a file has been unchanged, for the first listing, in which most files are old. Returns 0 for later listings.
+   * Returns how long a file has been unchanged, for the first listing, in which most files are old.
+   * Returns 0 for later listings.
    */
   private long age(Item item) {
     return listed
@@ -303,16 +307,12 @@ public final class DirectorySource implements ConfigSource {
         : Math.min(SETTLE_NANOS, Math.max(0, currentNanos() - item.fingerprint().timeNanos()));
   }
 
-  /**
-   * Returns the wall-clock time in nanoseconds, for comparison with file timestamps.
-   */
+  /** Returns the wall-clock time in nanoseconds, for comparison with file timestamps. */
   private static long currentNanos() {
     return TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
   }
 
-  /**
-   * Reads and reports files in batches to limit memory use.
-   */
+  /** Reads and reports files in batches to limit memory use. */
   private static void report(List<FileState> quiet, SourceFeed feed) throws InterruptedException {
     for (int i = 0; i < quiet.size(); ) {
       List<FileState> batch = new ArrayList<>();
@@ -347,7 +347,8 @@ public final class DirectorySource implements ConfigSource {
         problem = DirectoryScan.problem(e);
       }
     }
-    // The file is not marked as reported, because access rights can change without changing its fingerprint.
+    // The file is not marked as reported, because access rights can change without changing its
+    // fingerprint.
     feed.unusable(item.key(), problem);
     return Optional.empty();
   }

@@ -18,26 +18,27 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Lists the matching files in directories that may contain any number of other files. Confined to one thread.
- * <p>Reading 100,000 names takes about 50 ms, and a tree is listed every second. The matching names of a large directory are therefore cached until its timestamp changes, but for at most a minute, because not all file systems update that timestamp.
+ * Lists the matching files in directories that may contain any number of other files. Confined to
+ * one thread.
+ *
+ * <p>Reading 100,000 names takes about 50 ms, and a tree is listed every second. The matching names
+ * of a large directory are therefore cached until its timestamp changes, but for at most a minute,
+ * because not all file systems update that timestamp.
  */
 final class FolderNames {
-  /**
-   * Directories with at most this many entries are read on every listing.
-   */
+  /** Directories with at most this many entries are read on every listing. */
   private static final int LARGE = 1000;
 
   private static final long MAX_AGE = TimeUnit.MINUTES.toNanos(1);
 
-  /**
-   * Thrown when a directory has more matching files than allowed.
-   */
+  /** Thrown when a directory has more matching files than allowed. */
   static final class TooManyException extends IOException {
     private static final long serialVersionUID = 1L;
   }
 
   /**
    * The cached listing of a directory.
+   *
    * @param files the matching files
    * @param isTooMany whether there are more matching files than allowed
    * @param isLarge whether the directory has many entries
@@ -54,9 +55,7 @@ final class FolderNames {
   private final Set<Path> listed = new HashSet<>();
   private boolean isUnchanged;
 
-  /**
-   * Whether all directories of the last scan are cached.
-   */
+  /** Whether all directories of the last scan are cached. */
   private boolean isComplete;
 
   FolderNames(LongSupplier nanoTime) {
@@ -65,6 +64,7 @@ final class FolderNames {
 
   /**
    * Returns the matching files in a directory, sorted, without those whose name begins with a dot.
+   *
    * @throws TooManyException if there are more than {@code max}
    */
   List<Path> list(Path directory, Predicate<Path> wanted, int max) throws IOException {
@@ -93,15 +93,14 @@ final class FolderNames {
   }
 
   /**
-   * Returns whether the most recently listed directory has the same entries as in its previous listing.
+   * Returns whether the most recently listed directory has the same entries as in its previous
+   * listing.
    */
   boolean isUnchanged() {
     return isUnchanged;
   }
 
-  /**
-   * Returns whether all directories of the last scan are still unchanged.
-   */
+  /** Returns whether all directories of the last scan are still unchanged. */
   boolean areAllUnchanged() {
     return isComplete
         && cached.entrySet().stream()
@@ -113,9 +112,7 @@ final class FolderNames {
                         && nanoTime.getAsLong() - each.getValue().readAt() <= MAX_AGE);
   }
 
-  /**
-   * Returns the directories of the last scan whose listings are cached.
-   */
+  /** Returns the directories of the last scan whose listings are cached. */
   Set<Path> cached() {
     return cached.keySet();
   }

@@ -13,19 +13,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the operating system's notifications about files that were modified in place. They are only hints: network file systems send none, and the number of watched directories is limited. Confined to one thread, except for {@link #close}.
+ * Collects the operating system's notifications about files that were modified in place. They are
+ * only hints: network file systems send none, and the number of watched directories is limited.
+ * Confined to one thread, except for {@link #close}.
  */
 final class FolderWatch implements AutoCloseable {
   /**
-   * Maximum number of watched directories. By default, Linux allows about 8,000 watches per user across all programs.
+   * Maximum number of watched directories. By default, Linux allows about 8,000 watches per user
+   * across all programs.
    */
   private static final int MAX_FOLDERS = 500;
 
   private volatile @Nullable WatchService service;
 
-  /**
-   * Adds directories to the watch. Adding a directory that is already watched is cheap.
-   */
+  /** Adds directories to the watch. Adding a directory that is already watched is cheap. */
   void add(Collection<Path> folders) {
     if (folders.size() > MAX_FOLDERS) {
       return;
@@ -44,9 +45,7 @@ final class FolderWatch implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the files that were modified since the last call.
-   */
+  /** Returns the files that were modified since the last call. */
   Set<Path> written() {
     Set<Path> written = new HashSet<>();
     WatchService known = service;

@@ -24,19 +24,33 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the state of the git checkout that contains a directory from the files in {@code .git}. Thread-safe. The program {@code git} is run only where those files are not enough: for commits in a reftable, and to test whether one commit contains another.
- * <p>git writes the files of a commit one at a time. If it is killed or the disk is full, it leaves a truncated file, which may still be valid YAML. Files that have changed since git began writing are therefore held back until it has finished. Two files indicate a write in progress: <ul> <li>{@code index.lock} exists while git writes, and after it was killed. <li>{@code unfinished} is created by {@code config-pull.service} before git writes, and removed when all files of the commit are in place. </ul>
- * <p>{@code FETCH_HEAD} is empty after a failed fetch. Otherwise it names the commit that a pull would check out. If the current commit does not contain that commit, pulls are failing, for example after a forced push. A plain {@code git pull} leaves no other trace on a full disk, so files that may have been truncated are then held back too.
+ * Reads the state of the git checkout that contains a directory from the files in {@code .git}.
+ * Thread-safe. The program {@code git} is run only where those files are not enough: for commits in
+ * a reftable, and to test whether one commit contains another.
+ *
+ * <p>git writes the files of a commit one at a time. If it is killed or the disk is full, it leaves
+ * a truncated file, which may still be valid YAML. Files that have changed since git began writing
+ * are therefore held back until it has finished. Two files indicate a write in progress:
+ *
+ * <ul>
+ *   <li>{@code index.lock} exists while git writes, and after it was killed.
+ *   <li>{@code unfinished} is created by {@code config-pull.service} before git writes, and removed
+ *       when all files of the commit are in place.
+ * </ul>
+ *
+ * <p>{@code FETCH_HEAD} is empty after a failed fetch. Otherwise it names the commit that a pull
+ * would check out. If the current commit does not contain that commit, pulls are failing, for
+ * example after a forced push. A plain {@code git pull} leaves no other trace on a full disk, so
+ * files that may have been truncated are then held back too.
  */
 final class GitCheckout {
   /**
-   * How long after the creation of {@code index.lock} changes are attributed to git. Later changes are assumed to be manual edits next to a stale lock.
+   * How long after the creation of {@code index.lock} changes are attributed to git. Later changes
+   * are assumed to be manual edits next to a stale lock.
    */
   private static final long MAX_WRITING = TimeUnit.MINUTES.toNanos(10);
 
-  /**
-   * The file system block size. A full disk truncates a file at a multiple of it.
-   */
+  /** The file system block size. A full disk truncates a file at a multiple of it. */
   private static final int BLOCK = 4096;
 
   private static final long FULL_DISK = 1024 * 1024;
@@ -45,21 +59,22 @@ final class GitCheckout {
   private static final int MAX_REASON = 300;
 
   /**
-   * The lowest UID of a regular user. Lower UIDs other than root are system accounts; see login.defs(5).
+   * The lowest UID of a regular user. Lower UIDs other than root are system accounts; see
+   * login.defs(5).
    */
   private static final int MIN_REGULAR_UID = 1000;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * Environment that keeps {@code git} from starting other programs. git normally refuses another user's checkout because its configuration can name programs. The commands used here would need one only to fetch missing objects, which this environment disables.
+   * Environment that keeps {@code git} from starting other programs. git normally refuses another
+   * user's checkout because its configuration can name programs. The commands used here would need
+   * one only to fetch missing objects, which this environment disables.
    */
   private static final Map<String, String> NO_PROGRAMS =
       Map.of("GIT_ALLOW_PROTOCOL", "", "GIT_NO_LAZY_FETCH", "1");
 
-  /**
-   * The placeholder branch that git writes to HEAD if the real one is in a reftable.
-   */
+  /** The placeholder branch that git writes to HEAD if the real one is in a reftable. */
   private static final String IN_REFTABLE = "refs/heads/.invalid";
 
   private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40,64}");
@@ -70,9 +85,11 @@ final class GitCheckout {
 
   /**
    * A snapshot of the checkout.
+   *
    * @param shown the state shown to users, with the commit that is currently checked out
    * @param from when git began writing, in nanoseconds since 1970
-   * @param until the latest time at which that write ends; before {@code from} if git is not writing
+   * @param until the latest time at which that write ends; before {@code from} if git is not
+   *     writing
    * @param isBehind whether a commit was fetched but is not checked out
    */
   record State(Checkout shown, long from, long until, boolean isBehind) {
@@ -81,24 +98,21 @@ final class GitCheckout {
       return from <= timeNanos && timeNanos < until;
     }
 
-    /**
-     * Returns whether a changed file may have been only partially written by git.
-     */
+    /** Returns whether a changed file may have been only partially written by git. */
     boolean isIncomplete(FileFingerprint file) {
       return isWriting(file.timeNanos())
           || (isBehind && file.size() > 0 && file.size() % BLOCK == 0);
     }
   }
 
-  /**
-   * The state of a directory that is not in a checkout.
-   */
+  /** The state of a directory that is not in a checkout. */
   static final State NONE = new State(new Checkout("", "", 0, "", ""), 0, 0, false);
 
   private record Text(FileFingerprint fingerprint, String text) {}
 
   /**
    * The branch and commit that are checked out.
+   *
    * @param branch the full ref name; empty for a detached HEAD
    * @param commit empty if it is unknown
    */
@@ -106,31 +120,23 @@ final class GitCheckout {
 
   private final Path root;
 
-  /**
-   * Cache of file contents, so that unchanged files are not read again.
-   */
+  /** Cache of file contents, so that unchanged files are not read again. */
   @GuardedBy("this")
   private final Map<Path, Text> texts = new HashMap<>();
 
-  /**
-   * Cache of {@code git} results, keyed by the command and the repository state.
-   */
+  /** Cache of {@code git} results, keyed by the command and the repository state. */
   @GuardedBy("this")
   private final Map<List<Object>, ProgramResult> resultCache = new HashMap<>();
 
   @GuardedBy("this")
   private long fetched;
 
-  /**
-   * Creates a reader for a directory that may be inside a checkout.
-   */
+  /** Creates a reader for a directory that may be inside a checkout. */
   GitCheckout(Path root) {
     this.root = root;
   }
 
-  /**
-   * Returns the current state of the checkout, or {@link #NONE} if there is no checkout.
-   */
+  /** Returns the current state of the checkout, or {@link #NONE} if there is no checkout. */
   synchronized State inspect() throws InterruptedException {
     try {
       for (Path top = Directories.real(root); top != null; top = top.getParent()) {
@@ -204,9 +210,7 @@ final class GitCheckout {
     return new State(shown, from, until, isBehind);
   }
 
-  /**
-   * Returns the prefix of a git command line that a remedy can suggest for this checkout.
-   */
+  /** Returns the prefix of a git command line that a remedy can suggest for this checkout. */
   static String git(Path top) {
     String git = "git -C " + top + " ";
     try {
@@ -219,7 +223,9 @@ final class GitCheckout {
   }
 
   /**
-   * Returns the {@code sudo} prefix needed to run {@code git} as the owner of the checkout, because git refuses other users' checkouts even to root. A system account always needs the prefix, because the operator who reads its messages is a different user.
+   * Returns the {@code sudo} prefix needed to run {@code git} as the owner of the checkout, because
+   * git refuses other users' checkouts even to root. A system account always needs the prefix,
+   * because the operator who reads its messages is a different user.
    */
   static String sudoPrefix(String name, int owner, int self) {
     boolean isReader = owner == self && (owner == 0 || owner >= MIN_REGULAR_UID);
@@ -232,7 +238,8 @@ final class GitCheckout {
   }
 
   /**
-   * Returns whether a commit contains the fetched one, which is also true after local commits or a merge. In case another branch was fetched, containing the upstream branch is sufficient too.
+   * Returns whether a commit contains the fetched one, which is also true after local commits or a
+   * merge. In case another branch was fetched, containing the upstream branch is sufficient too.
    */
   @GuardedBy("this")
   private boolean contains(Path git, String commit, String next, FileFingerprint fetch)
@@ -248,9 +255,7 @@ final class GitCheckout {
     return false;
   }
 
-  /**
-   * Runs a {@code git} command, or returns its cached result for the same repository state.
-   */
+  /** Runs a {@code git} command, or returns its cached result for the same repository state. */
   @GuardedBy("this")
   private ProgramResult runGit(Path git, List<FileFingerprint> state, String... arguments)
       throws InterruptedException {
@@ -290,9 +295,7 @@ final class GitCheckout {
         : new Head("", "");
   }
 
-  /**
-   * Returns the git directory that all worktrees of a repository share.
-   */
+  /** Returns the git directory that all worktrees of a repository share. */
   @GuardedBy("this")
   private Path common(Path git) {
     return git.resolve(read(git.resolve("commondir")).strip()).normalize();
@@ -320,7 +323,8 @@ final class GitCheckout {
   }
 
   /**
-   * Returns git's error output up to the line that begins with "fatal", with credentials removed from URLs.
+   * Returns git's error output up to the line that begins with "fatal", with credentials removed
+   * from URLs.
    */
   private static String reason(String log) {
     List<String> lines = new ArrayList<>();

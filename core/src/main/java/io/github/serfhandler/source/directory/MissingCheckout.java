@@ -14,7 +14,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Detects a directory that is empty because git has not checked out its files. Its keys are then treated as unknown rather than deleted. Each result is a sentence fragment with a remedy: "is a ...; run ...". Stateless.
+ * Detects a directory that is empty because git has not checked out its files. Its keys are then
+ * treated as unknown rather than deleted. Each result is a sentence fragment with a remedy: "is a
+ * ...; run ...". Stateless.
  */
 final class MissingCheckout {
   private static final int MAX_BYTES = 1024 * 1024;

@@ -21,7 +21,8 @@ import java.util.regex.Pattern;
  */
 final class UnreadFiles {
   /**
-   * How long a search result is reused. It is shorter than the deletion delay, so that a moved file is found before its key is deleted.
+   * How long a search result is reused. It is shorter than the deletion delay, so that a moved file
+   * is found before its key is deleted.
    */
   private static final long MAX_AGE = TimeUnit.SECONDS.toNanos(5);
 
@@ -38,6 +39,7 @@ final class UnreadFiles {
 
   /**
    * Returns the reason why each file is not read, by its path relative to the root.
+   *
    * @param directories the top-level directories to search
    * @param now the current time in nanoseconds
    */

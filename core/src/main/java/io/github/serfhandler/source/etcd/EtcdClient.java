@@ -27,7 +27,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for the JSON gateway of etcd. If a server does not respond, the client fails over to the next one. Thread-safe.
+ * A client for the JSON gateway of etcd. If a server does not respond, the client fails over to the
+ * next one. Thread-safe.
  */
 final class EtcdClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -43,9 +44,7 @@ final class EtcdClient implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable HttpClient http;
 
-  /**
-   * Fingerprints of the TLS files with which the HTTP client was built.
-   */
+  /** Fingerprints of the TLS files with which the HTTP client was built. */
   @GuardedBy("this")
   private List<FileFingerprint> files = List.of();
 
@@ -53,9 +52,7 @@ final class EtcdClient implements AutoCloseable {
     this.settings = settings;
   }
 
-  /**
-   * Returns the HTTP client, which is rebuilt if the TLS files have changed.
-   */
+  /** Returns the HTTP client, which is rebuilt if the TLS files have changed. */
   private synchronized HttpClient http() throws EtcdException {
     List<FileFingerprint> found = settings.tls().paths().map(FileFingerprint::of).toList();
     HttpClient client = http;
@@ -83,9 +80,12 @@ final class EtcdClient implements AutoCloseable {
 
   /**
    * Sends a request and parses the response.
+   *
    * @param what describes the request in messages, such as {@code listing /config/}
-   * @param maxBytes maximum length of the response; a longer one causes an exception of kind TOO_LONG
-   * @param reader parses the response; throws {@link JsonException} or {@link IllegalArgumentException} if it is not a valid etcd response
+   * @param maxBytes maximum length of the response; a longer one causes an exception of kind
+   *     TOO_LONG
+   * @param reader parses the response; throws {@link JsonException} or {@link
+   *     IllegalArgumentException} if it is not a valid etcd response
    */
   <T> T call(
       String path, JsonObject body, String what, int maxBytes, Function<JsonObject, T> reader)
@@ -106,12 +106,12 @@ final class EtcdClient implements AutoCloseable {
     return opened;
   }
 
-  /**
-   * An open watch stream on one server.
-   */
+  /** An open watch stream on one server. */
   record Watch(URI server, String what, LineStream lines) implements AutoCloseable {
     /**
-     * Waits for the next response, and returns it together with any others that have already arrived.
+     * Waits for the next response, and returns it together with any others that have already
+     * arrived.
+     *
      * @return an empty list after the timeout
      */
     <T> List<T> next(Duration timeout, Function<JsonObject, T> reader)
@@ -159,9 +159,7 @@ final class EtcdClient implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether this server answered the last request.
-   */
+  /** Returns whether this server answered the last request. */
   boolean isCurrent(URI uri) {
     return settings.endpoints().get(server).equals(uri);
   }
@@ -179,9 +177,7 @@ final class EtcdClient implements AutoCloseable {
     return request.send(uri);
   }
 
-  /**
-   * Discards the authentication token, so that the next request logs in again.
-   */
+  /** Discards the authentication token, so that the next request logs in again. */
   void forgetToken() {
     token = null;
   }

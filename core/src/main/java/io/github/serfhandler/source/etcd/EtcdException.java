@@ -18,36 +18,25 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when a request to etcd fails. This is the only class that interprets the error texts of etcd and Java. Each message states the request, the server, the problem and how to fix it.
+ * Thrown when a request to etcd fails. This is the only class that interprets the error texts of
+ * etcd and Java. Each message states the request, the server, the problem and how to fix it.
  */
 final class EtcdException extends SourceException {
   private static final long serialVersionUID = 1L;
 
-  /**
-   * How the caller can recover.
-   */
+  /** How the caller can recover. */
   enum Kind {
-    /**
-     * Try another server.
-     */
+    /** Try another server. */
     SERVER,
     /** Log in again. */
     TOKEN,
-    /**
-     * Skip the login, because authentication is disabled in etcd.
-     */
+    /** Skip the login, because authentication is disabled in etcd. */
     NO_LOGIN,
-    /**
-     * Request less data.
-     */
+    /** Request less data. */
     TOO_LONG,
-    /**
-     * Read only the keys that the etcd user is permitted to read.
-     */
+    /** Read only the keys that the etcd user is permitted to read. */
     DENIED,
-    /**
-     * No immediate recovery is possible.
-     */
+    /** No immediate recovery is possible. */
     OTHER
   }
 
@@ -57,7 +46,8 @@ final class EtcdException extends SourceException {
   private static final long UNAUTHENTICATED = 16;
 
   /**
-   * The codes for invalid argument and out of range, which every server would return. Any other error may be specific to one server, which may be starting, stopping, partitioned or a learner.
+   * The codes for invalid argument and out of range, which every server would return. Any other
+   * error may be specific to one server, which may be starting, stopping, partitioned or a learner.
    */
   private static final Set<Long> REQUEST_CODES = Set.of(3L, 11L);
 
@@ -76,9 +66,7 @@ final class EtcdException extends SourceException {
     return of(kind, head(what, server) + problem);
   }
 
-  /**
-   * Creates an exception for a response that is not a valid etcd response.
-   */
+  /** Creates an exception for a response that is not a valid etcd response. */
   static EtcdException invalid(String what, URI server, RuntimeException e) {
     String reason = printable(String.valueOf(e.getMessage()));
     return of(Kind.SERVER, what, server, "not what etcd answers: " + reason);
@@ -88,9 +76,7 @@ final class EtcdException extends SourceException {
     return kind == other;
   }
 
-  /**
-   * Returns the scheme, host and port of a server, without credentials or path.
-   */
+  /** Returns the scheme, host and port of a server, without credentials or path. */
   static String name(URI server) {
     return server.getScheme() + "://" + server.getRawAuthority().replaceAll(".*@", "");
   }
@@ -104,9 +90,7 @@ final class EtcdException extends SourceException {
     return what + " at etcd " + name(server) + ": ";
   }
 
-  /**
-   * Creates an exception for a request that received no response.
-   */
+  /** Creates an exception for a request that received no response. */
   static EtcdException failed(String what, URI server, Throwable cause) {
     boolean tls = false;
     boolean ended = cause.getMessage() == null;
@@ -135,9 +119,7 @@ final class EtcdException extends SourceException {
     return new EtcdException(Kind.SERVER, head(what, server) + problem, cause);
   }
 
-  /**
-   * Creates an exception for a response with an HTTP status other than 200.
-   */
+  /** Creates an exception for a response with an HTTP status other than 200. */
   static EtcdException answered(String what, URI server, int status, byte[] body) {
     try {
       JsonValue error = JsonValue.parseMessage(body);
@@ -168,9 +150,7 @@ final class EtcdException extends SourceException {
                 + "; is that the client port of an etcd, and http or https as it should be?");
   }
 
-  /**
-   * Creates an exception from an error object of etcd.
-   */
+  /** Creates an exception from an error object of etcd. */
   static EtcdException rejected(String what, URI server, JsonValue error) {
     try {
       Optional<JsonValue> code = error.member("grpc_code").or(() -> error.member("code"));
@@ -185,9 +165,7 @@ final class EtcdException extends SourceException {
     }
   }
 
-  /**
-   * Creates an exception from a gRPC status code and an error text of etcd.
-   */
+  /** Creates an exception from a gRPC status code and an error text of etcd. */
   static EtcdException rejected(String what, URI server, long code, String text) {
     String lower = text.toLowerCase(Locale.ROOT);
     Kind kind = Kind.OTHER;

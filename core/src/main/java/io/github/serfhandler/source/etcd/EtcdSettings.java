@@ -11,8 +11,10 @@ import java.util.stream.Stream;
 
 /**
  * How to connect to etcd, and which keys to publish. Immutable.
+ *
  * @param endpoints the servers, {@code http} or {@code https}; at least one
- * @param layouts the key patterns; at least one. If two patterns yield the same product and key, the first takes precedence
+ * @param layouts the key patterns; at least one. If two patterns yield the same product and key,
+ *     the first takes precedence
  * @param format how to parse the values
  * @param user empty if etcd has no authentication
  * @param tls the files for {@code https}
@@ -30,6 +32,7 @@ public record EtcdSettings(
 
   /**
    * The credentials of an etcd user. The string form omits the password.
+   *
    * @param password supplies the current password; called at each login
    */
   public record User(String name, Supplier<String> password) {
@@ -47,9 +50,7 @@ public record EtcdSettings(
    * @param key its private key
    */
   public record Tls(Optional<Path> ca, Optional<Path> certificate, Optional<Path> key) {
-    /**
-     * The default: no client certificate, and the CAs that Java trusts.
-     */
+    /** The default: no client certificate, and the CAs that Java trusts. */
     public static final Tls DEFAULT = new Tls(Optional.empty(), Optional.empty(), Optional.empty());
 
     Stream<Path> paths() {

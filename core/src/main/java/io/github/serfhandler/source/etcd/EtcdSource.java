@@ -28,23 +28,26 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The configuration source for etcd 3.4 or newer. It lists all keys at one revision and then watches for changes. Thread-safe.
- * <p>If the etcd user may not read all keys of the pattern, only the ranges that the user's roles permit are synced.
+ * The configuration source for etcd 3.4 or newer. It lists all keys at one revision and then
+ * watches for changes. Thread-safe.
+ *
+ * <p>If the etcd user may not read all keys of the pattern, only the ranges that the user's roles
+ * permit are synced.
  */
 public final class EtcdSource implements ConfigSource {
   /**
-   * Maximum length of a response. The largest publishable value, 1 MiB, takes 1.4 MiB in Base64. Parsing a response needs several times as much memory.
+   * Maximum length of a response. The largest publishable value, 1 MiB, takes 1.4 MiB in Base64.
+   * Parsing a response needs several times as much memory.
    */
   static final int MAX_RESPONSE = 2 * 1024 * 1024;
 
   /**
-   * Maximum length of a response that has only the name of one key. A name can be longer than its value.
+   * Maximum length of a response that has only the name of one key. A name can be longer than its
+   * value.
    */
   private static final int MAX_NAME_RESPONSE = 2 * MAX_RESPONSE;
 
-  /**
-   * Prefix of the keys that older releases wrote to etcd.
-   */
+  /** Prefix of the keys that older releases wrote to etcd. */
   private static final String OLD_KEYS = "serf-handler/";
 
   private static final String OLD_NAME = OLD_KEYS + "lineage";
@@ -59,23 +62,18 @@ public final class EtcdSource implements ConfigSource {
   private final Duration checkPause;
   private final EtcdClient client;
 
-  /**
-   * For each pattern, the full range of keys that can match it.
-   */
+  /** For each pattern, the full range of keys that can match it. */
   private final List<Part> fullRanges;
 
-  /**
-   * The ranges that the user may read, as of the last listing.
-   */
+  /** The ranges that the user may read, as of the last listing. */
   private volatile KeyCounts listed;
 
-  /**
-   * The key prefixes as shown in messages, such as {@code /config/}.
-   */
+  /** The key prefixes as shown in messages, such as {@code /config/}. */
   private final String prefixLabel;
 
   /**
    * A key with its value, or its deletion.
+   *
    * @param added 1 if the change created the key, -1 if it deleted the key, otherwise 0
    */
   @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
@@ -83,6 +81,7 @@ public final class EtcdSource implements ConfigSource {
 
   /**
    * One page of a range response.
+   *
    * @param revision the revision of etcd
    * @param count the number of keys in the whole range
    * @param more whether the range has more keys than this page
@@ -90,16 +89,12 @@ public final class EtcdSource implements ConfigSource {
   private record Page(
       String cluster, long revision, long count, List<KeyValue> found, boolean more) {}
 
-  /**
-   * Creates a source, which does not connect until the first listing.
-   */
+  /** Creates a source, which does not connect until the first listing. */
   public EtcdSource(EtcdSettings settings) {
     this(settings, Duration.ofSeconds(5));
   }
 
-  /**
-   * Creates a source with a custom initial interval between liveness checks of a watch.
-   */
+  /** Creates a source with a custom initial interval between liveness checks of a watch. */
   EtcdSource(EtcdSettings settings, Duration checkPause) {
     this.settings = settings;
     this.checkPause = checkPause;
@@ -146,7 +141,8 @@ public final class EtcdSource implements ConfigSource {
     for (KeyLayout layout : settings.layouts()) {
       hint(layout, feed);
     }
-    // Include the readable ranges in the identity, so that keys hidden by a permission change are not treated as deleted.
+    // Include the readable ranges in the identity, so that keys hidden by a permission change are
+    // not treated as deleted.
     String store = "cluster " + counted.cluster();
     boolean isWhole = counted.ranges().equals(fullRanges.stream().map(Part::range).toList());
     return new SourceListing(
@@ -197,16 +193,12 @@ public final class EtcdSource implements ConfigSource {
     return new KeyCounts(cluster, revision, parts);
   }
 
-  /**
-   * Counts the keys of a range at a revision, where 0 means the latest revision.
-   */
+  /** Counts the keys of a range at a revision, where 0 means the latest revision. */
   private Page count(KeyRange range, long revision) throws EtcdException, InterruptedException {
     return read(range.json().put("revision", revision).put("count_only", true), MAX_RESPONSE);
   }
 
-  /**
-   * Returns the key ranges that the user's roles permit reading.
-   */
+  /** Returns the key ranges that the user's roles permit reading. */
   private List<Part> allowedParts() throws EtcdException, InterruptedException {
     List<KeyRange> readable = new ArrayList<>();
     String user = settings.user().map(EtcdSettings.User::name).orElse("");
@@ -236,9 +228,7 @@ public final class EtcdSource implements ConfigSource {
     return parts;
   }
 
-  /**
-   * Returns the key range for which a permission grants read access.
-   */
+  /** Returns the key range for which a permission grants read access. */
   private static Optional<KeyRange> readable(JsonValue permission) {
     String key = binary(bytes(permission, "key"));
     String end = binary(bytes(permission, "range_end"));
@@ -249,7 +239,9 @@ public final class EtcdSource implements ConfigSource {
 
   /**
    * Lists a range in pages to limit memory use.
-   * @param first the pattern that takes precedence for each key seen so far; used only with several patterns
+   *
+   * @param first the pattern that takes precedence for each key seen so far; used only with several
+   *     patterns
    */
   private void list(Part part, long revision, Map<Key, KeyLayout> first, SourceFeed feed)
       throws EtcdException, InterruptedException {
@@ -285,9 +277,7 @@ public final class EtcdSource implements ConfigSource {
     }
   }
 
-  /**
-   * Reports a hint about keys that would match the pattern if they had a leading slash.
-   */
+  /** Reports a hint about keys that would match the pattern if they had a leading slash. */
   private void hint(KeyLayout layout, SourceFeed feed) throws InterruptedException {
     if (!layout.head().startsWith("/")) {
       return;
@@ -315,7 +305,8 @@ public final class EtcdSource implements ConfigSource {
 
   private Page read(JsonObject.Builder request, int maxBytes)
       throws EtcdException, InterruptedException {
-    return client.call("/v3/kv/range", request.build(), "reading " + prefixLabel, maxBytes, this::page);
+    return client.call(
+        "/v3/kv/range", request.build(), "reading " + prefixLabel, maxBytes, this::page);
   }
 
   private Page page(JsonObject json) {
@@ -323,7 +314,8 @@ public final class EtcdSource implements ConfigSource {
     String cluster = header.member("cluster_id").map(JsonValue::compact).orElse("");
     List<KeyValue> found = list(json, "kvs", each -> keyValue(each, false));
     if (!found.stream()
-        .allMatch(each -> fullRanges.stream().anyMatch(part -> part.range().contains(each.key())))) {
+        .allMatch(
+            each -> fullRanges.stream().anyMatch(part -> part.range().contains(each.key())))) {
       throw new IllegalArgumentException("keys that were not requested");
     }
     return new Page(
@@ -341,9 +333,7 @@ public final class EtcdSource implements ConfigSource {
     }
   }
 
-  /**
-   * Returns the entries that can be published, and reports the others to the feed.
-   */
+  /** Returns the entries that can be published, and reports the others to the feed. */
   private List<SourceEntry> entries(
       KeyLayout layout,
       List<KeyValue> found,
@@ -395,7 +385,9 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /**
-   * Reports changes until a new listing is needed. That is the case if etcd has compacted some of the changes, sends too many at once or was restored from a backup, if the user's permissions have changed, or if the watch is dead; see {@link WatchProgress}.
+   * Reports changes until a new listing is needed. That is the case if etcd has compacted some of
+   * the changes, sends too many at once or was restored from a backup, if the user's permissions
+   * have changed, or if the watch is dead; see {@link WatchProgress}.
    */
   @Override
   public void watch(SourceListing from, SourceFeed feed)
@@ -438,7 +430,9 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /**
-   * Merges consecutive responses that contain only values, so that only the last value of a key is published. Deletions are not merged, because the feed may mistake many deletions at once for data loss.
+   * Merges consecutive responses that contain only values, so that only the last value of a key is
+   * published. Deletions are not merged, because the feed may mistake many deletions at once for
+   * data loss.
    */
   private static Iterable<WatchResponse> join(List<WatchResponse> answers) {
     Deque<WatchResponse> joined = new ArrayDeque<>();
@@ -470,7 +464,8 @@ public final class EtcdSource implements ConfigSource {
   }
 
   /**
-   * Returns the effective changes. With several patterns, each key is reread, because another pattern may yield the same key.
+   * Returns the effective changes. With several patterns, each key is reread, because another
+   * pattern may yield the same key.
    */
   private List<SourceEntry> current(List<SourceEntry> changes)
       throws EtcdException, InterruptedException {
@@ -499,9 +494,7 @@ public final class EtcdSource implements ConfigSource {
     return read(request, MAX_NAME_RESPONSE).found().stream().mapToLong(KeyValue::revision).sum();
   }
 
-  /**
-   * Returns one watch request per range, each on its own line. etcd numbers the watches from 0.
-   */
+  /** Returns one watch request per range, each on its own line. etcd numbers the watches from 0. */
   private static String requests(List<WatchProgress.Start> starts) {
     StringBuilder requests = new StringBuilder();
     for (WatchProgress.Start start : starts) {
@@ -521,6 +514,7 @@ public final class EtcdSource implements ConfigSource {
 
   /**
    * One response of a watch.
+   *
    * @param range the index of the watched range
    */
   private record WatchResponse(
@@ -539,7 +533,8 @@ public final class EtcdSource implements ConfigSource {
     if (isTrue(result, "canceled")) {
       JsonObject reason =
           JsonObject.builder().put("message", text(result, "cancel_reason")).build();
-      return new WatchResponse(Optional.of(reason), number(result, "compact_revision") > 0, 0, List.of());
+      return new WatchResponse(
+          Optional.of(reason), number(result, "compact_revision") > 0, 0, List.of());
     }
     long range = number(result, "watch_id");
     if (range >= ranges) {
@@ -596,14 +591,13 @@ public final class EtcdSource implements ConfigSource {
     return binary(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /**
-   * Returns a string with one character for each byte.
-   */
+  /** Returns a string with one character for each byte. */
   private static String binary(byte[] bytes) {
     return new String(bytes, StandardCharsets.ISO_8859_1);
   }
 
-  // The JSON mapping of Protocol Buffers: bytes are Base64, 64-bit integers are strings, and fields with the default value are omitted. Error messages never include the content.
+  // The JSON mapping of Protocol Buffers: bytes are Base64, 64-bit integers are strings, and fields
+  // with the default value are omitted. Error messages never include the content.
 
   private static KeyValue keyValue(JsonValue json, boolean deleted) {
     int added = deleted ? -1 : number(json, "version") == 1 ? 1 : 0;

@@ -5,6 +5,7 @@ import java.util.List;
 
 /**
  * The number of keys that the etcd user may read, counted at one revision. Immutable.
+ *
  * @param cluster the ID of the etcd cluster
  * @param revision the revision of etcd
  * @param parts the ranges that the user may read; usually one full range for each pattern

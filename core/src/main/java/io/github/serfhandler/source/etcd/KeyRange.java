@@ -6,7 +6,9 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * A range of etcd keys. Immutable. Keys are arbitrary bytes, stored as strings with one character per byte so that they sort in byte order.
+ * A range of etcd keys. Immutable. Keys are arbitrary bytes, stored as strings with one character
+ * per byte so that they sort in byte order.
+ *
  * @param from the first key
  * @param end the first key after the range; {@link #UNBOUNDED} if the range is unbounded
  */

@@ -18,19 +18,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the body of an HTTP response line by line, with a maximum line length and a timeout. Thread-safe. It applies backpressure by requesting more data only while little is buffered.
+ * Reads the body of an HTTP response line by line, with a maximum line length and a timeout.
+ * Thread-safe. It applies backpressure by requesting more data only while little is buffered.
  */
 final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
-  /**
-   * Thrown when a line exceeds the maximum length.
-   */
+  /** Thrown when a line exceeds the maximum length. */
   static final class LineTooLongException extends IOException {
     private static final long serialVersionUID = 1L;
   }
 
-  /**
-   * Number of buffered bytes at which no more data is requested.
-   */
+  /** Number of buffered bytes at which no more data is requested. */
   static final int MAX_WAITING = 256 * 1024;
 
   private final int maxLine;
@@ -38,9 +35,7 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
   @GuardedBy("this")
   private final Queue<byte[]> lines = new ArrayDeque<>();
 
-  /**
-   * Total bytes in {@link #lines}.
-   */
+  /** Total bytes in {@link #lines}. */
   @GuardedBy("this")
   private int waiting;
 
@@ -162,9 +157,7 @@ final class LineStream implements BodySubscriber<LineStream>, AutoCloseable {
     return Optional.of(next);
   }
 
-  /**
-   * Returns whether a line is available without waiting.
-   */
+  /** Returns whether a line is available without waiting. */
   synchronized boolean isReady() {
     return !lines.isEmpty();
   }

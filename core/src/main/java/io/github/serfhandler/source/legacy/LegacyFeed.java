@@ -10,7 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a source that was written for older releases. Such a source lists its keys in an endless loop in {@code follow}; this feed throws an exception to leave that loop after each listing. Confined to the thread of the source.
+ * Adapts a source that was written for older releases. Such a source lists its keys in an endless
+ * loop in {@code follow}; this feed throws an exception to leave that loop after each listing.
+ * Confined to the thread of the source.
  */
 @SuppressWarnings("deprecation")
 public final class LegacyFeed implements SourceFeed {
@@ -73,9 +75,7 @@ public final class LegacyFeed implements SourceFeed {
     feed.skipped(name, reason);
   }
 
-  /**
-   * The listing object into which a legacy source reports its entries.
-   */
+  /** The listing object into which a legacy source reports its entries. */
   private final class Listing extends SourceListing {
     Listing(String store) {
       super(store, 0, false);

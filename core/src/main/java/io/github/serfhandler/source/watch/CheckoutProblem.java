@@ -11,7 +11,8 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Reports a git checkout that has been out of date for 5 minutes. Shorter failures are ignored, because the git server may only be restarting and the next pull may succeed. Thread-safe.
+ * Reports a git checkout that has been out of date for 5 minutes. Shorter failures are ignored,
+ * because the git server may only be restarting and the next pull may succeed. Thread-safe.
  */
 final class CheckoutProblem {
   static final Duration GRACE_PERIOD = Duration.ofMinutes(5);
@@ -19,9 +20,7 @@ final class CheckoutProblem {
   private final String source;
   private final SourceLog log;
 
-  /**
-   * Supplies the time in milliseconds since 1970.
-   */
+  /** Supplies the time in milliseconds since 1970. */
   private final LongSupplier millis;
 
   @GuardedBy("this")
@@ -42,9 +41,7 @@ final class CheckoutProblem {
     this.millis = millis;
   }
 
-  /**
-   * Records the current state of the checkout, and logs when a problem begins or ends.
-   */
+  /** Records the current state of the checkout, and logs when a problem begins or ends. */
   synchronized void update(Checkout now) {
     last = Optional.of(now);
     if (now.problem().isEmpty()) {
@@ -62,9 +59,7 @@ final class CheckoutProblem {
     }
   }
 
-  /**
-   * Returns the last state; empty if the source is not a git checkout.
-   */
+  /** Returns the last state; empty if the source is not a git checkout. */
   synchronized Optional<Checkout> last() {
     return last;
   }

@@ -25,9 +25,7 @@ final class IgnoredFiles {
   private static final int MAX_PATH = 200;
   private static final int MAX_REASONS = 3;
 
-  /**
-   * Matches the file name of a key, including its template and encrypted forms.
-   */
+  /** Matches the file name of a key, including its template and encrypted forms. */
   private static final Pattern KEY_FILE =
       Pattern.compile("(?i)(.+)\\.(?:json|ya?ml)(?:\\.(?:j2|c?tmpl|tpl|erb|gpg|age|enc))?");
 
@@ -78,7 +76,8 @@ final class IgnoredFiles {
   }
 
   /**
-   * Returns a note for each of the given products whose directory contains ignored files. Other directories are not reported, because they may belong to other programs.
+   * Returns a note for each of the given products whose directory contains ignored files. Other
+   * directories are not reported, because they may belong to other programs.
    */
   List<Problem> problems(String source, Set<String> products) {
     List<Problem> found = new ArrayList<>(0);

@@ -10,7 +10,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules keys for another comparison with their source. Thread-safe. The delay of a key backs off until the key changes in the source, so that two publishers that disagree cause few messages.
+ * Schedules keys for another comparison with their source. Thread-safe. The delay of a key backs
+ * off until the key changes in the source, so that two publishers that disagree cause few messages.
  */
 final class Rechecks {
   private static final Duration MIN_PAUSE = Duration.ofMillis(300);
@@ -20,7 +21,9 @@ final class Rechecks {
 
   /**
    * The scheduled comparison of a key.
-   * @param isRejected whether a validation rule has rejected the key since another key was last published
+   *
+   * @param isRejected whether a validation rule has rejected the key since another key was last
+   *     published
    */
   private record Due(long time, boolean isRejected) {
     Due atMost(long latest) {
@@ -42,7 +45,8 @@ final class Rechecks {
   }
 
   /**
-   * Schedules a comparison with exponential backoff. A key that is already scheduled keeps its time.
+   * Schedules a comparison with exponential backoff. A key that is already scheduled keeps its
+   * time.
    */
   void scheduleWithBackoff(Key key) {
     scheduleWithBackoff(key, MAX_PAUSE);
@@ -63,30 +67,25 @@ final class Rechecks {
     }
   }
 
-  /**
-   * Resets the backoff of a key.
-   */
+  /** Resets the backoff of a key. */
   synchronized void resetBackoff(Key key) {
     pauses.remove(key);
   }
 
-  /**
-   * Schedules a comparison after the given delay, unless one is due earlier.
-   */
+  /** Schedules a comparison after the given delay, unless one is due earlier. */
   synchronized void after(Duration pause, Key key) {
     long time = nanoTime.getAsLong() + pause.toNanos();
     waiting.compute(key, (unused, due) -> due == null ? new Due(time, false) : due.atMost(time));
   }
 
-  /**
-   * Marks a scheduled key as rejected by a validation rule.
-   */
+  /** Marks a scheduled key as rejected by a validation rule. */
   synchronized void rejected(Key key) {
     waiting.computeIfPresent(key, (unused, due) -> new Due(due.time(), true));
   }
 
   /**
-   * Reschedules the rejected keys to be compared within the given delay, and returns whether there are any.
+   * Reschedules the rejected keys to be compared within the given delay, and returns whether there
+   * are any.
    */
   synchronized boolean retryRejected(Duration pause) {
     long time = nanoTime.getAsLong() + pause.toNanos();
@@ -100,9 +99,7 @@ final class Rechecks {
     return found;
   }
 
-  /**
-   * Makes all scheduled keys due immediately.
-   */
+  /** Makes all scheduled keys due immediately. */
   synchronized void makeAllDue() {
     long now = nanoTime.getAsLong();
     waiting.replaceAll((key, due) -> due.atMost(now));

@@ -30,9 +30,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the entries of a source with this node's replica of the configuration, and decides what to publish. It changes neither of them. Thread-safe.
- * <p>A change gets the source's revision as its version. The replica may have the same or a newer version with a different value, because the source was rebuilt, someone published manually, or the source has no revisions. The value is then reread from the source and gets the replica's version plus one. The source therefore wins, and a late notification never overwrites a newer value. Several nodes that watch the same source choose the same versions.
- * <p>Nodes may watch different sources that disagree on a key. A value then yields to the other source's value until it changes, so the most recently changed value applies and the nodes do not overwrite each other forever.
+ * Compares the entries of a source with this node's replica of the configuration, and decides what
+ * to publish. It changes neither of them. Thread-safe.
+ *
+ * <p>A change gets the source's revision as its version. The replica may have the same or a newer
+ * version with a different value, because the source was rebuilt, someone published manually, or
+ * the source has no revisions. The value is then reread from the source and gets the replica's
+ * version plus one. The source therefore wins, and a late notification never overwrites a newer
+ * value. Several nodes that watch the same source choose the same versions.
+ *
+ * <p>Nodes may watch different sources that disagree on a key. A value then yields to the other
+ * source's value until it changes, so the most recently changed value applies and the nodes do not
+ * overwrite each other forever.
  */
 final class SourceComparison {
   private static final String OTHER_STORE =
@@ -45,7 +54,8 @@ final class SourceComparison {
   private static final Duration CORRECTION_WINDOW = Duration.ofMinutes(2);
 
   /**
-   * The response time allowed if the higher version is version 2. It is shorter because version 2 may also be a regular update from another node.
+   * The response time allowed if the higher version is version 2. It is shorter because version 2
+   * may also be a regular update from another node.
    */
   private static final Duration SECOND_VERSION_WINDOW = Duration.ofSeconds(15);
 
@@ -55,14 +65,10 @@ final class SourceComparison {
   private final Broadcaster broadcaster;
   private final Sources.PublishSettings settings;
 
-  /**
-   * A value that was published to overwrite another source's value, and its version number.
-   */
+  /** A value that was published to overwrite another source's value, and its version number. */
   private record Replacement(SourceValue value, long number) {}
 
-  /**
-   * The last replacement of each key.
-   */
+  /** The last replacement of each key. */
   private final Map<Key, Replacement> replacements = new ConcurrentHashMap<>();
 
   SourceComparison(
@@ -78,60 +84,40 @@ final class SourceComparison {
     this.settings = settings;
   }
 
-  /**
-   * The action that results from comparing an entry.
-   */
+  /** The action that results from comparing an entry. */
   enum Outcome {
-    /**
-     * Nothing to do yet, because the source will report the key again.
-     */
+    /** Nothing to do yet, because the source will report the key again. */
     NOTHING,
-    /**
-     * The nodes already have the value, or the key was deleted and the nodes do not have it.
-     */
+    /** The nodes already have the value, or the key was deleted and the nodes do not have it. */
     UNCHANGED,
-    /**
-     * The key was deleted, but another source also has it, and that value applies from now on.
-     */
+    /** The key was deleted, but another source also has it, and that value applies from now on. */
     TAKEN_OVER,
-    /**
-     * The key was deleted, but the nodes keep it.
-     */
+    /** The key was deleted, but the nodes keep it. */
     KEPT,
-    /**
-     * The {@link Decision#update} is published.
-     */
+    /** The {@link Decision#update} is published. */
     CHANGED,
-    /**
-     * The update is published and overwrites a version that did not come from this source.
-     */
+    /** The update is published and overwrites a version that did not come from this source. */
     REPLACED,
-    /**
-     * The update is published as a rolling update.
-     */
+    /** The update is published as a rolling update. */
     IN_TURNS,
     /**
-     * The value is empty and the nodes do not have the key, so it is a folder marker or a placeholder.
+     * The value is empty and the nodes do not have the key, so it is a folder marker or a
+     * placeholder.
      */
     PLACEHOLDER,
     /** The value cannot be published until it changes. */
     LEFT_OUT,
-    /**
-     * The value cannot be published now, but that may change even if the value does not.
-     */
+    /** The value cannot be published now, but that may change even if the value does not. */
     LEFT_OUT_FOR_NOW,
-    /**
-     * The source could not be read.
-     */
+    /** The source could not be read. */
     UNREADABLE,
-    /**
-     * Another error occurred.
-     */
+    /** Another error occurred. */
     FAILED
   }
 
   /**
    * The result of comparing an entry. Immutable.
+   *
    * @param value the value to record in the snapshot of the source; empty to leave it unchanged
    * @param update the update to publish; empty for none
    * @param reason the explanation, for outcomes that have one
@@ -145,31 +131,23 @@ final class SourceComparison {
       List<String> hints) {
     static final Decision NOTHING = of(Outcome.NOTHING, "");
 
-    /**
-     * Returns a decision that changes nothing.
-     */
+    /** Returns a decision that changes nothing. */
     static Decision of(Outcome outcome, String reason) {
       return new Decision(outcome, Optional.empty(), Optional.empty(), reason, List.of());
     }
 
-    /**
-     * Returns a decision for a value or deletion that is not published.
-     */
+    /** Returns a decision for a value or deletion that is not published. */
     static Decision notPublished(Outcome outcome, boolean isDeletion, String reason) {
       return of(outcome, reason).withValue(isDeletion ? SourceValue.DELETED : SourceValue.UNKNOWN);
     }
 
-    /**
-     * Returns a decision for an update that cannot be stored on this node.
-     */
+    /** Returns a decision for an update that cannot be stored on this node. */
     static Decision notStored(Key key, boolean isDeletion, String reason) {
       return notPublished(
           Outcome.FAILED, isDeletion, "cannot store " + key + ", trying again: " + reason);
     }
 
-    /**
-     * Returns a decision for a key that could not be compared.
-     */
+    /** Returns a decision for a key that could not be compared. */
     static Decision notCompared(Key key, Exception failure) {
       return failure instanceof SourceException
           ? of(Outcome.UNREADABLE, key + " is compared later: " + failure.getMessage())
@@ -180,16 +158,12 @@ final class SourceComparison {
       return new Decision(outcome, Optional.of(recorded), update, reason, hints);
     }
 
-    /**
-     * Returns whether another source, or a later report, determines the value on the nodes.
-     */
+    /** Returns whether another source, or a later report, determines the value on the nodes. */
     boolean isDecidedElsewhere() {
       return outcome == Outcome.NOTHING || outcome == Outcome.TAKEN_OVER;
     }
 
-    /**
-     * Returns whether the outcome is final, so that no further comparison is scheduled.
-     */
+    /** Returns whether the outcome is final, so that no further comparison is scheduled. */
     boolean isFinal() {
       return outcome.compareTo(Outcome.LEFT_OUT) < 0;
     }
@@ -197,6 +171,7 @@ final class SourceComparison {
 
   /**
    * Compares an entry with the replica and decides what to do.
+   *
    * @param isRead whether the entry was just read directly from the source
    */
   Decision decide(SourceEntry entry, boolean isRead) throws InterruptedException {
@@ -217,15 +192,14 @@ final class SourceComparison {
     }
   }
 
-  /**
-   * Allows the value of a key to overwrite another source's value again.
-   */
+  /** Allows the value of a key to overwrite another source's value again. */
   void forget(Key key) {
     replacements.remove(key);
   }
 
   /**
-   * Turns a change of content into a rolling update if the settings enable that. Deletions and new signatures of unchanged content go to all nodes at once.
+   * Turns a change of content into a rolling update if the settings enable that. Deletions and new
+   * signatures of unchanged content go to all nodes at once.
    */
   private Decision asRollingUpdate(Decision decision) throws InterruptedException {
     Update update = decision.update().orElse(null);
@@ -256,9 +230,7 @@ final class SourceComparison {
         .withValue(decision.value().orElseThrow().with(SourceValue.State.IN_TURNS));
   }
 
-  /**
-   * Returns the message, with remedy, for a value whose rolling update failed.
-   */
+  /** Returns the message, with remedy, for a value whose rolling update failed. */
   static String rolloutFailure(Key key, String reason) {
     return "%s; correct it in the store, or try the same value again: serf-handler config publish %s %s FILE --rolling"
         .formatted(reason, key.product(), key.name());
@@ -292,7 +264,8 @@ final class SourceComparison {
             ? SourceValue.of(content.get(), settings.key().isPresent(), stored, snapshot.value(key))
             : SourceValue.DELETED;
     boolean isEqual = stored.filter(value::matches).isPresent();
-    // If the nodes would reject the stored signature now, publish the value again for nodes that join later.
+    // If the nodes would reject the stored signature now, publish the value again for nodes that
+    // join later.
     if (isEqual && (settings.key().isEmpty() || replica.isAccepted(key))) {
       return new Decision(Outcome.UNCHANGED, Optional.of(value), Optional.empty(), "", hints);
     }
@@ -344,7 +317,8 @@ final class SourceComparison {
   }
 
   /**
-   * Returns whether the nodes had this value before they received a newer one from another source. Both sources may be clones of one repository, with this one pulled later.
+   * Returns whether the nodes had this value before they received a newer one from another source.
+   * Both sources may be clones of one repository, with this one pulled later.
    */
   private boolean isBehind(Key key, SourceValue value) throws InterruptedException {
     String own = Entry.STORE + source.name();
@@ -361,7 +335,9 @@ final class SourceComparison {
   }
 
   /**
-   * Returns whether other nodes responded to this node's first version of a key with a version that they already had. This happens when the node that watches a source has been set up from scratch.
+   * Returns whether other nodes responded to this node's first version of a key with a version that
+   * they already had. This happens when the node that watches a source has been set up from
+   * scratch.
    */
   private static boolean isCorrection(Entry first, Entry next) {
     try {
@@ -375,7 +351,11 @@ final class SourceComparison {
   }
 
   /**
-   * Parses a value and removes the version field that a file copied from a node contains. If the nodes have the value as an older release parsed it, that form is kept until the value changes: applications may expect the number 755 for {@code 0755}, and a node with the older release may watch the same source.
+   * Parses a value and removes the version field that a file copied from a node contains. If the
+   * nodes have the value as an older release parsed it, that form is kept until the value changes:
+   * applications may expect the number 755 for {@code 0755}, and a node with the older release may
+   * watch the same source.
+   *
    * @param notes receives notes on ambiguities in the value
    * @param hints receives a message if the older release's form is kept
    */

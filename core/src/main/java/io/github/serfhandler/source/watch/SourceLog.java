@@ -22,14 +22,14 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Logs the events of one source, and logs each problem only once while it persists. Thread-safe. Beyond {@value #MAX_SUBJECTS} subjects, problems are logged only at debug level, so that they cannot flood the log.
+ * Logs the events of one source, and logs each problem only once while it persists. Thread-safe.
+ * Beyond {@value #MAX_SUBJECTS} subjects, problems are logged only at debug level, so that they
+ * cannot flood the log.
  */
 final class SourceLog {
   static final int MAX_SUBJECTS = 1000;
 
-  /**
-   * The subject of the problem that a source contains no keys.
-   */
+  /** The subject of the problem that a source contains no keys. */
   static final String EMPTY = "empty";
 
   private static final int MAX_NAME_LENGTH = 200;
@@ -42,9 +42,7 @@ final class SourceLog {
   @GuardedBy("this")
   private final Map<String, String> problems = new HashMap<>();
 
-  /**
-   * The items that are currently not published, by name.
-   */
+  /** The items that are currently not published, by name. */
   @GuardedBy("this")
   private final SortedMap<String, LeftOut> leftOut = new TreeMap<>();
 
@@ -54,6 +52,7 @@ final class SourceLog {
 
   /**
    * An item of the source that is not published.
+   *
    * @param isProblem whether the item was meant to be published
    */
   private record LeftOut(String shown, String reason, boolean isProblem) {
@@ -78,7 +77,9 @@ final class SourceLog {
 
   /**
    * Logs that an item is not published. Returns false if that was already logged.
-   * @param isProblem false for items that are not keys, such as folders, notes and files of other programs; these are logged but not reported as problems
+   *
+   * @param isProblem false for items that are not keys, such as folders, notes and files of other
+   *     programs; these are logged but not reported as problems
    */
   synchronized boolean skipped(String name, String reason, boolean isProblem) {
     String shown = SafeText.replace(SafeText.shorten(name, MAX_NAME_LENGTH), '?');
@@ -88,9 +89,7 @@ final class SourceLog {
     return problem(name, shown + " is left out: " + reason);
   }
 
-  /**
-   * Logs the problem of a subject. Returns false if it was already logged.
-   */
+  /** Logs the problem of a subject. Returns false if it was already logged. */
   synchronized boolean problem(String subject, String text) {
     boolean isRemembered = problems.size() < MAX_SUBJECTS || problems.containsKey(subject);
     boolean isKnown = isRemembered && text.equals(problems.put(subject, text));
@@ -98,9 +97,7 @@ final class SourceLog {
     return !isKnown;
   }
 
-  /**
-   * Logs a hint once. A hint describes surprising behavior that is not a problem.
-   */
+  /** Logs a hint once. A hint describes surprising behavior that is not a problem. */
   synchronized void hint(String text) {
     boolean isNew = hints.size() < MAX_SUBJECTS && hints.add(text);
     log(isNew ? Level.WARNING : Level.DEBUG, text);
@@ -112,9 +109,7 @@ final class SourceLog {
     leftOut.remove(subject);
   }
 
-  /**
-   * Forgets the unpublished items that have been removed from the source.
-   */
+  /** Forgets the unpublished items that have been removed from the source. */
   synchronized void retain(Predicate<String> isPresent) {
     List<String> gone = leftOut.keySet().stream().filter(isPresent.negate()).toList();
     gone.forEach(this::resolved);
@@ -134,6 +129,7 @@ final class SourceLog {
 
   /**
    * Returns the current problems of the source. Items with the same reason are grouped.
+   *
    * @param keys the keys that the source has
    * @param lost keys that disappeared all at once and that the nodes keep
    * @param ignored the files that yield no key, with the reasons; may be empty

@@ -22,18 +22,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last known keys of a source, with what is known about their values. The keys are persisted, so that deletions are detected after a restart. Thread-safe.
- * <p>Adding or deleting a key rewrites only a small changes file. The main file with all keys is rewritten after {@value #MAX_CHANGES} changes.
+ * The last known keys of a source, with what is known about their values. The keys are persisted,
+ * so that deletions are detected after a restart. Thread-safe.
+ *
+ * <p>Adding or deleting a key rewrites only a small changes file. The main file with all keys is
+ * rewritten after {@value #MAX_CHANGES} changes.
  */
 final class SourceSnapshot {
-  /**
-   * Maximum number of keys in the changes file.
-   */
+  /** Maximum number of keys in the changes file. */
   static final int MAX_CHANGES = 256;
 
-  /**
-   * Placeholder for an unknown data store identity. It matches any identity.
-   */
+  /** Placeholder for an unknown data store identity. It matches any identity. */
   private static final String ANY_STORE = "any";
 
   private static final int MAX_BYTES = 16 * 1024 * 1024;
@@ -48,29 +47,22 @@ final class SourceSnapshot {
   /** Missing keys that the nodes keep; none of them is in {@link #values}. */
   private final Set<Key> retained = ConcurrentHashMap.newKeySet();
 
-  /**
-   * The last listing, with its revision advanced to the newest change since.
-   */
+  /** The last listing, with its revision advanced to the newest change since. */
   private SourceListing last = SourceListing.INCOMPLETE;
 
-  /**
-   * Keys that were added or removed since the main file was written.
-   */
+  /** Keys that were added or removed since the main file was written. */
   private final Set<Key> changes = new HashSet<>();
 
   /**
-   * The generation of the main file, a timestamp in milliseconds to which the changes file refers; 0 if there is no main file.
+   * The generation of the main file, a timestamp in milliseconds to which the changes file refers;
+   * 0 if there is no main file.
    */
   private long generation;
 
-  /**
-   * Whether there are unsaved changes.
-   */
+  /** Whether there are unsaved changes. */
   private boolean isChanged;
 
-  /**
-   * Whether the main file has to be rewritten.
-   */
+  /** Whether the main file has to be rewritten. */
   private boolean isFileStale = true;
 
   SourceSnapshot(String source, FileStore store, Path file) {
@@ -87,7 +79,9 @@ final class SourceSnapshot {
 
   /**
    * Loads the saved keys if they belong to this source.
-   * @return why the file cannot be used, in which case deletions since it was saved go undetected; otherwise empty
+   *
+   * @return why the file cannot be used, in which case deletions since it was saved go undetected;
+   *     otherwise empty
    */
   synchronized Optional<String> load() {
     try {
@@ -128,7 +122,9 @@ final class SourceSnapshot {
   }
 
   /**
-   * Converts a file in the first format, of commit 67d2ff01. That format identified the selected etcd keys by a hash of the settings, and the data store by a marker key in etcd, which is not read any more. After the conversion, only a lower revision reveals a different data store.
+   * Converts a file in the first format, of commit 67d2ff01. That format identified the selected
+   * etcd keys by a hash of the settings, and the data store by a marker key in etcd, which is not
+   * read any more. After the conversion, only a lower revision reveals a different data store.
    */
   private JsonObject fromFirstFormat(JsonObject saved) {
     JsonObject converted = saved.with("retained", JsonArray.of(List.of()));
@@ -202,15 +198,14 @@ final class SourceSnapshot {
     return JsonArray.ofTexts(keys.stream().map(Key::toString).sorted().toList());
   }
 
-  /**
-   * Returns whether the source has ever been listed completely.
-   */
+  /** Returns whether the source has ever been listed completely. */
   synchronized boolean isListed() {
     return last.complete();
   }
 
   /**
-   * Returns whether a listing comes from a different data store than the last one, or has a lower revision.
+   * Returns whether a listing comes from a different data store than the last one, or has a lower
+   * revision.
    */
   synchronized boolean isDifferentStore(SourceListing listing) {
     boolean isSame = last.store().equals(ANY_STORE) || last.store().equals(listing.store());
@@ -244,16 +239,12 @@ final class SourceSnapshot {
     return Set.copyOf(values.keySet());
   }
 
-  /**
-   * Returns the value in the source; null if the source does not have the key.
-   */
+  /** Returns the value in the source; null if the source does not have the key. */
   @Nullable SourceValue value(Key key) {
     return values.get(key);
   }
 
-  /**
-   * Returns whether a key is already known, or the key limit allows another one.
-   */
+  /** Returns whether a key is already known, or the key limit allows another one. */
   boolean hasRoom(Key key) {
     return values.size() < maxKeys || values.containsKey(key);
   }
@@ -279,9 +270,7 @@ final class SourceSnapshot {
     forgetRetained(key);
   }
 
-  /**
-   * Records that the nodes keep a missing key, until the source has it again.
-   */
+  /** Records that the nodes keep a missing key, until the source has it again. */
   synchronized void retain(Key key) {
     remove(key);
     retained.add(key);

@@ -48,34 +48,39 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches one configuration source. It passes each reported entry to a {@link SourceComparison} and publishes the differences.
- * <p>{@link #run} has its own thread, {@link #recheck} is called by the publishing thread, and {@link #changed} may be called by any thread.
+ * Watches one configuration source. It passes each reported entry to a {@link SourceComparison} and
+ * publishes the differences.
+ *
+ * <p>{@link #run} has its own thread, {@link #recheck} is called by the publishing thread, and
+ * {@link #changed} may be called by any thread.
  */
 final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /**
-   * Maximum number of changes per listing that are broadcast. Other nodes get the rest through anti-entropy.
+   * Maximum number of changes per listing that are broadcast. Other nodes get the rest through
+   * anti-entropy.
    */
   static final int MAX_BROADCASTS_PER_LISTING = 100;
 
-  /**
-   * Maximum number of changes per listing that are logged above debug level.
-   */
+  /** Maximum number of changes per listing that are logged above debug level. */
   private static final int MAX_LOGGED_PER_LISTING = 10;
 
   /**
-   * After a listing without changes, wait at least this multiple of its duration, which limits the share of time spent on listing.
+   * After a listing without changes, wait at least this multiple of its duration, which limits the
+   * share of time spent on listing.
    */
   private static final int LISTING_SHARE = 10;
 
   private static final Duration MAX_RETRY_PAUSE = Duration.ofSeconds(10);
 
   /**
-   * Delay before a rejected value is retried, because a validation rule may have failed for an unrelated reason.
+   * Delay before a rejected value is retried, because a validation rule may have failed for an
+   * unrelated reason.
    */
   private static final Duration REJECTED_PAUSE = Duration.ofMinutes(5);
 
   /**
-   * Delay before a rejected value is retried after another key was published, on which the validation rule may depend.
+   * Delay before a rejected value is retried after another key was published, on which the
+   * validation rule may depend.
    */
   private static final Duration REJECTED_PAUSE_AFTER_CHANGE = Duration.ofSeconds(1);
 
@@ -84,9 +89,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
    */
   private static final Duration BUSY_PAUSE = Duration.ofSeconds(20);
 
-  /**
-   * Delay before a value is retried if some nodes did not accept it or were unavailable.
-   */
+  /** Delay before a value is retried if some nodes did not accept it or were unavailable. */
   private static final Duration MISSING_PAUSE = Duration.ofMinutes(1);
 
   private static final String FOLLOWING = "following";
@@ -99,18 +102,14 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private final Sources.PublishSettings settings;
   private final List<SourceWatcher> preferred;
 
-  /**
-   * The watchers of lower-priority sources, whose values apply once this source loses a key.
-   */
+  /** The watchers of lower-priority sources, whose values apply once this source loses a key. */
   private final List<SourceWatcher> fallbacks = new CopyOnWriteArrayList<>();
 
   private final LongSupplier nanoTime;
   private final SourceLog log;
   private final CheckoutProblem checkout;
 
-  /**
-   * Event counts since startup, by their names in the status file.
-   */
+  /** Event counts since startup, by their names in the status file. */
   private final Map<String, Long> counters =
       new ConcurrentHashMap<>(
           Map.of(
@@ -130,14 +129,10 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   private final CountDownLatch closing = new CountDownLatch(1);
 
-  /**
-   * The distinct failure messages since the source was last read successfully.
-   */
+  /** The distinct failure messages since the source was last read successfully. */
   private final Set<String> failures = new HashSet<>();
 
-  /**
-   * The value for {@link SourceStatus#state}.
-   */
+  /** The value for {@link SourceStatus#state}. */
   private volatile String state = "starting";
 
   /** Why the source cannot be read, without the name of the source; null unless it is failing. */
@@ -146,20 +141,18 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   /** The files of the last listing that yield no key. */
   private volatile IgnoredFiles ignored = new IgnoredFiles();
 
-  /**
-   * Whether a watch on the source is active.
-   */
+  /** Whether a watch on the source is active. */
   private volatile boolean isWatching;
 
-  /**
-   * When the source was last read, in milliseconds since 1970.
-   */
+  /** When the source was last read, in milliseconds since 1970. */
   private volatile long lastSuccess;
 
   /**
    * Creates a watcher, which is started with {@link #run}.
+   *
    * @param worker calls {@link #recheck} when it is signalled
-   * @param preferred the watchers of other sources, whose values take precedence for keys that both sources have
+   * @param preferred the watchers of other sources, whose values take precedence for keys that both
+   *     sources have
    */
   SourceWatcher(
       ConfigSource source,
@@ -188,9 +181,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     preferred.forEach(first -> first.fallbacks.add(this));
   }
 
-  /**
-   * Watches the source until this watcher is closed.
-   */
+  /** Watches the source until this watcher is closed. */
   void run() {
     Backoff retries = new Backoff(Duration.ofMillis(400), MAX_RETRY_PAUSE);
     try {
@@ -216,9 +207,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
   }
 
-  /**
-   * Makes {@link #run} return promptly.
-   */
+  /** Makes {@link #run} return promptly. */
   void close() {
     closing.countDown();
     source.close();
@@ -226,6 +215,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   /**
    * Lists the source, and then processes its changes until its watch returns.
+   *
    * @return the delay before the next listing
    */
   Duration listAndWatch() throws SourceException, InterruptedException {
@@ -252,23 +242,17 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return isLong ? rest : source.interval();
   }
 
-  /**
-   * Returns whether the source has been listed and has not failed since.
-   */
+  /** Returns whether the source has been listed and has not failed since. */
   private boolean isFollowing() {
     return state.equals(FOLLOWING);
   }
 
-  /**
-   * Sets the context class loader, which libraries in a user's jar use to find their classes.
-   */
+  /** Sets the context class loader, which libraries in a user's jar use to find their classes. */
   private void useClassLoaderOfSource() {
     Thread.currentThread().setContextClassLoader(source.getClass().getClassLoader());
   }
 
-  /**
-   * Returns the feed that receives the changes after a listing.
-   */
+  /** Returns the feed that receives the changes after a listing. */
   SourceFeed changes() {
     return new Feed(false);
   }
@@ -289,9 +273,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   private final class Feed implements SourceFeed {
     private final boolean listing;
 
-    /**
-     * Whether this is a listing of a source that has never been listed completely.
-     */
+    /** Whether this is a listing of a source that has never been listed completely. */
     private final boolean isFirst;
 
     private final Set<Key> present = new HashSet<>();
@@ -388,9 +370,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       checkout.update(now);
     }
 
-    /**
-     * Returns the given log level, or debug once a listing has had many changes.
-     */
+    /** Returns the given log level, or debug once a listing has had many changes. */
     private Level level(Level level) {
       return listing && changed > MAX_LOGGED_PER_LISTING ? Level.DEBUG : level;
     }
@@ -453,7 +433,10 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /**
-   * With {@link DeletePolicy#ON}, retains and returns the missing keys that were probably not deleted on purpose, for example because a volume is not mounted. All missing keys are retained if there are at least two and they are more than half of all keys. Otherwise, the missing keys of a product are retained if it had more than two keys and more than half of them are missing.
+   * With {@link DeletePolicy#ON}, retains and returns the missing keys that were probably not
+   * deleted on purpose, for example because a volume is not mounted. All missing keys are retained
+   * if there are at least two and they are more than half of all keys. Otherwise, the missing keys
+   * of a product are retained if it had more than two keys and more than half of them are missing.
    */
   private Set<Key> retainLost(Set<Key> missing) {
     if (settings.deletes() != DeletePolicy.ON || missing.size() < 2) {
@@ -480,7 +463,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   /**
-   * With {@link DeletePolicy#ON}, retains and returns the missing keys whose product has no key left and whose file has moved to a location that is not read.
+   * With {@link DeletePolicy#ON}, retains and returns the missing keys whose product has no key
+   * left and whose file has moved to a location that is not read.
    */
   private Set<Key> retainMoved(Set<Key> missing, Feed feed) {
     if (settings.deletes() != DeletePolicy.ON || missing.isEmpty()) {
@@ -499,9 +483,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return count + (count == 1 ? " key" : " keys");
   }
 
-  /**
-   * Publishes the entries that differ from the replica. The entries must have distinct keys.
-   */
+  /** Publishes the entries that differ from the replica. The entries must have distinct keys. */
   private synchronized void compare(Collection<SourceEntry> entries, Feed feed)
       throws InterruptedException {
     List<Update> updates = new ArrayList<>();
@@ -527,7 +509,8 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         deleted.add(key);
       }
     }
-    // Save new keys before they enter the replica, and remove deleted keys afterwards, so that a crash in between cannot lose a deletion.
+    // Save new keys before they enter the replica, and remove deleted keys afterwards, so that a
+    // crash in between cannot lose a deletion.
     if (!feed.listing) {
       save();
     }
@@ -568,9 +551,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return comparison.decide(entry, isRead);
   }
 
-  /**
-   * Returns the watcher whose value applies once this source loses a key.
-   */
+  /** Returns the watcher whose value applies once this source loses a key. */
   private Optional<SourceWatcher> successor(Key key) {
     return fallbacks.stream().filter(other -> other.has(key)).findFirst();
   }
@@ -580,9 +561,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return value != null && !value.equals(SourceValue.DELETED);
   }
 
-  /**
-   * Schedules publication of this source's value for a key that a preferred source has lost.
-   */
+  /** Schedules publication of this source's value for a key that a preferred source has lost. */
   private void takeOver(Key key) {
     comparison.forget(key);
     settings.rollouts().ifPresent(queue -> queue.remove(key));
@@ -590,9 +569,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     worker.signal();
   }
 
-  /**
-   * Records and logs the decision for a key, and schedules a retry if one is needed.
-   */
+  /** Records and logs the decision for a key, and schedules a retry if one is needed. */
   private void applyDecision(Key key, Decision decision, Feed feed) {
     String name = key.toString();
     decision.value().ifPresent(value -> record(key, value));
@@ -643,9 +620,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     snapshot.put(key, value);
   }
 
-  /**
-   * Applies updates to the replica and broadcasts them. Returns the keys that will be retried.
-   */
+  /** Applies updates to the replica and broadcasts them. Returns the keys that will be retried. */
   @GuardedBy("this")
   private Set<Key> apply(List<Update> updates, Feed feed) throws InterruptedException {
     Set<Key> pending = new HashSet<>();
@@ -698,7 +673,9 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       }
       case FAILED ->
           applyDecision(
-              key, Decision.of(Outcome.LEFT_OUT, SourceComparison.rolloutFailure(key, reason)), feed);
+              key,
+              Decision.of(Outcome.LEFT_OUT, SourceComparison.rolloutFailure(key, reason)),
+              feed);
     }
   }
 
@@ -716,17 +693,13 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
   }
 
-  /**
-   * Schedules another comparison of a key within a few seconds.
-   */
+  /** Schedules another comparison of a key within a few seconds. */
   private void recheckSoon(Key key) {
     rechecks.scheduleWithBackoff(key, MAX_RETRY_PAUSE);
     worker.signal();
   }
 
-  /**
-   * Schedules another comparison of a key that someone else has changed in the replica.
-   */
+  /** Schedules another comparison of a key that someone else has changed in the replica. */
   @Override
   public void changed(Key key, Version version, String order) {
     if (version.deleted() && snapshot.isRetained(key)) {
@@ -744,6 +717,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
 
   /**
    * Compares one key with the source again, if one is due.
+   *
    * @return nanoseconds until the next call, at most {@code max}
    */
   long recheck(long max) throws InterruptedException {
@@ -769,9 +743,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     return 0;
   }
 
-  /**
-   * Saves the keys of the source if they have changed.
-   */
+  /** Saves the keys of the source if they have changed. */
   void save() {
     try {
       snapshot.save();
@@ -781,9 +753,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     }
   }
 
-  /**
-   * Returns the number of changes broadcast since startup.
-   */
+  /** Returns the number of changes broadcast since startup. */
   long sent() {
     return sent.get();
   }
@@ -800,9 +770,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
         counters);
   }
 
-  /**
-   * Returns the problems of the source and its contents. Does not block on disk I/O.
-   */
+  /** Returns the problems of the source and its contents. Does not block on disk I/O. */
   List<Problem> problems() {
     Set<Key> lost = settings.deletes() == DeletePolicy.ON ? snapshot.retained() : Set.of();
     List<Problem> found = new ArrayList<>(log.problems(snapshot::keys, lost, ignored.describe()));

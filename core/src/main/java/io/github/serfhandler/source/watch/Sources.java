@@ -17,7 +17,7 @@ import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.WorkerThread;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -32,21 +32,19 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Publishes the configuration from all configured sources. Each source has a thread {@code source-NAME}, and the thread {@code publish} rechecks keys that others have changed. The threads start with the first discovery pass. Thread-safe.
+ * Publishes the configuration from all configured sources. Each source has a thread {@code
+ * source-NAME}, and the thread {@code publish} rechecks keys that others have changed. The threads
+ * start with the first discovery pass. Thread-safe.
  */
 public final class Sources implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
   public static final String STATUS_FILE = "watch.json";
 
-  /**
-   * The naming rule for keys, for use in messages.
-   */
+  /** The naming rule for keys, for use in messages. */
   public static final String KEY_RULE =
       "keys of etcd must match watch.keys; files must be named PRODUCT/KEY.json, .yml or .yaml";
 
-  /**
-   * Prefix of the state of a source that cannot be read. The reason follows it.
-   */
+  /** Prefix of the state of a source that cannot be read. The reason follows it. */
   public static final String FAILING = "failing: ";
 
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -55,9 +53,11 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   /**
    * How changes are published. Immutable.
+   *
    * @param deletes what happens on the nodes when a key is deleted in a source
    * @param key signs the updates; empty for unsigned updates
-   * @param rollouts publishes changes as rolling updates; empty to publish them to all nodes at once. The queue is started and closed together with the sources
+   * @param rollouts publishes changes as rolling updates; empty to publish them to all nodes at
+   *     once. The queue is started and closed together with the sources
    */
   public record PublishSettings(
       DeletePolicy deletes, Optional<SigningKey> key, Optional<RolloutQueue> rollouts) {}
@@ -72,7 +72,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   private final Set<String> seenProducts = new HashSet<>();
 
   /**
-   * Products that have keys but have never had a node, each with its {@link Nearest#hint}.
+   * Products that have keys but have never had a node, each with its {@link NameSuggestions#hint}.
    */
   private volatile Map<String, String> unknownProducts = Map.of();
 
@@ -82,7 +82,9 @@ public final class Sources implements SnapshotListener, AutoCloseable {
 
   /**
    * Creates the watchers for the sources without starting them.
-   * @param sources the sources by a short name for threads and files, such as {@code etcd}. The first source that has a key takes precedence. They are closed with this object
+   *
+   * @param sources the sources by a short name for threads and files, such as {@code etcd}. The
+   *     first source that has a key takes precedence. They are closed with this object
    * @param replica this node's copy of the configuration
    * @param confDir the configuration directory
    */
@@ -144,7 +146,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Returns the problems of the sources, and products whose names seem to be misspelled. Thread-safe.
+   * Returns the problems of the sources, and products whose names seem to be misspelled.
+   * Thread-safe.
    */
   public List<Problem> problems() {
     List<Problem> found = new ArrayList<>();
@@ -152,7 +155,8 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     watchers.forEach(watcher -> found.addAll(watcher.ignoredFiles(products)));
     unknownProducts.forEach(
         (product, hint) -> {
-          // Products without a similar name may get nodes later, or are directories of other programs.
+          // Products without a similar name may get nodes later, or are directories of other
+          // programs.
           if (!hint.isEmpty()) {
             found.add(
                 Problem.warning(
@@ -164,9 +168,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     return found;
   }
 
-  /**
-   * Reports the metrics of the sources. Thread-safe.
-   */
+  /** Reports the metrics of the sources. Thread-safe. */
   public void collect(MetricSink sink) {
     for (SourceStatus status : statuses()) {
       status.checkout().ifPresent(git -> collect(status.name(), git, sink));
@@ -194,9 +196,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /**
-   * Returns the status of each source. Thread-safe.
-   */
+  /** Returns the status of each source. Thread-safe. */
   public List<SourceStatus> statuses() {
     return watchers.stream().map(SourceWatcher::status).toList();
   }
@@ -218,9 +218,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     findUnknownProducts();
   }
 
-  /**
-   * Finds the products for which a source has keys but which have never had a node.
-   */
+  /** Finds the products for which a source has keys but which have never had a node. */
   private void findUnknownProducts() {
     Set<String> known = products;
     if (known.isEmpty()) {
@@ -231,7 +229,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     Map<String, String> found = new TreeMap<>();
     for (String product : replica.withKept(Set.of())) {
       if (!seenProducts.contains(product)) {
-        String hint = Nearest.hint(product, List.copyOf(known));
+        String hint = NameSuggestions.hint(product, List.copyOf(known));
         found.put(product, hint);
         if (!unknownProducts.containsKey(product)) {
           log.log(
@@ -244,9 +242,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     unknownProducts = found;
   }
 
-  /**
-   * Stops the sources within a few seconds and saves their state.
-   */
+  /** Stops the sources within a few seconds and saves their state. */
   @Override
   public void close() {
     watchers.forEach(SourceWatcher::close);

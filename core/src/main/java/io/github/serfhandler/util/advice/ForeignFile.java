@@ -6,11 +6,16 @@ import java.util.regex.Pattern;
 
 /**
  * Recognizes a file that is meant for another tool, and advises what to do with it. Stateless.
- * <p>Recognition is heuristic, so it does not decide whether a file is valid: it only explains a file that its parser has rejected, or causes a warning. For example, a JSON string may contain <code> {{ .Name }}</code>, but outside of quotes these braces indicate an unrendered template. The only exception is {@link #unreadable}. No result quotes the file.
+ *
+ * <p>Recognition is heuristic, so it does not decide whether a file is valid: it only explains a
+ * file that its parser has rejected, or causes a warning. For example, a JSON string may contain
+ * <code> {{ .Name }}</code>, but outside of quotes these braces indicate an unrendered template.
+ * The only exception is {@link #unreadable}. No result quotes the file.
  */
 public final class ForeignFile {
   /**
-   * Number of characters examined. The start of a file is enough, and the limit bounds the time for pattern matching.
+   * Number of characters examined. The start of a file is enough, and the limit bounds the time for
+   * pattern matching.
    */
   private static final int MAX_CHARS = 64 * 1024;
 
@@ -152,9 +157,7 @@ public final class ForeignFile {
         : first(List.of(SOPS), text).or(() -> first(WITHOUT_OUR_TAGS, text));
   }
 
-  /**
-   * Explains a settings file, or a file to publish, that its parser has rejected.
-   */
+  /** Explains a settings file, or a file to publish, that its parser has rejected. */
   public static Optional<String> rejectedData(String text) {
     return unreadable(text)
         .or(() -> first(EXPORTS, text))

@@ -1,13 +1,12 @@
 package io.github.serfhandler.util.advice;
 
-/**
- * Describes common mistakes in JSON, such as {@code True} and single quotes. Stateless.
- */
+/** Describes common mistakes in JSON, such as {@code True} and single quotes. Stateless. */
 public final class JsonMistakes {
   private JsonMistakes() {}
 
   /**
-   * Describes the token at an index without quoting anything that may be secret. Returns an empty string if the token is not a known mistake.
+   * Describes the token at an index without quoting anything that may be secret. Returns an empty
+   * string if the token is not a known mistake.
    */
   public static String at(String text, int index) {
     if (index == text.length()) {

@@ -5,30 +5,25 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Describes content that the author of a text did not intend: invisible or look-alike characters, and placeholders that git or a secrets tool has put in place of a value. Stateless.
+ * Describes content that the author of a text did not intend: invisible or look-alike characters,
+ * and placeholders that git or a secrets tool has put in place of a value. Stateless.
  */
 public final class SuspectText {
-  /**
-   * The markers of a git merge conflict.
-   */
+  /** The markers of a git merge conflict. */
   private static final List<String> CONFLICT = List.of("<<<<<<<", "=======", ">>>>>>>");
 
   private static final String CONFLICT_REMEDY = ", a conflict in git that nobody has resolved";
 
   private static final String LFS = "a pointer of Git LFS instead of the file (run git lfs pull)";
 
-  /**
-   * Prefixes of content that only the tool that produced it can read.
-   */
+  /** Prefixes of content that only the tool that produced it can read. */
   private static final Map<String, String> UNPROCESSED =
       Map.of(
           "$ANSIBLE_VAULT;", "what Ansible Vault has encrypted (run ansible-vault decrypt)",
           "ENC[AES256_GCM,", "what SOPS has encrypted (run sops -d)",
           "version https://git-lfs.", LFS);
 
-  /**
-   * Prefixes of encrypted content that applications may decrypt themselves.
-   */
+  /** Prefixes of encrypted content that applications may decrypt themselves. */
   private static final Map<String, String> ENCRYPTED =
       Map.of(
           "-----BEGIN PGP MESSAGE-----", "what PGP has encrypted (run gpg --decrypt)",
@@ -39,7 +34,8 @@ public final class SuspectText {
   private SuspectText() {}
 
   /**
-   * Describes a merge conflict, or content that only the tool that produced it can read, such as {@code what SOPS has encrypted (run sops -d)}. The result is ASCII.
+   * Describes a merge conflict, or content that only the tool that produced it can read, such as
+   * {@code what SOPS has encrypted (run sops -d)}. The result is ASCII.
    */
   public static Optional<String> unprocessed(String text) {
     int conflict = text.indexOf(CONFLICT.get(0) + " ");
@@ -51,9 +47,7 @@ public final class SuspectText {
         : ofTool(UNPROCESSED, text, 0);
   }
 
-  /**
-   * Describes the encryption of a text that an application may decrypt itself.
-   */
+  /** Describes the encryption of a text that an application may decrypt itself. */
   public static Optional<String> encrypted(String text) {
     return ofTool(ENCRYPTED, text, 0);
   }
@@ -67,9 +61,7 @@ public final class SuspectText {
     return Optional.empty();
   }
 
-  /**
-   * Describes the first look-alike or invisible character in a text.
-   */
+  /** Describes the first look-alike or invisible character in a text. */
   public static Optional<String> confusing(String text) {
     for (int i = 0; i < text.length(); i++) {
       Optional<String> found = confusing(text, i);
@@ -81,7 +73,8 @@ public final class SuspectText {
   }
 
   /**
-   * Describes the character at an index if it is a look-alike or invisible, such as {@code a no-break blank (U+00A0)}. The result is ASCII.
+   * Describes the character at an index if it is a look-alike or invisible, such as {@code a
+   * no-break blank (U+00A0)}. The result is ASCII.
    */
   public static Optional<String> confusing(String text, int index) {
     if (index >= text.length()) {

@@ -6,7 +6,8 @@ import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 
 /**
- * Explains YAML syntax errors in terms that users understand. Unlike the library's messages, these never quote the text, which may be secret. Stateless.
+ * Explains YAML syntax errors in terms that users understand. Unlike the library's messages, these
+ * never quote the text, which may be secret. Stateless.
  */
 public final class YamlMistakes {
   private YamlMistakes() {}
@@ -72,7 +73,8 @@ public final class YamlMistakes {
   }
 
   /**
-   * Detects a preceding line that lacks a colon and a space, such as {@code name:value} or {@code name = value}.
+   * Detects a preceding line that lacks a colon and a space, such as {@code name:value} or {@code
+   * name = value}.
    */
   private static Optional<String> withoutColon(String text, MarkedYamlEngineException error) {
     List<String> lines =
@@ -89,9 +91,7 @@ public final class YamlMistakes {
     return Optional.empty();
   }
 
-  /**
-   * Returns whether a value or a line begins with a template placeholder, as in Jinja and Helm.
-   */
+  /** Returns whether a value or a line begins with a template placeholder, as in Jinja and Helm. */
   private static boolean isTemplate(String line, int at) {
     return (line.startsWith("{{", at) || line.startsWith("{%", at))
         && (at == 0
@@ -100,7 +100,10 @@ public final class YamlMistakes {
   }
 
   /**
-   * Describes the first {@linkplain SuspectText#confusing look-alike character}, indenting tab or template placeholder in a line or in the line before it, such as {@code line 2 has a tab, which cannot indent, in column 1}.
+   * Describes the first {@linkplain SuspectText#confusing look-alike character}, indenting tab or
+   * template placeholder in a line or in the line before it, such as {@code line 2 has a tab, which
+   * cannot indent, in column 1}.
+   *
    * @param last the zero-based line number
    */
   public static Optional<String> confusingNear(String text, int last) {

@@ -11,12 +11,11 @@ import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 
 /**
- * Collects the lines of a YAML document that other programs interpret differently, such as {@code NO}, which is false in YAML 1.1. Confined to one thread.
+ * Collects the lines of a YAML document that other programs interpret differently, such as {@code
+ * NO}, which is false in YAML 1.1. Confined to one thread.
  */
 public final class YamlNotes {
-  /**
-   * The kinds of ambiguity.
-   */
+  /** The kinds of ambiguity. */
   private enum Kind {
     NUMBER("text, not a number,"),
     TRUTH("text, neither true nor false,"),
@@ -55,9 +54,7 @@ public final class YamlNotes {
     }
   }
 
-  /**
-   * Notes a scalar that was read as null, such as the value in {@code color: #fff}.
-   */
+  /** Notes a scalar that was read as null, such as the value in {@code color: #fff}. */
   public void nullValue(ScalarNode scalar) {
     Mark start = scalar.getStartMark().orElseThrow();
     int[] text = start.getBuffer();

@@ -19,25 +19,31 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Authenticates requests with the API token. Thread-safe.
- * <p>Programs send the token itself. The dashboard only proves that it knows the token, because another user's program could listen on the port while serf-handler restarts and would otherwise receive the token. The proof is an HMAC of the path and a random challenge that each process chooses, so it is useless against the next process. A rejected request receives the challenge. The response to a proof carries a proof as well, so the page does not trust an impostor either.
- * <p>Behind a proxy, the page signs the path that it sees, such as {@code /cluster/data/state}, and the Referer shows that {@code /cluster/} corresponds to {@code /ui/}. A Referer can be forged, so this applies only to the page's data, and only the directory prefix is replaced. An intercepted proof therefore authorizes no other request.
+ *
+ * <p>Programs send the token itself. The dashboard only proves that it knows the token, because
+ * another user's program could listen on the port while serf-handler restarts and would otherwise
+ * receive the token. The proof is an HMAC of the path and a random challenge that each process
+ * chooses, so it is useless against the next process. A rejected request receives the challenge.
+ * The response to a proof carries a proof as well, so the page does not trust an impostor either.
+ *
+ * <p>Behind a proxy, the page signs the path that it sees, such as {@code /cluster/data/state}, and
+ * the Referer shows that {@code /cluster/} corresponds to {@code /ui/}. A Referer can be forged, so
+ * this applies only to the page's data, and only the directory prefix is replaced. An intercepted
+ * proof therefore authorizes no other request.
  */
 final class ApiToken {
-  /**
-   * The header that carries the challenge for a proof.
-   */
+  /** The header that carries the challenge for a proof. */
   static final String CHALLENGE = "X-Serf-Handler-Challenge";
 
   /**
-   * The header that carries the proof in a request or response. {@code Authorization: Proof} is accepted too, but a browser needs that header for the password of a proxy.
+   * The header that carries the proof in a request or response. {@code Authorization: Proof} is
+   * accepted too, but a browser needs that header for the password of a proxy.
    */
   private static final String PROOF_HEADER = "X-Serf-Handler-Proof";
 
   private static final String PAGE = "/ui/";
 
-  /**
-   * Matches a URL up to the last slash of its path.
-   */
+  /** Matches a URL up to the last slash of its path. */
   private static final Pattern FOLDER = Pattern.compile("https?://[^/?#]*+([^?#]*/)");
 
   private static final String BEARER = "Bearer ";
@@ -78,9 +84,7 @@ final class ApiToken {
     return sent != null ? sent : after(PROOF, request.getHeaders().get(HttpHeader.AUTHORIZATION));
   }
 
-  /**
-   * Returns the path and query for which a request has a valid proof.
-   */
+  /** Returns the path and query for which a request has a valid proof. */
   private Optional<String> provenPath(Request request) {
     String sent = sentProof(request);
     if (sent == null) {
@@ -91,9 +95,7 @@ final class ApiToken {
         .findFirst();
   }
 
-  /**
-   * Returns the path of a request and, behind a proxy, the path that the browser used.
-   */
+  /** Returns the path of a request and, behind a proxy, the path that the browser used. */
   private static List<String> paths(Request request) {
     String path = request.getHttpURI().getPathQuery();
     String referer = request.getHeaders().get(HttpHeader.REFERER);
@@ -107,7 +109,8 @@ final class ApiToken {
   }
 
   /**
-   * Returns the response headers for a request: the server's proof if the request has a valid proof.
+   * Returns the response headers for a request: the server's proof if the request has a valid
+   * proof.
    */
   Map<String, String> responseHeaders(Request request) {
     return provenPath(request)

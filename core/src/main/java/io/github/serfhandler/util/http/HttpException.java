@@ -1,8 +1,6 @@
 package io.github.serfhandler.util.http;
 
-/**
- * Thrown to reject a request with an HTTP status and a one-line message.
- */
+/** Thrown to reject a request with an HTTP status and a one-line message. */
 public final class HttpException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -10,6 +8,7 @@ public final class HttpException extends RuntimeException {
 
   /**
    * Creates an exception without a stack trace.
+   *
    * @param message the body of the response; explains how to fix the request
    */
   public HttpException(int status, String message) {

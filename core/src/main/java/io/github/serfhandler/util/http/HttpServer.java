@@ -62,14 +62,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP/1.1 server on a TCP port, a Unix socket, or both. Thread-safe.
- * <p>Every request passes the same checks before it reaches a handler: the size of its headers and body, the token, and whether it is a cross-site request from a browser. Long-polling requests hold no thread.
+ *
+ * <p>Every request passes the same checks before it reaches a handler: the size of its headers and
+ * body, the token, and whether it is a cross-site request from a browser. Long-polling requests
+ * hold no thread.
  */
 public final class HttpServer implements AutoCloseable {
   private static final String STOPPING = "serf-handler is stopping";
 
-  /**
-   * Long-polling requests may use at most 4 of 5 connections.
-   */
+  /** Long-polling requests may use at most 4 of 5 connections. */
   private static final int WAITING_SHARE = 4;
 
   private static final int ALL_SHARES = 5;
@@ -80,45 +81,43 @@ public final class HttpServer implements AutoCloseable {
   /** Default of {@link Options#timeout}. */
   public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /**
-   * Timeout for connections without a request in progress.
-   */
+  /** Timeout for connections without a request in progress. */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
 
   private static final int MIN_ACCEPT_QUEUE = 64;
   private static final int MAX_THREADS = 8;
 
-  /**
-   * Threads per connector: one acceptor and one selector.
-   */
+  /** Threads per connector: one acceptor and one selector. */
   private static final int SOCKET_THREADS = 2;
 
   /**
-   * Includes one thread for requests, so that the server responds even when the user's thread limit is reached.
+   * Includes one thread for requests, so that the server responds even when the user's thread limit
+   * is reached.
    */
   private static final int MIN_THREADS = SOCKET_THREADS + 1;
 
   private static final int MAX_HEADER_BYTES = 8 * 1024;
 
-  /**
-   * Minimum body size for compression. Shorter bodies fit into one packet anyway.
-   */
+  /** Minimum body size for compression. Shorter bodies fit into one packet anyway. */
   private static final int MIN_COMPRESSED_BYTES = 1400;
 
   /**
-   * Total time that a slow but progressing client may take to read a response, as a multiple of {@link Options#timeout}.
+   * Total time that a slow but progressing client may take to read a response, as a multiple of
+   * {@link Options#timeout}.
    */
   private static final int READ_TIMEOUTS = 12;
 
   /**
-   * At most one in this many connections may be idle. The rest are for requests that are being handled or are long-polling.
+   * At most one in this many connections may be idle. The rest are for requests that are being
+   * handled or are long-polling.
    */
   private static final int IDLE_DIVISOR = 4;
 
   private static final int MIN_IDLE = 100;
 
   /**
-   * Responses up to this size are not counted against the memory limit, because the number of connections is limited.
+   * Responses up to this size are not counted against the memory limit, because the number of
+   * connections is limited.
    */
   private static final int SMALL_BYTES = 16 * 1024;
 
@@ -128,11 +127,15 @@ public final class HttpServer implements AutoCloseable {
 
   /**
    * The settings of a server. Immutable.
-   * @param address the listen address, with port 0 for any free port; null if there is only a Unix socket. A host name is resolved when the port is opened
+   *
+   * @param address the listen address, with port 0 for any free port; null if there is only a Unix
+   *     socket. A host name is resolved when the port is opened
    * @param token the token that requests must send; empty if none is required
    * @param maxBodyBytes maximum size of a request body
-   * @param maxConnections maximum number of connections, capped at half of the file descriptor limit. A further client waits until a connection closes or an idle one can be evicted
-   * @param timeout for receiving the body of a request, and for a client that does not read its response
+   * @param maxConnections maximum number of connections, capped at half of the file descriptor
+   *     limit. A further client waits until a connection closes or an idle one can be evicted
+   * @param timeout for receiving the body of a request, and for a client that does not read its
+   *     response
    * @param tls the server's certificate; empty for plain HTTP
    */
   public record Options(
@@ -142,9 +145,7 @@ public final class HttpServer implements AutoCloseable {
       int maxConnections,
       Duration timeout,
       Optional<SSLContext> tls) {
-    /**
-     * Creates options for plain HTTP with the default limits.
-     */
+    /** Creates options for plain HTTP with the default limits. */
     public Options(InetSocketAddress address, Optional<String> token, int maxBodyBytes) {
       this(address, token, maxBodyBytes, MAX_CONNECTIONS, TIMEOUT, Optional.empty());
     }
@@ -156,9 +157,7 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /**
-   * The handler for a method and path. An {@code open} route needs no token.
-   */
+  /** The handler for a method and path. An {@code open} route needs no token. */
   private record Route(RequestHandler handler, boolean open, int maxBodyBytes) {}
 
   private final Options options;
@@ -178,29 +177,22 @@ public final class HttpServer implements AutoCloseable {
   private final @Nullable ApiToken token;
   private boolean onlyLocal;
   private final int maxConnections;
-  private final WaitingRequests waiting;
+  private final LongPolls waiting;
 
-  /**
-   * The pending responses of long-polling requests, by request number.
-   */
-  private final Map<Long, CompletableFuture<ServerResponse>> pendingResponses = new ConcurrentHashMap<>();
+  /** The pending responses of long-polling requests, by request number. */
+  private final Map<Long, CompletableFuture<ServerResponse>> pendingResponses =
+      new ConcurrentHashMap<>();
 
-  /**
-   * Whether the server is shutting down, so that no request may wait any longer.
-   */
+  /** Whether the server is shutting down, so that no request may wait any longer. */
   private volatile boolean closing;
 
   private final SlowClients sending;
   private final SlowClients reading;
 
-  /**
-   * Connections whose request is being handled.
-   */
+  /** Connections whose request is being handled. */
   private final Set<EndPoint> active = ConcurrentHashMap.newKeySet();
 
-  /**
-   * The routes by path, and then by method.
-   */
+  /** The routes by path, and then by method. */
   private final ConcurrentSkipListMap<String, Map<String, Route>> routes =
       new ConcurrentSkipListMap<>();
 
@@ -210,26 +202,29 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Creates a server whose buffers for slow clients are limited to a fraction of {@code memory}, which is in bytes.
+   * Creates a server whose buffers for slow clients are limited to a fraction of {@code memory},
+   * which is in bytes.
    */
   HttpServer(Options options, long memory, System.Logger log) {
     this.options = options;
     this.log = log;
     this.token = options.token().map(ApiToken::new).orElse(null);
     this.maxConnections = OpenFiles.connections(options.maxConnections(), 2);
-    this.waiting = new WaitingRequests(maxConnections * WAITING_SHARE / ALL_SHARES);
+    this.waiting = new LongPolls(maxConnections * WAITING_SHARE / ALL_SHARES);
     this.sending = new SlowClients(Math.max(memory / 16, options.maxBodyBytes()));
     this.reading = new SlowClients(memory / 8);
     threads.setName("http");
     threads.setDaemon(true);
     threads.setReservedThreads(0);
-    // Disable buffer pooling: after an invalid request, a thread of Jetty 12.1 can still use a buffer that another thread has released, and would corrupt the next request in it.
+    // Disable buffer pooling: after an invalid request, a thread of Jetty 12.1 can still use a
+    // buffer that another thread has released, and would corrupt the next request in it.
     server = new Server(threads, null, ByteBufferPool.NON_POOLING);
     http.setUseInputDirectByteBuffers(false);
     http.setUseOutputDirectByteBuffers(false);
     http.setSendServerVersion(false);
     http.setRequestHeaderSize(MAX_HEADER_BYTES);
-    // The header cache would take 30 KB for each reused connection, so a thousand connections would fill the heap.
+    // The header cache would take 30 KB for each reused connection, so a thousand connections would
+    // fill the heap.
     http.setHeaderCacheSize(0);
     http.setIdleTimeout(options.timeout().toMillis());
     // Consul clients percent-encode the slashes in key names. Only the decoded path is used.
@@ -262,8 +257,11 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Adds a Unix socket, which {@link #openSocket} opens. Every local user can connect, and the server identifies the user.
-   * @param allowed the users who may change this node without a token, in addition to root and the user of this process: user names or UIDs, and group names or GIDs prefixed with {@code %}
+   * Adds a Unix socket, which {@link #openSocket} opens. Every local user can connect, and the
+   * server identifies the user.
+   *
+   * @param allowed the users who may change this node without a token, in addition to root and the
+   *     user of this process: user names or UIDs, and group names or GIDs prefixed with {@code %}
    */
   public HttpServer socket(Path path, List<String> allowed) {
     threads.setMaxThreads(MAX_THREADS + SOCKET_THREADS);
@@ -286,29 +284,24 @@ public final class HttpServer implements AutoCloseable {
 
   /**
    * Adds a route that requires the token, if one is set.
+   *
    * @param path an exact path, or a prefix if it ends with {@code /}; {@code /} matches only itself
    */
   public HttpServer route(String method, String path, RequestHandler handler) {
     return route(method, path, options.maxBodyBytes(), handler);
   }
 
-  /**
-   * Adds a route with its own maximum body size instead of {@link Options#maxBodyBytes}.
-   */
+  /** Adds a route with its own maximum body size instead of {@link Options#maxBodyBytes}. */
   public HttpServer route(String method, String path, int maxBodyBytes, RequestHandler handler) {
     return add(method, path, new Route(handler, false, maxBodyBytes));
   }
 
-  /**
-   * Adds a route that requires no token. Use it only for the status of the process.
-   */
+  /** Adds a route that requires no token. Use it only for the status of the process. */
   public HttpServer openRoute(String method, String path, RequestHandler handler) {
     return add(method, path, new Route(handler, true, options.maxBodyBytes()));
   }
 
-  /**
-   * Returns all routes in the form {@code PUT /v1/agent/service/register}.
-   */
+  /** Returns all routes in the form {@code PUT /v1/agent/service/register}. */
   public Set<String> routes() {
     Set<String> all = new TreeSet<>();
     routes.forEach((path, methods) -> methods.keySet().forEach(one -> all.add(one + " " + path)));
@@ -328,7 +321,9 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Makes {@link #start} fail if other machines can reach the port and there is no token. The check is made on the address that is actually bound, because a host name in the settings can resolve differently at any time.
+   * Makes {@link #start} fail if other machines can reach the port and there is no token. The check
+   * is made on the address that is actually bound, because a host name in the settings can resolve
+   * differently at any time.
    */
   public void requireTokenForOthers() {
     onlyLocal = token == null;
@@ -336,6 +331,7 @@ public final class HttpServer implements AutoCloseable {
 
   /**
    * Opens the port. May be called again after a failure.
+   *
    * @throws IOException if the server cannot listen on the address
    */
   public void start() throws IOException {
@@ -356,6 +352,7 @@ public final class HttpServer implements AutoCloseable {
 
   /**
    * Opens the Unix socket. May be called again after a failure.
+   *
    * @throws IOException if the server cannot listen on the path
    */
   public void openSocket() throws IOException {
@@ -381,9 +378,7 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Replaces the certificate for new connections. Only valid for a server that uses TLS.
-   */
+  /** Replaces the certificate for new connections. Only valid for a server that uses TLS. */
   public void renewCertificate(SSLContext context) {
     try {
       Objects.requireNonNull(tls).reload(factory -> factory.setSslContext(context));
@@ -409,30 +404,22 @@ public final class HttpServer implements AutoCloseable {
     return options.token().isPresent();
   }
 
-  /**
-   * Returns the number of long-polling requests.
-   */
+  /** Returns the number of long-polling requests. */
   public int waiting() {
     return waiting.size();
   }
 
-  /**
-   * Returns the memory used by partially received requests and unread responses, in bytes.
-   */
+  /** Returns the memory used by partially received requests and unread responses, in bytes. */
   long slowBytes() {
     return sending.bytes() + reading.bytes();
   }
 
-  /**
-   * Returns the number of requests so far, including rejected ones.
-   */
+  /** Returns the number of requests so far, including rejected ones. */
   public long requests() {
     return requests.get();
   }
 
-  /**
-   * Closes the port, the socket and all connections. Idempotent.
-   */
+  /** Closes the port, the socket and all connections. Idempotent. */
   @Override
   public synchronized void close() {
     // End long-polling requests first, because they would otherwise get an internal error.
@@ -455,7 +442,8 @@ public final class HttpServer implements AutoCloseable {
     public boolean handle(Request request, Response response, Callback callback) {
       long number = requests.incrementAndGet();
       CompletableFuture<ServerResponse> answer = answerOrError(request);
-      // A long-polling request is idle on purpose. The timeout applies only once the response is ready.
+      // A long-polling request is idle on purpose. The timeout applies only once the response is
+      // ready.
       request.addIdleTimeoutListener(timeout -> answer.isDone());
       if (!answer.isDone()) {
         pendingResponses.put(number, answer);
@@ -473,14 +461,15 @@ public final class HttpServer implements AutoCloseable {
     private CompletableFuture<ServerResponse> answerOrError(Request request) {
       try {
         return answer(request);
-      // OutOfMemoryError is also thrown if a handler cannot start a thread.
+        // OutOfMemoryError is also thrown if a handler cannot start a thread.
       } catch (RuntimeException | OutOfMemoryError e) {
         return CompletableFuture.failedFuture(e);
       }
     }
 
     /**
-     * Returns the decoded path including semicolons. Jetty would drop what follows a semicolon, but in Consul's API it is part of the name.
+     * Returns the decoded path including semicolons. Jetty would drop what follows a semicolon, but
+     * in Consul's API it is part of the name.
      */
     private static String decodedPath(Request request) {
       String sent = request.getHttpURI().getPath();
@@ -534,7 +523,9 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Redirects a path with a missing or extra slash, as Consul does. Requests other than GET and HEAD are rejected instead, because many clients would follow the redirect with a GET and mistake the response for a success.
+     * Redirects a path with a missing or extra slash, as Consul does. Requests other than GET and
+     * HEAD are rejected instead, because many clients would follow the redirect with a GET and
+     * mistake the response for a success.
      */
     private static ServerResponse redirect(Request request, String path) {
       String advice = "the path has a slash too many or too few; use " + path;
@@ -556,9 +547,7 @@ public final class HttpServer implements AutoCloseable {
           : sender;
     }
 
-    /**
-     * Returns the address of a client, or the loopback address for the Unix socket.
-     */
+    /** Returns the address of a client, or the loopback address for the Unix socket. */
     private static InetAddress client(Request request) {
       return request.getConnectionMetaData().getRemoteSocketAddress()
               instanceof InetSocketAddress address
@@ -566,9 +555,7 @@ public final class HttpServer implements AutoCloseable {
           : InetAddress.getLoopbackAddress();
     }
 
-    /**
-     * Returns the endpoint of the connection; with TLS, the underlying network endpoint.
-     */
+    /** Returns the endpoint of the connection; with TLS, the underlying network endpoint. */
     private static AbstractEndPoint connection(Request request) {
       EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
       return (AbstractEndPoint)
@@ -650,8 +637,13 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Rejects cross-site requests that a web page sends through a local user's browser. A page can also reach this port under its own host name (DNS rebinding), so without a token only host names that no external page can have are accepted. A page cannot reach a Unix socket.
-     * @param isScript whether the request is for a script that needs no token. Browsers request modules with the page's origin, which behind a proxy differs from the Host header that arrives here
+     * Rejects cross-site requests that a web page sends through a local user's browser. A page can
+     * also reach this port under its own host name (DNS rebinding), so without a token only host
+     * names that no external page can have are accepted. A page cannot reach a Unix socket.
+     *
+     * @param isScript whether the request is for a script that needs no token. Browsers request
+     *     modules with the page's origin, which behind a proxy differs from the Host header that
+     *     arrives here
      */
     private void rejectCrossSite(Request request, boolean isScript) {
       boolean isLocal = connection(request) instanceof SocketConnector.Connection;
@@ -660,7 +652,8 @@ public final class HttpServer implements AutoCloseable {
       }
       HttpFields headers = request.getHeaders();
       String origin = headers.get(HttpHeader.ORIGIN);
-      // Browsers request a page's images and scripts without an Origin header. A cross-site link to the dashboard is allowed.
+      // Browsers request a page's images and scripts without an Origin header. A cross-site link to
+      // the dashboard is allowed.
       boolean isEmbedded =
           "cross-site".equals(headers.get("Sec-Fetch-Site"))
               && !"navigate".equals(headers.get("Sec-Fetch-Mode"));
@@ -708,14 +701,14 @@ public final class HttpServer implements AutoCloseable {
       }
       sent.headers().forEach((name, value) -> headers.put(new HttpField(name, value)));
       if (token != null) {
-        token.responseHeaders(request).forEach((name, value) -> headers.put(new HttpField(name, value)));
+        token
+            .responseHeaders(request)
+            .forEach((name, value) -> headers.put(new HttpField(name, value)));
       }
       send(request, response, body, callback);
     }
 
-    /**
-     * Sends a body, and closes the connection if the client reads too slowly.
-     */
+    /** Sends a body, and closes the connection if the client reads too slowly. */
     private void send(Request request, Response response, byte[] body, Callback callback) {
       if (body.length <= SMALL_BYTES) {
         response.write(true, BufferUtil.toBuffer(body), callback);
@@ -768,7 +761,8 @@ public final class HttpServer implements AutoCloseable {
         return token == null || rejected.status() != 403
             ? answer
             : answer.with(
-                // Otherwise a caching proxy could return the rejection for the next request, which has the token.
+                // Otherwise a caching proxy could return the rejection for the next request, which
+                // has the token.
                 Map.of(ApiToken.CHALLENGE, token.challenge(), "Cache-Control", "no-store"));
       }
       if (closing) { // The shutdown interrupts handlers and rejects their tasks.
@@ -781,7 +775,12 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Limits the total number of connections, and the number of those with no request being handled, which are idle, sending a request or reading slowly. At the limit, a new client waits until such a connection has made no progress for a second, and that connection is closed. The threshold shrinks while no connection qualifies, and grows back only while no client is waiting; otherwise a client would wait a full second for each client queued before it. Slow clients therefore cannot lock out others.
+   * Limits the total number of connections, and the number of those with no request being handled,
+   * which are idle, sending a request or reading slowly. At the limit, a new client waits until
+   * such a connection has made no progress for a second, and that connection is closed. The
+   * threshold shrinks while no connection qualifies, and grows back only while no client is
+   * waiting; otherwise a client would wait a full second for each client queued before it. Slow
+   * clients therefore cannot lock out others.
    */
   private final class ConnectionLimiter implements SelectorManager.AcceptListener {
     private static final long MAX_IDLE_THRESHOLD_MILLIS = 1000;
@@ -821,7 +820,8 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /**
-     * Closes the connection that has been idle longest, if it has been idle for at least {@link #idleThreshold}.
+     * Closes the connection that has been idle longest, if it has been idle for at least {@link
+     * #idleThreshold}.
      */
     @GuardedBy("this")
     private boolean closeIdle() {
@@ -857,9 +857,7 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /**
-   * Writes the errors that Jetty detects itself, such as invalid requests, as one line of text.
-   */
+  /** Writes the errors that Jetty detects itself, such as invalid requests, as one line of text. */
   private final class PlainErrors extends ErrorHandler {
     @Override
     protected void generateResponse(

@@ -7,7 +7,9 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 
 /**
- * Receives the body of a request without blocking a thread. Each chunk is copied immediately, because Jetty would keep an 8 KiB buffer per chunk even if a client sends single bytes. Jetty runs this task whenever more data is available.
+ * Receives the body of a request without blocking a thread. Each chunk is copied immediately,
+ * because Jetty would keep an 8 KiB buffer per chunk even if a client sends single bytes. Jetty
+ * runs this task whenever more data is available.
  */
 final class RequestBody implements Runnable {
   private final Request request;
@@ -20,16 +22,15 @@ final class RequestBody implements Runnable {
     this.maxBytes = maxBytes;
   }
 
-  /**
-   * Returns the maximum number of bytes that the body can occupy in memory.
-   */
+  /** Returns the maximum number of bytes that the body can occupy in memory. */
   int maxBytes() {
     long length = request.getLength(); // The length is -1 if it is unknown.
     return length < 0 || length > maxBytes ? maxBytes : (int) length;
   }
 
   /**
-   * Starts receiving, and returns a future for the whole body. The future fails with an {@link HttpException} if the body is too long.
+   * Starts receiving, and returns a future for the whole body. The future fails with an {@link
+   * HttpException} if the body is too long.
    */
   CompletableFuture<byte[]> receive() {
     run();

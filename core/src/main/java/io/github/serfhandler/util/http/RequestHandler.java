@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionStage;
 public interface RequestHandler {
   /**
    * Returns the response, which completes later for a long-polling request. Must not block.
+   *
    * @throws HttpException to reject the request
    */
   CompletionStage<ServerResponse> handle(ServerRequest request);

@@ -6,7 +6,8 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.IteratingCallback;
 
 /**
- * Sends the body of a response in chunks. Java copies the data of each write into off-heap memory, which would otherwise take megabytes for each client.
+ * Sends the body of a response in chunks. Java copies the data of each write into off-heap memory,
+ * which would otherwise take megabytes for each client.
  */
 final class ResponseBody extends IteratingCallback {
   private static final int PART_BYTES = 128 * 1024;

@@ -9,8 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A request to an {@link HttpServer}. Thread-safe, except for its body.
+ *
  * @param path the decoded path, which begins with {@code /}
- * @param query the decoded values of each parameter, at least one each; {@code ""} for a parameter without a value
+ * @param query the decoded values of each parameter, at least one each; {@code ""} for a parameter
+ *     without a value
  * @param body empty if there is none; the handler may modify it
  * @param client the address of the client; the loopback address for the Unix socket
  * @param sender the identity and privileges of the client
@@ -24,7 +26,7 @@ public record ServerRequest(
     byte[] body,
     InetAddress client,
     Sender sender,
-    WaitingRequests waiting,
+    LongPolls waiting,
     Function<String, @Nullable String> headers) {
 
   /** Returns the first value of a parameter of the query. */

@@ -11,9 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A response of an {@link HttpServer}. Immutable, provided that its body is not modified.
- */
+/** A response of an {@link HttpServer}. Immutable, provided that its body is not modified. */
 public final class ServerResponse {
   private final int status;
   private final String contentType;
@@ -45,16 +43,12 @@ public final class ServerResponse {
     return new ServerResponse(status, "text/plain; charset=utf-8", Map.of(), body);
   }
 
-  /**
-   * Returns a copy with its headers replaced.
-   */
+  /** Returns a copy with its headers replaced. */
   ServerResponse with(Map<String, String> others) {
     return new ServerResponse(status, contentType, others, body);
   }
 
-  /**
-   * Returns this response as an already completed result of a {@link RequestHandler}.
-   */
+  /** Returns this response as an already completed result of a {@link RequestHandler}. */
   public CompletionStage<ServerResponse> now() {
     return CompletableFuture.completedFuture(this);
   }
@@ -76,9 +70,7 @@ public final class ServerResponse {
     return body;
   }
 
-  /**
-   * Returns the gzip-compressed body, which is cached and must not be modified.
-   */
+  /** Returns the gzip-compressed body, which is cached and must not be modified. */
   byte[] compressed() {
     byte[] known = compressed;
     if (known == null) {

@@ -9,13 +9,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Limits the memory held by requests that are still being received, or by responses that are still being read. Thread-safe.
- * <p>When the limit is exceeded, the oldest client is dropped, because it has had the most time. The only remaining client is never dropped. A response that several clients read is counted once.
+ * Limits the memory held by requests that are still being received, or by responses that are still
+ * being read. Thread-safe.
+ *
+ * <p>When the limit is exceeded, the oldest client is dropped, because it has had the most time.
+ * The only remaining client is never dropped. A response that several clients read is counted once.
  */
 final class SlowClients {
-  /**
-   * The memory that one client holds, and the action that drops the client.
-   */
+  /** The memory that one client holds, and the action that drops the client. */
   private record Allocation(Object memory, int bytes, Runnable drop) {}
 
   private final long maxBytes;
@@ -23,9 +24,7 @@ final class SlowClients {
   @GuardedBy("this")
   private final Map<Object, Allocation> clients = new LinkedHashMap<>();
 
-  /**
-   * The number of clients that share each buffer.
-   */
+  /** The number of clients that share each buffer. */
   @GuardedBy("this")
   private final IdentityHashMap<Object, Integer> referenceCounts = new IdentityHashMap<>();
 
@@ -38,6 +37,7 @@ final class SlowClients {
 
   /**
    * Adds a client, and drops older ones if the limit is exceeded.
+   *
    * @param client identifies the client
    * @param memory the buffer that the client holds
    * @param drop aborts the client's request; runs at most once, on the thread of another client
@@ -74,9 +74,7 @@ final class SlowClients {
     }
   }
 
-  /**
-   * Returns the memory that all clients hold, in bytes.
-   */
+  /** Returns the memory that all clients hold, in bytes. */
   synchronized long bytes() {
     return bytes;
   }

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Jetty connector for a Unix socket to which every local user can connect.
- * <p>A stale socket left by a crashed process is replaced. The socket of a running process, or any other kind of file at the path, is not. On close, the socket file is removed unless another process has replaced it.
+ *
+ * <p>A stale socket left by a crashed process is replaced. The socket of a running process, or any
+ * other kind of file at the path, is not. On close, the socket file is removed unless another
+ * process has replaced it.
  */
 final class SocketConnector extends ServerConnector {
   private static final int TYPE = 0170000;
@@ -79,9 +82,7 @@ final class SocketConnector extends ServerConnector {
     }
   }
 
-  /**
-   * Removes a stale socket that a previous process has left behind.
-   */
+  /** Removes a stale socket that a previous process has left behind. */
   private void removeStaleSocket() throws IOException {
     try {
       int mode = (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
@@ -108,7 +109,8 @@ final class SocketConnector extends ServerConnector {
   }
 
   /**
-   * Returns the identity of the socket file, which distinguishes it from a replacement with the same name.
+   * Returns the identity of the socket file, which distinguishes it from a replacement with the
+   * same name.
    */
   private Object file() throws IOException {
     return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
@@ -155,9 +157,7 @@ final class SocketConnector extends ServerConnector {
     return connection;
   }
 
-  /**
-   * A connection that can identify its peer's user.
-   */
+  /** A connection that can identify its peer's user. */
   final class Connection extends SocketChannelEndPoint {
     private volatile @Nullable Sender sender;
 

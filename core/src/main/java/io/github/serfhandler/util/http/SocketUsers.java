@@ -19,14 +19,20 @@ import jdk.net.UnixDomainPrincipal;
 
 /**
  * Determines which users may change this node over a Unix socket without a token. Thread-safe.
- * <p>Root and the user of this process may do everything. Other allowed users are given by name or UID, and groups by name or GID with a {@code %} prefix, as in sudoers. They are looked up for each connection, because a package may create its user later. The kernel reports the peer's credentials and translates them from a container's user namespace, so root in such a container is an ordinary user here.
+ *
+ * <p>Root and the user of this process may do everything. Other allowed users are given by name or
+ * UID, and groups by name or GID with a {@code %} prefix, as in sudoers. They are looked up for
+ * each connection, because a package may create its user later. The kernel reports the peer's
+ * credentials and translates them from a container's user namespace, so root in such a container is
+ * an ordinary user here.
  */
 final class SocketUsers {
   private static final String GROUP = "%";
   private static final String ROOT = "0";
 
   /**
-   * The overflow UID, which the kernel reports for users that are not mapped in the user namespace of this process.
+   * The overflow UID, which the kernel reports for users that are not mapped in the user namespace
+   * of this process.
    */
   private static final String UNMAPPED = "65534";
 
@@ -39,15 +45,14 @@ final class SocketUsers {
   private final Path groups;
   private final Path mapping;
 
-  /**
-   * Creates an instance from names such as {@code www-data} and {@code %deploy}.
-   */
+  /** Creates an instance from names such as {@code www-data} and {@code %deploy}. */
   SocketUsers(List<String> allowed) {
     this(allowed, Path.of("/etc/group"), Path.of("/proc/self/uid_map"));
   }
 
   /**
-   * Creates an instance for tests, with substitutes for {@code /etc/group} and {@code /proc/self/uid_map}.
+   * Creates an instance for tests, with substitutes for {@code /etc/group} and {@code
+   * /proc/self/uid_map}.
    */
   SocketUsers(List<String> allowed, Path groups, Path mapping) {
     this.allowed = List.copyOf(allowed);
@@ -55,9 +60,7 @@ final class SocketUsers {
     this.mapping = mapping;
   }
 
-  /**
-   * Returns the identity and privileges of a connection's peer.
-   */
+  /** Returns the identity and privileges of a connection's peer. */
   Sender sender(SocketChannel connection) {
     try {
       UnixDomainPrincipal peer = connection.getOption(ExtendedSocketOptions.SO_PEERCRED);
@@ -109,7 +112,8 @@ final class SocketUsers {
   }
 
   /**
-   * Returns whether a user belongs to a group. The kernel reports only the primary group, so supplementary groups are read from the group file.
+   * Returns whether a user belongs to a group. The kernel reports only the primary group, so
+   * supplementary groups are read from the group file.
    */
   private boolean isGroup(String name, UserPrincipal user, GroupPrincipal first) {
     try {

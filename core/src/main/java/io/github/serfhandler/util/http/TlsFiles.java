@@ -1,7 +1,7 @@
 package io.github.serfhandler.util.http;
 
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.TextDecoder;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,7 +34,8 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Creates TLS contexts from PEM files. Error messages never include the contents of the files. Stateless.
+ * Creates TLS contexts from PEM files. Error messages never include the contents of the files.
+ * Stateless.
  */
 public final class TlsFiles {
   private static final Pattern PRIVATE_KEY =
@@ -46,6 +47,7 @@ public final class TlsFiles {
 
   /**
    * Returns the context of a server.
+   *
    * @param certificate the server certificate and any intermediate certificates
    * @param key the unencrypted private key
    * @throws IOException if a file cannot be used; the message is one line
@@ -76,9 +78,7 @@ public final class TlsFiles {
     }
   }
 
-  /**
-   * Returns the expiry time of a certificate; empty if it cannot be read.
-   */
+  /** Returns the expiry time of a certificate; empty if it cannot be read. */
   public static Optional<Instant> expiry(Path certificate) {
     try {
       return certificates(certificate)[0] instanceof X509Certificate first
@@ -145,9 +145,7 @@ public final class TlsFiles {
         : problem + "; it needs certificates in PEM";
   }
 
-  /**
-   * Reads a private key; empty if its algorithm differs from that of the public key.
-   */
+  /** Reads a private key; empty if its algorithm differs from that of the public key. */
   private static Optional<PrivateKey> privateKey(Path path, PublicKey publicKey)
       throws GeneralSecurityException, IOException {
     String pem = new String(read(path), StandardCharsets.ISO_8859_1);
@@ -220,7 +218,7 @@ public final class TlsFiles {
 
   private static byte[] read(Path path) throws IOException {
     try {
-      byte[] bytes = WrittenText.withoutUtf16(Files.readAllBytes(path));
+      byte[] bytes = TextDecoder.withoutUtf16(Files.readAllBytes(path));
       // Skip any leading bytes, because Java does not find a certificate after a byte order mark.
       int start = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("-----BEGIN");
       return start > 0 ? Arrays.copyOfRange(bytes, start, bytes.length) : bytes;

@@ -29,9 +29,7 @@ class ConsumerReportsTest {
     return certain(node, node.startsWith("lb") ? "HAProxy" : "", "shop/web", 3, reasons);
   }
 
-  /**
-   * Returns the consumer reports as another node receives them.
-   */
+  /** Returns the consumer reports as another node receives them. */
   private static ConsumerReports sent(String question, List<ConsumerReport> uses) {
     Map<String, Payload> answers = new HashMap<>();
     uses.stream()

@@ -167,7 +167,8 @@ public class ReachabilityTrackerTest {
     List<String> unused = run(60);
     assertThat(doubts("web1", 120)).isEmpty();
     assertThat(doubts("web1", 5))
-        .containsExactly(new UnconfirmedTarget("web1", "shop/web at 10.0.0.1:80: connecting", 0, false));
+        .containsExactly(
+            new UnconfirmedTarget("web1", "shop/web at 10.0.0.1:80: connecting", 0, false));
     assertThat(run(2)).containsExactly("web1:80");
     assertThat(doubts("web1", 5)).isEmpty();
   }
@@ -228,7 +229,9 @@ public class ReachabilityTrackerTest {
     List<String> unused = run(60);
     assertThat(reach.scheduleRechecks("web150", SECOND, now)).isTrue();
     assertThat(run(10)).hasSize(50).contains("web150:80");
-    assertThat(reach.scheduleRechecks("web150", 11 * SECOND, now)).as("its next question").isFalse();
+    assertThat(reach.scheduleRechecks("web150", 11 * SECOND, now))
+        .as("its next question")
+        .isFalse();
     assertThat(reach.scheduleRechecks("admin1", 11 * SECOND, now)).as("another asker").isTrue();
   }
 

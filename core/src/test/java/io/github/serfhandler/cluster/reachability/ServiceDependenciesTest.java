@@ -65,7 +65,8 @@ class ServiceDependenciesTest {
     assertThat(services.recordLookup("shop/db")).isTrue();
     assertThat(services.dependenciesIn(SNAPSHOT.view(), 0))
         .isEqualTo(Map.of("shop/db", new Dependency("", false, true)));
-    assertThat(services.dependenciesIn(SNAPSHOT.view(), Duration.ofMinutes(61).toNanos())).isEmpty();
+    assertThat(services.dependenciesIn(SNAPSHOT.view(), Duration.ofMinutes(61).toNanos()))
+        .isEmpty();
   }
 
   @Test

@@ -47,17 +47,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests rolling updates on a single node whose service reports its own health.
- */
+/** Tests rolling updates on a single node whose service reports its own health. */
 class NodeRolloutsTest {
   private static final Key KEY = new Key("shop", "db");
   private static final Window ALL = new Window(Window.FIRST, Window.LAST, Window.LAST);
   private static final Window NOBODY = new Window(Window.FIRST, Window.LAST, Window.FIRST);
 
-  /**
-   * A window for a batch that comes before this node's.
-   */
+  /** A window for a batch that comes before this node's. */
   private static final Window OTHERS = new Window(Window.FIRST, "00", "00");
 
   @TempDir Path folder;
@@ -203,7 +199,9 @@ class NodeRolloutsTest {
     Update other = Update.of(web, 2, JsonObject.builder().put("a", 1).build());
     List<Update> both = List.of(update(2), other);
     assertThat(sendJointly(both, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
-    assertThat(sendJointly(both, Window.STATUS_REQUEST).state()).as("asked again").isEqualTo(State.READY);
+    assertThat(sendJointly(both, Window.STATUS_REQUEST).state())
+        .as("asked again")
+        .isEqualTo(State.READY);
     assertThat(sendJointly(both, ALL).state()).isEqualTo(State.LENT);
     assertShows(2);
     assertThat(web.file(folder)).hasBinaryContent(other.fileBytes());
@@ -322,9 +320,7 @@ class NodeRolloutsTest {
     assertThat(node.problems()).isEmpty();
   }
 
-  /**
-   * Two concurrent rolling updates could restart more instances than one batch may.
-   */
+  /** Two concurrent rolling updates could restart more instances than one batch may. */
   @Test
   void oneKeyOfAProductWaitsForAnother() throws Exception {
     BatchQuery query = query(1, Window.STATUS_REQUEST);
@@ -367,9 +363,7 @@ class NodeRolloutsTest {
     return BatchResponse.parse(node.answer(question.payload(Optional.empty()), "web1")).state();
   }
 
-  /**
-   * Two operators start rolling updates of both keys in the same second.
-   */
+  /** Two operators start rolling updates of both keys in the same second. */
   @Test
   void ofTwoKeysThatBeginTogetherOneGoesOn() throws Exception {
     for (String name : List.of("early", "late")) {
@@ -473,7 +467,8 @@ class NodeRolloutsTest {
   }
 
   /**
-   * Otherwise the service that the version broke would restart at the same time as those of the next batch.
+   * Otherwise the service that the version broke would restart at the same time as those of the
+   * next batch.
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -500,9 +495,7 @@ class NodeRolloutsTest {
     assertThat(send(3, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
   }
 
-  /**
-   * A corrected value must be able to reach a node that stays unhealthy.
-   */
+  /** A corrected value must be able to reach a node that stays unhealthy. */
   @Test
   void aNodeThatStaysBrokenHoldsUpNothing() throws Exception {
     send(2, ALL);
@@ -517,7 +510,8 @@ class NodeRolloutsTest {
   }
 
   /**
-   * The nodes of an abandoned rolling update roll back automatically, which restarts their programs.
+   * The nodes of an abandoned rolling update roll back automatically, which restarts their
+   * programs.
    */
   @Test
   void anotherKeyWaitsAlsoIfNobodyLeadsTheFirst() throws Exception {
@@ -590,20 +584,18 @@ class NodeRolloutsTest {
     assertShows(2);
   }
 
-  /**
-   * Any member can replay a signed message, even to a node that has joined since.
-   */
+  /** Any member can replay a signed message, even to a node that has joined since. */
   @Test
   void takesNothingThatWasTakenBackFromAllNodes() throws Exception {
-    replica.apply(RolloutEnd.of(KEY, update(2).version()), "event");
+    replica.apply(RollbackMarker.of(KEY, update(2).version()), "event");
     assertThat(send(2, Window.STATUS_REQUEST).state()).isEqualTo(State.RETURNED);
     assertThat(send(2, ALL).state()).isEqualTo(State.RETURNED);
     assertShows(1);
-    assertThat(RolloutEnd.above(replica.store(), update(2)).version()).isEqualTo(at(3));
+    assertThat(RollbackMarker.above(replica.store(), update(2)).version()).isEqualTo(at(3));
     assertThat(send(3, ALL).state()).isEqualTo(State.LENT);
     assertShows(3);
 
-    replica.apply(RolloutEnd.of(KEY, update(3).version()), "event");
+    replica.apply(RollbackMarker.of(KEY, update(3).version()), "event");
     for (int i = 0; i < 3; i++) { // Replayed messages do not make the node keep the version.
       clock.advance(Duration.ofSeconds(40));
       assertThat(send(3, ALL)).isNotNull();
@@ -622,7 +614,7 @@ class NodeRolloutsTest {
     Update other = Update.of(new Key("shop", "web"), 2, JsonObject.EMPTY);
     List<Update> both = List.of(update(2), other);
     Update joint = new ChangeSet(both).asUpdate(2);
-    replica.apply(RolloutEnd.of(joint.key(), joint.version()), "event");
+    replica.apply(RollbackMarker.of(joint.key(), joint.version()), "event");
     assertThat(sendJointly(both, ALL).state()).isEqualTo(State.RETURNED);
     assertShows(1);
     List<Update> others =

@@ -102,7 +102,8 @@ class RolloutParticipantTest {
   }
 
   /**
-   * Otherwise any member could replay a message with a timeout that leaves a node no time to start its service.
+   * Otherwise any member could replay a message with a timeout that leaves a node no time to start
+   * its service.
    */
   @Test
   void thePublisherCannotChangeTheTimeout() {
@@ -114,7 +115,8 @@ class RolloutParticipantTest {
   }
 
   /**
-   * Otherwise any member could end a rolling update, or keep a version staged after its publisher has exited.
+   * Otherwise any member could end a rolling update, or keep a version staged after its publisher
+   * has exited.
    */
   @Test
   void aMessageOfAnEarlierTurnChangesNothing() {

@@ -44,9 +44,7 @@ class RolloutQueueTest {
   private final List<Follower> followers = new ArrayList<>();
   private Optional<SigningKey> signer = Optional.empty();
 
-  /**
-   * A node that watches the source, and retries changes that it cannot publish yet.
-   */
+  /** A node that watches the source, and retries changes that it cannot publish yet. */
   private final class Follower implements RolloutQueue.Owner {
     final SimulatedHost host;
     final Replica replica;
@@ -99,7 +97,8 @@ class RolloutQueueTest {
     public void ended(Update update, FailureKind how, String reason) {
       results.add(how + " " + reason);
       if (how != FailureKind.FAILED) {
-        fleet.at(fleet.now + (how == FailureKind.BUSY ? 20 : 60) * SECOND, () -> finds(update, false));
+        fleet.at(
+            fleet.now + (how == FailureKind.BUSY ? 20 : 60) * SECOND, () -> finds(update, false));
       }
     }
   }
@@ -125,9 +124,7 @@ class RolloutQueueTest {
         .noneMatch(SimulatedNode::isTrying);
   }
 
-  /**
-   * Makes all nodes respond to reachability queries. Only node0 reports these doubts.
-   */
+  /** Makes all nodes respond to reachability queries. Only node0 reports these doubts. */
   private void usersSay(Follower leader, Function<String, List<UnconfirmedTarget>> doubts) {
     leader.host.users =
         query -> {
@@ -148,7 +145,8 @@ class RolloutQueueTest {
         web1,
         node -> {
           long seconds = (fleet.now - since.computeIfAbsent(node, first -> fleet.now)) / SECOND;
-          return List.of(new UnconfirmedTarget(node, "shop/web: no answer", seconds, seconds >= 20));
+          return List.of(
+              new UnconfirmedTarget(node, "shop/web: no answer", seconds, seconds >= 20));
         });
     web1.finds("new");
     runFor(120);
@@ -340,9 +338,7 @@ class RolloutQueueTest {
     assertShown(OLD);
   }
 
-  /**
-   * Nodes that join later must not accept the rolled-back version from a replayed message.
-   */
+  /** Nodes that join later must not accept the rolled-back version from a replayed message. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void publishesASignedEndOfWhatWasTakenBack(boolean works) throws Exception {
@@ -362,7 +358,7 @@ class RolloutQueueTest {
     Update end = ends.get(0);
     assertThat(trust.check(end.key(), end.version(), end.signature())).hasValue("admin");
     assertThat(end.withSignature(Optional.empty()))
-        .isEqualTo(RolloutEnd.of(KEY, update("new").version()));
+        .isEqualTo(RollbackMarker.of(KEY, update("new").version()));
   }
 
   @Test
@@ -439,7 +435,8 @@ class RolloutQueueTest {
   }
 
   /**
-   * Otherwise the other nodes would keep the failed version until they notice that the first coordinator is gone.
+   * Otherwise the other nodes would keep the failed version until they notice that the first
+   * coordinator is gone.
    */
   @Test
   void whoFollowsALeaderTakesBackWhatHasFailed() throws Exception {
@@ -462,9 +459,7 @@ class RolloutQueueTest {
     assertThat(next.results).singleElement().asString().startsWith("FAILED it failed on ");
   }
 
-  /**
-   * An unresponsive node is no evidence that the value is bad.
-   */
+  /** An unresponsive node is no evidence that the value is bad. */
   @ParameterizedTest
   @ValueSource(ints = {0, 4, 12, 15})
   void theOthersGoOnWithoutALeaderThatEndsOnceItHasTheVersion(int seconds) throws Exception {

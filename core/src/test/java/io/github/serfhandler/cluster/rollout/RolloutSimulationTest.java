@@ -15,9 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests the guarantees of a rolling update under simulated faults.
- */
+/** Tests the guarantees of a rolling update under simulated faults. */
 @Tag("slow")
 class RolloutSimulationTest {
   private static final Duration SOAK = Duration.ofSeconds(10);
@@ -242,7 +240,8 @@ class RolloutSimulationTest {
   }
 
   /**
-   * Returns a cluster whose restarts take longer than the pauses between batches, but stay within the publisher's timeout.
+   * Returns a cluster whose restarts take longer than the pauses between batches, but stay within
+   * the publisher's timeout.
    */
   private static SimulatedRollout slowFleet(int seed) {
     SimulatedRollout fleet = new SimulatedRollout(11, 1, seed);
@@ -264,9 +263,7 @@ class RolloutSimulationTest {
     }
   }
 
-  /**
-   * Such a node restarts to roll back while the nodes of a later batch are restarting.
-   */
+  /** Such a node restarts to roll back while the nodes of a later batch are restarting. */
   @Test
   void slowRestartsWaitForANodeThatFailsAfterItsTurn() {
     for (int seed = 0; seed < 20; seed++) {
@@ -342,7 +339,8 @@ class RolloutSimulationTest {
   }
 
   /**
-   * All instances but one are unhealthy with the old value, so the corrected value must reach them first.
+   * All instances but one are unhealthy with the old value, so the corrected value must reach them
+   * first.
    */
   @Test
   void aVersionRepairsBrokenInstancesBeforeTheLastOneRestarts() {

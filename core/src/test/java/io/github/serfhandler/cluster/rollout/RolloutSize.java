@@ -10,11 +10,16 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The cost of a rolling update in a cluster of a given size, from several simulation runs. Each node has one of up to 20 services, each batch must stay healthy for 10 s, and the application needs 2 to 6 s to restart. Immutable.
+ * The cost of a rolling update in a cluster of a given size, from several simulation runs. Each
+ * node has one of up to 20 services, each batch must stay healthy for 10 s, and the application
+ * needs 2 to 6 s to restart. Immutable.
+ *
  * @param turns the number of batches that a good version needs
  * @param seconds the times until all nodes have a good version, sorted
- * @param lossy the times until all nodes have a good version if each message is lost with a probability of 20 %
- * @param back the longest time until all nodes have rolled back after the publisher was killed; it is killed at a different moment in each run
+ * @param lossy the times until all nodes have a good version if each message is lost with a
+ *     probability of 20 %
+ * @param back the longest time until all nodes have rolled back after the publisher was killed; it
+ *     is killed at a different moment in each run
  * @param tried the largest number of nodes that received a version which fails everywhere
  */
 record RolloutSize(
@@ -72,7 +77,8 @@ record RolloutSize(
   }
 
   /**
-   * Returns the time in seconds at which all nodes have the same version. Fails if a guarantee is violated.
+   * Returns the time in seconds at which all nodes have the same version. Fails if a guarantee is
+   * violated.
    */
   private static long settle(SimulatedRollout fleet) {
     if (!fleet.runUntil(fleet::isSettled, LIMIT) || !fleet.violations.isEmpty()) {

@@ -22,7 +22,8 @@ class RolloutSizeTest {
       "./test RolloutSizeTest -Dregenerate && scripts/convergence-plot";
 
   /**
-   * All cluster sizes in the file. The larger sizes are not tested, because they take about two minutes.
+   * All cluster sizes in the file. The larger sizes are not tested, because they take about two
+   * minutes.
    */
   private static final int[] SIZES = {3, 10, 20, 50, 100, 300, 1000, 3000};
 

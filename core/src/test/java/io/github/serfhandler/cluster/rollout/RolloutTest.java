@@ -17,7 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests rolling updates of very small clusters in which a node lacks the content, does not respond or leaves.
+ * Tests rolling updates of very small clusters in which a node lacks the content, does not respond
+ * or leaves.
  */
 class RolloutTest {
   private static final BatchResponse READY = new BatchResponse(State.READY, true, 0, -1, "");
@@ -29,6 +30,7 @@ class RolloutTest {
 
   /**
    * Makes both nodes respond to each message until the rolling update fails.
+   *
    * @param loser the node without the content
    * @param accepted that node's response before the first batch
    * @return the seconds until the failure
@@ -66,9 +68,7 @@ class RolloutTest {
     assertThat(secondsUntilItFails(loser, READY)).isBetween(80L, 100L);
   }
 
-  /**
-   * An unresponsive node takes up room in a batch, wherever it is in the update order.
-   */
+  /** An unresponsive node takes up room in a batch, wherever it is in the update order. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void makesAsManyTurnsAsItHasPlanned(boolean hasOnlySerf) {
@@ -91,9 +91,7 @@ class RolloutTest {
     assertThat(counts).isEqualTo(hasOnlySerf ? Set.of(2) : Set.of(2, 3));
   }
 
-  /**
-   * The publisher of those keys has exited, and another publisher wants to change more keys.
-   */
+  /** The publisher of those keys has exited, and another publisher wants to change more keys. */
   @Test
   void aNodeWithSomeOfTheKeysGivesThemBackFirst() {
     BatchResponse part = new BatchResponse(State.LENT, true, 0, -1, "");

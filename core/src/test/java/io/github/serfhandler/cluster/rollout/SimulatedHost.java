@@ -29,9 +29,7 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   private final String name;
   private final SimulatedRollout fleet;
 
-  /**
-   * The nodes that respond as busy because their handler is still running.
-   */
+  /** The nodes that respond as busy because their handler is still running. */
   final Set<String> busy = new HashSet<>();
 
   int queries;
@@ -39,32 +37,22 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   /** The nodes that are known to have only Serf. */
   final Set<String> serfOnly = new HashSet<>();
 
-  /**
-   * The nodes that any query has waited for.
-   */
+  /** The nodes that any query has waited for. */
   final Set<String> awaited = new HashSet<>();
 
-  /**
-   * Returns the responses to a {@link ReachabilityQuery}, by node name.
-   */
+  /** Returns the responses to a {@link ReachabilityQuery}, by node name. */
   Function<ReachabilityQuery, Map<String, List<UnconfirmedTarget>>> users =
       query -> known().collect(Collectors.toMap(node -> node.name, node -> List.of()));
 
   final List<Update> published = new ArrayList<>();
 
-  /**
-   * Whether the Serf agent of this node is unavailable.
-   */
+  /** Whether the Serf agent of this node is unavailable. */
   boolean isAway;
 
-  /**
-   * Whether the Serf agent of this node knows no other members because it has just restarted.
-   */
+  /** Whether the Serf agent of this node knows no other members because it has just restarted. */
   boolean isAlone;
 
-  /**
-   * Adds the contents of the nodes' service records to the catalog.
-   */
+  /** Adds the contents of the nodes' service records to the catalog. */
   UnaryOperator<Catalog> records = UnaryOperator.identity();
 
   SimulatedHost(String name, SimulatedRollout fleet) {

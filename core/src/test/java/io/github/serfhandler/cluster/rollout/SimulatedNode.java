@@ -15,38 +15,28 @@ final class SimulatedNode {
   final List<String> services;
   private final SimulatedRollout fleet;
 
-  /**
-   * The published version, which is stored on disk.
-   */
+  /** The published version, which is stored on disk. */
   Version published;
 
   private RolloutParticipant turn;
   private long heardAt;
 
-  /**
-   * Whether the node runs an older release that supports only published versions.
-   */
+  /** Whether the node runs an older release that supports only published versions. */
   boolean isOlder;
 
   boolean isDrained;
 
-  /**
-   * Whether the application is unhealthy with the previous version.
-   */
+  /** Whether the application is unhealthy with the previous version. */
   boolean isBrokenByOld;
 
   boolean isUp = true;
 
-  /**
-   * Whether the Serf agent has left gracefully, so that other nodes do not count this node.
-   */
+  /** Whether the Serf agent has left gracefully, so that other nodes do not count this node. */
   boolean hasLeft;
 
   int part;
 
-  /**
-   * Whether Serf reports this node as alive to the others, which lags by a few seconds.
-   */
+  /** Whether Serf reports this node as alive to the others, which lags by a few seconds. */
   boolean looksAlive = true;
 
   /** The version that the application runs with. */
@@ -54,14 +44,10 @@ final class SimulatedNode {
 
   private long restartsUntil;
 
-  /**
-   * Whether the last restart took an instance out of rotation.
-   */
+  /** Whether the last restart took an instance out of rotation. */
   boolean wasInUse;
 
-  /**
-   * The batch in which this node last received a version.
-   */
+  /** The batch in which this node last received a version. */
   int lastTurn;
 
   SimulatedNode(String name, List<String> services, Version published, SimulatedRollout fleet) {
@@ -143,9 +129,7 @@ final class SimulatedNode {
     }
   }
 
-  /**
-   * Runs the node's periodic work. Called once per simulated second.
-   */
+  /** Runs the node's periodic work. Called once per simulated second. */
   void tick() {
     boolean isBad = fleet.isBadOn(running, this);
     Effects effects = works() ? Effects.WORK : Effects.PENDING;
@@ -168,9 +152,7 @@ final class SimulatedNode {
     restartsUntil = fleet.now + fleet.restartTime();
   }
 
-  /**
-   * Replaces this node with one that has the same name and an empty disk.
-   */
+  /** Replaces this node with one that has the same name and an empty disk. */
   void replace() {
     turn = new RolloutParticipant();
     show(published);

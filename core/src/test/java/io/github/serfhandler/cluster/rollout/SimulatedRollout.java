@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Simulates a cluster during a rolling update of one key, in virtual time and on one thread. The same seed gives the same run.
+ * Simulates a cluster during a rolling update of one key, in virtual time and on one thread. The
+ * same seed gives the same run.
  */
 final class SimulatedRollout {
   static final Key KEY = new Key("shop", "db");
@@ -29,9 +30,7 @@ final class SimulatedRollout {
   static final Version OLD = version(12, "old");
   static final Version NEW = version(13, "new");
 
-  /**
-   * The time that Serf takes to detect a failed node.
-   */
+  /** The time that Serf takes to detect a failed node. */
   private static final long DETECTION = 7 * SECOND;
 
   private record Event(long at, long order, Runnable what) implements Comparable<Event> {
@@ -55,20 +54,14 @@ final class SimulatedRollout {
 
   long longestRestart = 6 * SECOND;
 
-  /**
-   * Selects the nodes on which the new version is unhealthy.
-   */
+  /** Selects the nodes on which the new version is unhealthy. */
   Predicate<SimulatedNode> bad = node -> false;
 
-  /**
-   * A running publisher.
-   */
+  /** A running publisher. */
   private static final class Publisher {
     final Rollout rollout;
 
-    /**
-     * The version to publish, or a deletion if this publisher only rolls back.
-     */
+    /** The version to publish, or a deletion if this publisher only rolls back. */
     final Version version;
 
     /** When its next step is due. */
@@ -80,9 +73,7 @@ final class SimulatedRollout {
     }
   }
 
-  /**
-   * The running publishers, by number.
-   */
+  /** The running publishers, by number. */
   private final Map<Integer, Publisher> publishers = new HashMap<>();
 
   private int lastPublisher;
@@ -93,34 +84,22 @@ final class SimulatedRollout {
   /** The result of each publisher. */
   final Map<Integer, String> results = new HashMap<>();
 
-  /**
-   * The side of a network partition that the publishers are on.
-   */
+  /** The side of a network partition that the publishers are on. */
   int publisherPart;
 
-  /**
-   * The number of batches so far.
-   */
+  /** The number of batches so far. */
   int turns;
 
-  /**
-   * The nodes that have ever staged the version.
-   */
+  /** The nodes that have ever staged the version. */
   final Set<SimulatedNode> tried = new HashSet<>();
 
-  /**
-   * The violations of the guarantees. Must stay empty.
-   */
+  /** The violations of the guarantees. Must stay empty. */
   final List<String> violations = new ArrayList<>();
 
-  /**
-   * Receives a trace of events, for debugging a failure.
-   */
+  /** Receives a trace of events, for debugging a failure. */
   Consumer<String> trace = line -> {};
 
-  /**
-   * Whether batches may overlap, for example because of a network partition.
-   */
+  /** Whether batches may overlap, for example because of a network partition. */
   boolean mayOverlap;
 
   static Version version(long number, String content) {
@@ -182,7 +161,8 @@ final class SimulatedRollout {
   }
 
   /**
-   * Checks that at most a quarter of a service's instances, or a single one, restart together, and never the last one in rotation.
+   * Checks that at most a quarter of a service's instances, or a single one, restart together, and
+   * never the last one in rotation.
    */
   void restarts(SimulatedNode node) {
     if (mayOverlap) {
@@ -209,16 +189,12 @@ final class SimulatedRollout {
     }
   }
 
-  /**
-   * Starts a rolling update to the new version, and returns the number of the publisher.
-   */
+  /** Starts a rolling update to the new version, and returns the number of the publisher. */
   int publish(Duration soak) {
     return publish(soak, NEW);
   }
 
-  /**
-   * Starts a rolling update to this version, and returns the number of the publisher.
-   */
+  /** Starts a rolling update to this version, and returns the number of the publisher. */
   int publish(Duration soak, Version version) {
     return start(new Rollout(KEY, soak, Duration.ofMinutes(2)), version);
   }
@@ -230,7 +206,8 @@ final class SimulatedRollout {
   }
 
   /**
-   * Rolls back the rolling update to the new version, and returns the number of the publisher that does so.
+   * Rolls back the rolling update to the new version, and returns the number of the publisher that
+   * does so.
    */
   int takeBack() {
     return start(Rollout.ofRollback(KEY), Version.ofDeletion(NEW.number()));
@@ -337,9 +314,7 @@ final class SimulatedRollout {
     move(List.of(node), 1);
   }
 
-  /**
-   * Makes the Serf agent of a node rejoin after {@link #leave}.
-   */
+  /** Makes the Serf agent of a node rejoin after {@link #leave}. */
   void comeBack(SimulatedNode node) {
     node.hasLeft = false;
     move(List.of(node), publisherPart);
@@ -355,9 +330,7 @@ final class SimulatedRollout {
     at(now + SECOND, () -> node.looksAlive = reaches(node));
   }
 
-  /**
-   * Moves nodes to one side of a network partition, which creates or heals the partition.
-   */
+  /** Moves nodes to one side of a network partition, which creates or heals the partition. */
   void move(List<SimulatedNode> some, int part) {
     some.forEach(node -> node.part = part);
     at(now + DETECTION, () -> nodes.forEach(node -> node.looksAlive = reaches(node)));
@@ -385,9 +358,7 @@ final class SimulatedRollout {
     return condition.getAsBoolean();
   }
 
-  /**
-   * Returns whether all nodes have the same version and none has a staged version.
-   */
+  /** Returns whether all nodes have the same version and none has a staged version. */
   boolean isSettled() {
     Version first = nodes.get(0).shown();
     return publishers.isEmpty()

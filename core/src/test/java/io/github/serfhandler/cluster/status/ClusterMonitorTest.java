@@ -49,7 +49,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class ClusterMonitorTest {
   /**
-   * Stands in for the Serf port of all nodes, because the monitor connects to nodes that do not respond.
+   * Stands in for the Serf port of all nodes, because the monitor connects to nodes that do not
+   * respond.
    */
   private static final ServerSocket SERF = serf();
 
@@ -74,9 +75,7 @@ class ClusterMonitorTest {
           nanos::get,
           log);
 
-  /**
-   * The number of upcoming queries that web3 misses.
-   */
+  /** The number of upcoming queries that web3 misses. */
   private final AtomicInteger missed = new AtomicInteger();
 
   /** Runs once, before the agent responds to the next status query. */
@@ -163,7 +162,8 @@ class ClusterMonitorTest {
   }
 
   /**
-   * Advances the clock, triggers the monitor, and waits until it has sent {@code asked} more queries.
+   * Advances the clock, triggers the monitor, and waits until it has sent {@code asked} more
+   * queries.
    */
   private void look(Duration later, int asked) {
     long unused = nanos.addAndGet(later.toNanos());
@@ -176,7 +176,8 @@ class ClusterMonitorTest {
   private void awaitProblem(String start) {
     await()
         .untilAsserted(
-            () -> assertThat(problems.evaluate("web1")).singleElement().asString().startsWith(start));
+            () ->
+                assertThat(problems.evaluate("web1")).singleElement().asString().startsWith(start));
   }
 
   @Test

@@ -187,9 +187,7 @@ class ClusterProblemsTest {
         .endsWith("check the network between this node and web3: others reach it");
   }
 
-  /**
-   * This happens after a host is renamed: Serf keeps the old name for a day.
-   */
+  /** This happens after a host is renamed: Serf keeps the old name for a day. */
   @Test
   void aNodeWithANewNameIsNotLost() {
     Member[] members = {
@@ -219,9 +217,7 @@ class ClusterProblemsTest {
         .startsWith("warning web2: node failed");
   }
 
-  /**
-   * Returns a catalog whose down instances carry this reason, as they do in service records.
-   */
+  /** Returns a catalog whose down instances carry this reason, as they do in service records. */
   static Catalog withReason(Catalog members, String reason) {
     return members.with(
         members.nodes().stream()
@@ -295,9 +291,7 @@ class ClusterProblemsTest {
                 + " step: serf-handler why shop/web");
   }
 
-  /**
-   * Consumers fail open: they never remove the last instances of a service from rotation.
-   */
+  /** Consumers fail open: they never remove the last instances of a service from rotation. */
   @Test
   void drainedInstancesThatStayInUseAreNoOutage() {
     Member web1 = node(1, ALIVE, "svc=shop/web:80", "down=shop/web:80");

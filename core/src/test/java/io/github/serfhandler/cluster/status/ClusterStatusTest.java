@@ -197,9 +197,7 @@ class ClusterStatusTest {
     assertThat(status().problems(snapshot)).isEmpty();
   }
 
-  /**
-   * This happens when a new machine gets the address of a machine from another cluster.
-   */
+  /** This happens when a new machine gets the address of a machine from another cluster. */
   @Test
   void findsNodesOfAnotherFleet() {
     FailedMembers none = new FailedMembers(List.of(), false);

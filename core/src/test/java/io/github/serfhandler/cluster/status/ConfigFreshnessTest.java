@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ConfigFreshnessTest {
-  /**
-   * Otherwise other nodes would report a new node as out of sync.
-   */
+  /** Otherwise other nodes would report a new node as out of sync. */
   @Test
   void tellsNoKeysInTheSecondsAfterTheStart(@TempDir Path folder) {
     Clock clock = Clock.systemUTC();

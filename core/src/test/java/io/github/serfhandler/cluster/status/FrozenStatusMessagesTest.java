@@ -174,7 +174,8 @@ class FrozenStatusMessagesTest {
       all.addAll(doubts);
     }
     assertThat(all)
-        .extracting(UnconfirmedTarget::node, UnconfirmedTarget::reason, UnconfirmedTarget::isFailure)
+        .extracting(
+            UnconfirmedTarget::node, UnconfirmedTarget::reason, UnconfirmedTarget::isFailure)
         .contains(
             tuple("m2", "shop/closed at 127.0.0.2:8081: connection refused", true),
             tuple("m2", "shop/web at 127.0.0.2:8080: connecting", false));

@@ -38,9 +38,7 @@ class NodeStatusTest {
           .naming("haproxy.cfg")
           .found(5);
 
-  /**
-   * Otherwise other nodes would conclude that this node can reach a node that it does not list.
-   */
+  /** Otherwise other nodes would conclude that this node can reach a node that it does not list. */
   @Test
   void doesNotClaimToListAllFailedNodesIfSerfHasForgottenSome() {
     Member self = member("web1", "10.0.0.1", MemberStatus.ALIVE);
@@ -101,9 +99,7 @@ class NodeStatusTest {
     }
   }
 
-  /**
-   * A reason begins with the cause.
-   */
+  /** A reason begins with the cause. */
   @Test
   void keepsAsMuchOfAReasonAsHasRoom() {
     Map<String, Keys> keys = new TreeMap<>();
@@ -120,9 +116,7 @@ class NodeStatusTest {
         .matches(".*(of|the|file)\\.\\.\\.");
   }
 
-  /**
-   * An error message ends with its remedy.
-   */
+  /** An error message ends with its remedy. */
   @Test
   void cutsAReasonOnlyIfItMustAndKeepsItsEnd() {
     String reason = "cannot render " + "/long".repeat(60) + ": line 3; correct the template";
@@ -139,7 +133,8 @@ class NodeStatusTest {
   }
 
   /**
-   * After Serf restarts under a new name, the machine would otherwise report its former name as a failed node.
+   * After Serf restarts under a new name, the machine would otherwise report its former name as a
+   * failed node.
    */
   @Test
   void listsNoRenamedNodeAsFailed() {
@@ -164,9 +159,7 @@ class NodeStatusTest {
         .containsExactly(FILE, problem.fix("see there: serf-handler status"));
   }
 
-  /**
-   * Users copy the commands that {@code status} shows, and any member can send a response.
-   */
+  /** Users copy the commands that {@code status} shows, and any member can send a response. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -16,12 +16,11 @@ import net.jqwik.api.constraints.DoubleRange;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * Checks that all nodes have the newest version of every key within a bounded time after the last fault.
+ * Checks that all nodes have the newest version of every key within a bounded time after the last
+ * fault.
  */
 class AntiEntropyPropertyTest {
-  /**
-   * Length of the period in which faults are injected, in seconds.
-   */
+  /** Length of the period in which faults are injected, in seconds. */
   private static final int TROUBLED = 120;
 
   /** How long recovery may take, in seconds. */
@@ -97,7 +96,8 @@ class AntiEntropyPropertyTest {
   }
 
   /**
-   * Publishes a random version of a random key on a random node. The version may be new, old, conflicting or a deletion.
+   * Publishes a random version of a random key on a random node. The version may be new, old,
+   * conflicting or a deletion.
    */
   private static void publish(Simulation simulation, int keys) {
     SplittableRandom random = simulation.random;

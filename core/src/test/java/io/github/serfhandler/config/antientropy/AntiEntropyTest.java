@@ -17,9 +17,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how a single node reacts to anti-entropy messages.
- */
+/** Tests how a single node reacts to anti-entropy messages. */
 class AntiEntropyTest implements GossipNetwork {
   private static final String PRODUCT = "product1";
 
@@ -95,9 +93,7 @@ class AntiEntropyTest implements GossipNetwork {
     assertThat(repairs).hasSize(5);
   }
 
-  /**
-   * After a restart, the other node may have different rules that accept the version.
-   */
+  /** After a restart, the other node may have different rules that accept the version. */
   @Test
   void sendsARejectedRevisionAgainWhenTheOtherNodeHasStarted() {
     holds("a", revision(2, "x"));

@@ -12,13 +12,20 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
 /**
- * The cost of propagating one change in a cluster of a given size, measured in several simulation runs. Immutable.
- * <p>All nodes have the same 8 keys and none serves pulls. Before and after the change, each node misses each message with a probability of 20 %, including the change itself. 5 % of the nodes, at least one, are down when the change is published and start a second later.
- * @param round the length of a round in seconds, which is the shortest interval of TrickleTimer at that cluster size
+ * The cost of propagating one change in a cluster of a given size, measured in several simulation
+ * runs. Immutable.
+ *
+ * <p>All nodes have the same 8 keys and none serves pulls. Before and after the change, each node
+ * misses each message with a probability of 20 %, including the change itself. 5 % of the nodes, at
+ * least one, are down when the change is published and start a second later.
+ *
+ * @param round the length of a round in seconds, which is the shortest interval of TrickleTimer at
+ *     that cluster size
  */
 record FleetSize(int nodes, double round, List<Run> runs) {
   /**
-   * The CSV header for {@link #line}. Message counts are totals for the cluster, except in the per-node column.
+   * The CSV header for {@link #line}. Message counts are totals for the cluster, except in the
+   * per-node column.
    */
   static final String COLUMNS =
       "nodes,round_s,seconds_median,seconds_worst,rounds_median,rounds_worst"
@@ -31,8 +38,10 @@ record FleetSize(int nodes, double round, List<Run> runs) {
 
   /**
    * The result of one simulation run.
+   *
    * @param seconds time from the publication until all nodes have the change
-   * @param messages digests and repairs that the cluster sent in that time, excluding the change itself
+   * @param messages digests and repairs that the cluster sent in that time, excluding the change
+   *     itself
    * @param untilQuiet additional messages in the ten minutes after the change
    * @param idle messages per minute while all nodes are in sync and no message is lost
    * @param idleLossy messages per minute while all nodes are in sync and messages are lost
@@ -89,9 +98,7 @@ record FleetSize(int nodes, double round, List<Run> runs) {
     return runs.stream().mapToDouble(figure);
   }
 
-  /**
-   * Returns the figures as a CSV line without a line terminator.
-   */
+  /** Returns the figures as a CSV line without a line terminator. */
   String line() {
     return String.format(
         Locale.ROOT,

@@ -26,23 +26,21 @@ class FleetSizeTest {
       "./test FleetSizeTest -Dregenerate && scripts/convergence-plot";
 
   /**
-   * The cluster sizes in the CSV file. The larger sizes take most of a minute to simulate and are not tested.
+   * The cluster sizes in the CSV file. The larger sizes take most of a minute to simulate and are
+   * not tested.
    */
   private static final int[] SIZES = {10, 20, 50, 100, 200, 500, 1000, 2000, 5000};
 
-  /**
-   * Maximum number of rounds until all nodes have a change, for any run and cluster size.
-   */
+  /** Maximum number of rounds until all nodes have a change, for any run and cluster size. */
   private static final double ROUNDS = 6;
 
   /**
-   * Maximum number of messages that the cluster sends until all nodes have a change, for any run and cluster size.
+   * Maximum number of messages that the cluster sends until all nodes have a change, for any run
+   * and cluster size.
    */
   private static final double MESSAGES = 60;
 
-  /**
-   * Maximum messages per minute in a cluster that is in sync, without and with message loss.
-   */
+  /** Maximum messages per minute in a cluster that is in sync, without and with message loss. */
   private static final double IDLE = 3;
 
   private static final double IDLE_LOSSY = 8;

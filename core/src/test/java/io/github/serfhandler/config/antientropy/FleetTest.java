@@ -8,17 +8,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Measures anti-entropy traffic and repair time in clusters of different sizes.
- */
+/** Measures anti-entropy traffic and repair time in clusters of different sizes. */
 class FleetTest {
-  /**
-   * Maximum number of digests per Imax in a cluster that is in sync.
-   */
+  /** Maximum number of digests per Imax in a cluster that is in sync. */
   private static final int SETTLED = 4;
 
   /**
-   * Maximum number of repairs, and of digests, that one lost update may cause until the cluster is idle again.
+   * Maximum number of repairs, and of digests, that one lost update may cause until the cluster is
+   * idle again.
    */
   private static final int REPAIRS = 16;
 
@@ -36,7 +33,8 @@ class FleetTest {
     assertThat(one.repairs()).isBetween(1L, (long) REPAIRS);
     assertThat(one.digests()).isLessThanOrEqualTo(DIGESTS);
 
-    // 30 % of the nodes miss a change. The limit is relative to the gossip delay, and the number of rounds grows with the logarithm of the cluster size.
+    // 30 % of the nodes miss a change. The limit is relative to the gossip delay, and the number of
+    // rounds grows with the logarithm of the cluster size.
     SimulatedFleet.Healed many = fleet.lose(nodes * 3 / 10);
     double delays = many.seconds() * SECOND / delay(nodes);
     assertThat(delays).isLessThan(8 * (1 + Math.log(nodes)));
@@ -45,7 +43,8 @@ class FleetTest {
   }
 
   /**
-   * All nodes find the same change when, for example, each watches its own checkout of the same repository.
+   * All nodes find the same change when, for example, each watches its own checkout of the same
+   * repository.
    */
   @ParameterizedTest
   @ValueSource(ints = {2, 10, 500})

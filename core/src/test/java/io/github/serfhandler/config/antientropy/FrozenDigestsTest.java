@@ -11,9 +11,7 @@ import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests reading and writing of the anti-entropy digests that were captured from released nodes.
- */
+/** Tests reading and writing of the anti-entropy digests that were captured from released nodes. */
 class FrozenDigestsTest {
   private static List<Digest> digests() {
     return FOURTH.all("config_digest", "event").stream()
@@ -38,9 +36,7 @@ class FrozenDigestsTest {
         .anyMatch(Digest::archives);
   }
 
-  /**
-   * Nodes that compute different hashes would never detect that they are in sync.
-   */
+  /** Nodes that compute different hashes would never detect that they are in sync. */
   @Test
   void computesTheSameHashesOfKeysAndContents() {
     Update update =

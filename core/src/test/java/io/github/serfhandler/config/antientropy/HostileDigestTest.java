@@ -137,9 +137,7 @@ class HostileDigestTest {
         .toList();
   }
 
-  /**
-   * A single node to which a test can send arbitrary messages.
-   */
+  /** A single node to which a test can send arbitrary messages. */
   private static final class Rig implements GossipNetwork {
     final AntiEntropy convergence;
     final List<Long> sentAt = new ArrayList<>();

@@ -15,7 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests a cluster that creates and deletes more keys than its nodes can hold, for example one key per branch. Half of the nodes have a lower key limit than the others.
+ * Tests a cluster that creates and deletes more keys than its nodes can hold, for example one key
+ * per branch. Half of the nodes have a lower key limit than the others.
  */
 class ManyDeletionsTest {
   private static final int MAX_KEYS = 50;
@@ -34,9 +35,7 @@ class ManyDeletionsTest {
     simulation.publish(simulation.nodes.get(0), PRODUCT, "lasting", CREATED);
   }
 
-  /**
-   * Creates and deletes {@code count} keys, one every 2 s.
-   */
+  /** Creates and deletes {@code count} keys, one every 2 s. */
   private void use(int count) {
     for (int i = 0; i < count; i++) {
       String key = "branch" + keys++;

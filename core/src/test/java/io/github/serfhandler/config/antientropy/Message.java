@@ -24,17 +24,13 @@ final class Message {
     this.revision = revision;
   }
 
-  /**
-   * Creates a digest message. The payload is parsed once for all receivers.
-   */
+  /** Creates a digest message. The payload is parsed once for all receivers. */
   static Message digest(byte[] payload) {
     Digest digest = Digest.parse(payload);
     return new Message(payload, digest, digest.product(), "", null);
   }
 
-  /**
-   * Creates a digest message from arbitrary bytes, which need not be valid.
-   */
+  /** Creates a digest message from arbitrary bytes, which need not be valid. */
   static Message raw(byte[] payload) {
     return new Message(payload, null, "", "", null);
   }

@@ -17,7 +17,8 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 
 /**
- * Checks that nodes converge on the same order of JSON fields, although nodes that run an earlier release sort the fields and forward the sorted form.
+ * Checks that nodes converge on the same order of JSON fields, although nodes that run an earlier
+ * release sort the fields and forward the sorted form.
  */
 class OrderTest {
   private static final String PRODUCT = "product1";
@@ -29,9 +30,7 @@ class OrderTest {
   private long now;
   private int digests;
 
-  /**
-   * The version and field order that a node has stored for a key.
-   */
+  /** The version and field order that a node has stored for a key. */
   private record Stored(Version version, String order) {
     boolean isReplacedBy(Stored other) {
       return other.version.isNewerThan(version)

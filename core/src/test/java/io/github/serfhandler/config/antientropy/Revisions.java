@@ -3,9 +3,7 @@ package io.github.serfhandler.config.antientropy;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 
-/**
- * Creates {@code Version} objects for tests.
- */
+/** Creates {@code Version} objects for tests. */
 final class Revisions {
   private Revisions() {}
 

@@ -11,40 +11,29 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node in a {@link Simulation}. It consists of a disk, which survives restarts, and an {@code AntiEntropy} instance.
+ * A node in a {@link Simulation}. It consists of a disk, which survives restarts, and an {@code
+ * AntiEntropy} instance.
  */
 final class SimNode implements GossipNetwork {
   final int number;
   final boolean servesPulls;
 
-  /**
-   * The stored version of each key, by product and key.
-   */
+  /** The stored version of each key, by product and key. */
   final Map<String, Map<String, Version>> disk = new HashMap<>(2);
 
-  /**
-   * The number of the network partition that the node is in.
-   */
+  /** The number of the network partition that the node is in. */
   int part;
 
-  /**
-   * Whether the node rejects all versions above 1, as a validation rule might.
-   */
+  /** Whether the node rejects all versions above 1, as a validation rule might. */
   boolean refuses;
 
-  /**
-   * Whether the node behaves as if its directory were not writable.
-   */
+  /** Whether the node behaves as if its directory were not writable. */
   boolean storesNothing;
 
-  /**
-   * Maximum number of keys. Beyond this limit, the oldest tombstones are archived.
-   */
+  /** Maximum number of keys. Beyond this limit, the oldest tombstones are archived. */
   int maxKeys = Integer.MAX_VALUE;
 
-  /**
-   * Archived tombstones by product and key. They survive restarts.
-   */
+  /** Archived tombstones by product and key. They survive restarts. */
   private final Map<String, Version> archived = new HashMap<>(2);
 
   boolean up = true;
@@ -72,9 +61,7 @@ final class SimNode implements GossipNetwork {
     return convergence;
   }
 
-  /**
-   * Starts the node: discards all in-memory state and loads the keys from its disk.
-   */
+  /** Starts the node: discards all in-memory state and loads the keys from its disk. */
   void start(Set<String> products, int fleet, long now) {
     convergence = fresh();
     convergence.clusterSize(fleet);
@@ -147,9 +134,7 @@ final class SimNode implements GossipNetwork {
     }
   }
 
-  /**
-   * Returns the highest number of messages that the node sent within one second.
-   */
+  /** Returns the highest number of messages that the node sent within one second. */
   int busiestSecond() {
     return busiestSecond;
   }

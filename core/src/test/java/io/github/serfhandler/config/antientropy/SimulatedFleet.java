@@ -8,9 +8,7 @@ import io.github.serfhandler.config.Version;
 import java.util.HashSet;
 import java.util.Set;
 
-/**
- * A simulated cluster that starts in sync and is used to measure the cost of repairs.
- */
+/** A simulated cluster that starts in sync and is used to measure the cost of repairs. */
 final class SimulatedFleet {
   /** The cost of repairing one lost update. */
   record Healed(double seconds, long repairs, long digests) {}
@@ -37,7 +35,8 @@ final class SimulatedFleet {
   }
 
   /**
-   * Runs the simulation for {@code intervals} times Imax and returns the cluster's average number of messages per Imax.
+   * Runs the simulation for {@code intervals} times Imax and returns the cluster's average number
+   * of messages per Imax.
    */
   double digestsPerImax(int intervals) {
     long before = simulation.messages();
@@ -79,7 +78,8 @@ final class SimulatedFleet {
   }
 
   /**
-   * Makes all nodes find the same change in a source within 0.1 s, and returns how many of them broadcast it.
+   * Makes all nodes find the same change in a source within 0.1 s, and returns how many of them
+   * broadcast it.
    */
   long findEverywhere(int number) {
     Version found = revision(number, "found");
@@ -98,7 +98,8 @@ final class SimulatedFleet {
   }
 
   /**
-   * Delivers an update to all nodes, which may reject it, and then runs the simulation for {@code intervals} times Imax.
+   * Delivers an update to all nodes, which may reject it, and then runs the simulation for {@code
+   * intervals} times Imax.
    */
   void publish(int intervals) {
     version++;
@@ -117,9 +118,7 @@ final class SimulatedFleet {
         simulation::converged, SECOND / 10, simulation.now + intervals * imax());
   }
 
-  /**
-   * Whether the last digests that the node received matched its own state.
-   */
+  /** Whether the last digests that the node received matched its own state. */
   boolean isSettled(int node) {
     return !simulation.nodes.get(node).convergence().outOfSync().containsValue(true);
   }

@@ -11,18 +11,14 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Simulates a cluster in virtual time on one thread. The same seed gives the same run.
- */
+/** Simulates a cluster in virtual time on one thread. The same seed gives the same run. */
 final class Simulation {
   static final long SECOND = 1_000_000_000L;
   static final String PRODUCT = "product1";
 
   private static final long TO_ITSELF = 400_000;
 
-  /**
-   * A scheduled event for one node, or for the whole cluster if {@code node} is null.
-   */
+  /** A scheduled event for one node, or for the whole cluster if {@code node} is null. */
   private record SimulatedEvent(
       long at, long order, @Nullable SimNode node, @Nullable Runnable what)
       implements Comparable<SimulatedEvent> {
@@ -91,9 +87,7 @@ final class Simulation {
         .merge(key, revision, (a, b) -> a.isNewerThan(b) ? a : b);
   }
 
-  /**
-   * Starts or restarts a node.
-   */
+  /** Starts or restarts a node. */
   void start(SimNode node) {
     node.start(products, nodes.size(), now);
     wake(node);
@@ -157,9 +151,7 @@ final class Simulation {
         });
   }
 
-  /**
-   * Schedules the node to run at its next deadline.
-   */
+  /** Schedules the node to run at its next deadline. */
   void wake(SimNode node) {
     if (!node.up) {
       return;
@@ -171,9 +163,7 @@ final class Simulation {
     }
   }
 
-  /**
-   * Processes events until the virtual time reaches {@code end}.
-   */
+  /** Processes events until the virtual time reaches {@code end}. */
   void runTo(long end) {
     while (!events.isEmpty() && events.element().at() <= end) {
       SimulatedEvent one = events.remove();
@@ -195,7 +185,8 @@ final class Simulation {
   }
 
   /**
-   * Advances the virtual time until the condition holds or {@code end} is reached, and returns whether the condition holds.
+   * Advances the virtual time until the condition holds or {@code end} is reached, and returns
+   * whether the condition holds.
    */
   boolean runUntil(BooleanSupplier so, long step, long end) {
     while (now < end && !so.getAsBoolean()) {
@@ -218,9 +209,7 @@ final class Simulation {
     return outOfDate;
   }
 
-  /**
-   * Returns the number of digests and repairs sent so far.
-   */
+  /** Returns the number of digests and repairs sent so far. */
   long messages() {
     return digests + repairs;
   }

@@ -12,9 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests which configuration key stores each key/value pair that a Consul client writes.
- */
+/** Tests which configuration key stores each key/value pair that a Consul client writes. */
 class KvMappingTest {
   private static final List<String> PRODUCTS = List.of("dc1", "shop", "config");
 

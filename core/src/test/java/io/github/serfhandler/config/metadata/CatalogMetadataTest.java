@@ -80,9 +80,7 @@ class CatalogMetadataTest {
     assertThat(weights(Weights.NONE, false)).containsExactly(100, 100);
   }
 
-  /**
-   * Otherwise HAProxy would return 503 as soon as the last instance enters the warning state.
-   */
+  /** Otherwise HAProxy would return 503 as soon as the last instance enters the warning state. */
   @Test
   void keepsInstancesThatWarnInUseIfThereAreNoOthers() {
     assertThat(weights(new Weights(10, 0), true)).containsExactly(0, 1);

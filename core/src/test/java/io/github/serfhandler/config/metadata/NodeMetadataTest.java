@@ -64,9 +64,7 @@ class NodeMetadataTest {
         .isEqualTo(json("{'meta':{},'tags':[]}")); // Older releases write this format.
   }
 
-  /**
-   * Any cluster member can publish a metadata key with such content.
-   */
+  /** Any cluster member can publish a metadata key with such content. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -93,7 +91,8 @@ class NodeMetadataTest {
   }
 
   /**
-   * Two concurrent first registrations need no action from an operator, so they are not reported as a conflict.
+   * Two concurrent first registrations need no action from an operator, so they are not reported as
+   * a conflict.
    */
   @Test
   void twoFirstRegistrationsAreNoConflict(@TempDir Path folder) throws Exception {
@@ -111,9 +110,7 @@ class NodeMetadataTest {
     return Update.of(key, 1, new SharedMetadata(tags(tag), isRegistered).content());
   }
 
-  /**
-   * The mass-loss guard retains instances across a restart, but not their registrations.
-   */
+  /** The mass-loss guard retains instances across a restart, but not their registrations. */
   @Test
   void knowsAnInstanceByItsAddressOrThatOfItsNode() throws Exception {
     PublishedMetadata published =

@@ -7,16 +7,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Builds the published metadata for services of the product {@code shop}.
- */
+/** Builds the published metadata for services of the product {@code shop}. */
 public final class ShopMetadata {
   private final Map<Key, SharedMetadata> shared = new HashMap<>();
   private final Map<Key, NodeMetadata> own = new HashMap<>();
 
-  /**
-   * Adds user-written metadata that applies to all instances of a service.
-   */
+  /** Adds user-written metadata that applies to all instances of a service. */
   public ShopMetadata shared(String service, ServiceMetadata labels) {
     shared.put(
         SharedMetadata.key("shop", service),
@@ -25,7 +21,8 @@ public final class ShopMetadata {
   }
 
   /**
-   * Adds the metadata that a node has published for its instances, keyed by port or by address and port.
+   * Adds the metadata that a node has published for its instances, keyed by port or by address and
+   * port.
    */
   public ShopMetadata own(String node, String service, Map<String, InstanceMetadata> instances) {
     own.put(

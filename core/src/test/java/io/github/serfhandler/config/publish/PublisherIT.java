@@ -21,9 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/**
- * Tests which kind of message carries an update, using a real Serf agent.
- */
+/** Tests which kind of message carries an update, using a real Serf agent. */
 @Timeout(600)
 class PublisherIT {
   private static final String NODE = "a-node-of-a-quite-usual-name";
@@ -32,14 +30,10 @@ class PublisherIT {
 
   private final Publisher.Limits limits = Publisher.Limits.DEFAULT;
 
-  /**
-   * The number of bytes by which a query payload is longer than the event payload.
-   */
+  /** The number of bytes by which a query payload is longer than the event payload. */
   private static final int QUIET = ",\"q\":true".length();
 
-  /**
-   * Creates an update whose event payload has the given length.
-   */
+  /** Creates an update whose event payload has the given length. */
   private static Update ofSize(int bytes) {
     Update update = Update.of(new Key("p", "k"), 1, JsonObject.builder().put("a", "").build());
     int more = bytes - ConfigMessage.of(update).length;
@@ -56,7 +50,8 @@ class PublisherIT {
     try (SerfClient client = SerfClient.open(options);
         EventStream stream = client.stream(EventFilter.all())) {
       Publisher publisher = new Publisher(client, limits);
-      assertThat(publisher.send(ofSize(inEvent), NODE, false).way()).isEqualTo(Publisher.Transport.EVENT);
+      assertThat(publisher.send(ofSize(inEvent), NODE, false).way())
+          .isEqualTo(Publisher.Transport.EVENT);
       assertThat(next(stream)).isInstanceOf(UserEvent.class);
       assertThat(publisher.send(ofSize(inEvent + 1), NODE, false).way())
           .isEqualTo(Publisher.Transport.QUERY);

@@ -45,9 +45,7 @@ class JobLockTest {
     assertThat(running("job")).isEmpty();
   }
 
-  /**
-   * Fields 1 to 3 of the lock file are the start time, the PID namespace and the boot ID.
-   */
+  /** Fields 1 to 3 of the lock file are the start time, the PID namespace and the boot ID. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
   void anotherProcessWithTheSameIdIsNotTheJob(int field) throws IOException {

@@ -34,9 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests the supervisor with real programs and with the files that the daemon would maintain.
- */
+/** Tests the supervisor with real programs and with the files that the daemon would maintain. */
 @Timeout(300)
 class SupervisorIT {
   private static final String WAIT = "while :; do sleep 0.1; done";
@@ -172,7 +170,8 @@ class SupervisorIT {
   }
 
   /**
-   * Returns the report that the daemon reads for its status. The file is read directly, because its lock cannot be tested from this process.
+   * Returns the report that the daemon reads for its status. The file is read directly, because its
+   * lock cannot be tested from this process.
    */
   private String report() throws IOException {
     try (Stream<Path> files = Files.list(folder.resolve(StateFile.FOLDER).resolve(Report.FOLDER))) {

@@ -29,7 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests which environment variables a program gets from configuration keys and from Consul KV prefixes.
+ * Tests which environment variables a program gets from configuration keys and from Consul KV
+ * prefixes.
  */
 class ValueFilesTest {
   @TempDir Path conf;

@@ -40,9 +40,7 @@ class ConfigProblemsTest {
     refresh();
   }
 
-  /**
-   * Rescans the configuration directory, as {@code ConfigSync} does.
-   */
+  /** Rescans the configuration directory, as {@code ConfigSync} does. */
   private void refresh() throws InterruptedException {
     for (ConfigIndex.Change change : node.index.refresh(Set.of("shop")).changes()) {
       problems.changed(change.key(), change.now());
@@ -128,9 +126,7 @@ class ConfigProblemsTest {
             "publish a value that it accepts, or correct it there; see all nodes: serf-handler config status shop db");
   }
 
-  /**
-   * Other nodes keep resending the version as long as this node does not have it.
-   */
+  /** Other nodes keep resending the version as long as this node does not have it. */
   @Test
   void namesAVersionThatIsNotTrustedWhileItComes() throws Exception {
     Trust trust = Trust.of(List.of(SigningKey.generate("ops").publicKey()));

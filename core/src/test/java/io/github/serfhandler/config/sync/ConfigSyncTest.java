@@ -49,12 +49,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the message queue of {@code ConfigSync}. The clock is manual, so no periodic work is repeated.
+ * Tests the message queue of {@code ConfigSync}. The clock is manual, so no periodic work is
+ * repeated.
  */
 class ConfigSyncTest {
-  /**
-   * Capacity of the queue in {@code ConfigSync}.
-   */
+  /** Capacity of the queue in {@code ConfigSync}. */
   private static final int MAX_QUEUE = 4096;
 
   private static final byte[] INVALID_DIGEST = {};
@@ -172,7 +171,8 @@ class ConfigSyncTest {
   }
 
   /**
-   * A program may have read the edited file, and would keep using that content unless it is notified.
+   * A program may have read the edited file, and would keep using that content unless it is
+   * notified.
    */
   @Test
   void reportsAnEditThatWasUndoneBeforeTheNextLook() throws Exception {
@@ -204,7 +204,8 @@ class ConfigSyncTest {
   }
 
   /**
-   * Changes a key as another process would, and waits until {@code ConfigSync} has rescanned the directories.
+   * Changes a key as another process would, and waits until {@code ConfigSync} has rescanned the
+   * directories.
    */
   private void look(BlockingQueue<String> seen, int number) throws InterruptedException {
     Update update = PeerNode.update("look", number, number);
@@ -294,9 +295,7 @@ class ConfigSyncTest {
         .contains("the next comparison repeats its work");
   }
 
-  /**
-   * Other cluster members can send digests faster than this node can process them.
-   */
+  /** Other cluster members can send digests faster than this node can process them. */
   @Test
   void dropsDigestsThatNeedTooMuchMemory() throws Exception {
     Update first = PeerNode.update("first", 1, 1);
@@ -333,7 +332,8 @@ class ConfigSyncTest {
   }
 
   /**
-   * The history file was written but the configuration file was not, for example because the disk was full.
+   * The history file was written but the configuration file was not, for example because the disk
+   * was full.
    */
   @Test
   void reportsAChangeOnceItsFileIsWritten() throws Exception {
@@ -364,9 +364,7 @@ class ConfigSyncTest {
     assertThat(product.resolve("first.json")).exists();
   }
 
-  /**
-   * Advances the clock and wakes the {@code ConfigSync} thread. Always returns false.
-   */
+  /** Advances the clock and wakes the {@code ConfigSync} thread. Always returns false. */
   private boolean later(Duration time) {
     now.addAndGet(time.toNanos());
     sync.digestReceived(INVALID_DIGEST); // Wakes the thread.
@@ -390,7 +388,7 @@ class ConfigSyncTest {
     subscribe("other");
     assertThat(products()).containsExactlyInAnyOrder("shop", "other");
     assertThat(removed).isEmpty();
-    await().until(() -> !products().contains("shop") || later(LeftProducts.REMOVAL_DELAY));
+    await().until(() -> !products().contains("shop") || later(UnsubscribedProducts.REMOVAL_DELAY));
     assertThat(removed.take()).isEqualTo(update.key());
   }
 

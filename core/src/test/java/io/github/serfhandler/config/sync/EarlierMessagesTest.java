@@ -37,8 +37,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests compatibility with messages of earlier builds, which can remain in a cluster until the last node is upgraded.
- * <p>{@code first-format.txt} was captured from commit 67d2ff01 and {@code second-format.txt} from 5235e92d. Each file lists the messages that a cluster member received, then queries with a node's responses, and requests to its peer port with the responses.
+ * Tests compatibility with messages of earlier builds, which can remain in a cluster until the last
+ * node is upgraded.
+ *
+ * <p>{@code first-format.txt} was captured from commit 67d2ff01 and {@code second-format.txt} from
+ * 5235e92d. Each file lists the messages that a cluster member received, then queries with a node's
+ * responses, and requests to its peer port with the responses.
  */
 class EarlierMessagesTest {
   private static final PeerSecret SECRET = PeerSecret.of("a-test-secret-of-16");
@@ -48,7 +52,8 @@ class EarlierMessagesTest {
   private PeerNode peer;
 
   /**
-   * A line of a capture file, such as {@code query config_updated {"p":…}} or {@code answer {"products":…}}.
+   * A line of a capture file, such as {@code query config_updated {"p":…}} or {@code answer
+   * {"products":…}}.
    */
   private record Line(String kind, String text) {
     static Line of(String line) {
@@ -88,7 +93,8 @@ class EarlierMessagesTest {
   }
 
   /**
-   * Applies the captured events and queries. The long value is stored directly, because it was transferred over the peer port.
+   * Applies the captured events and queries. The long value is stored directly, because it was
+   * transferred over the peer port.
    */
   private void receive(List<Line> lines) throws InterruptedException {
     JsonObject content = JsonObject.builder().put("text", "third-" + "x".repeat(2000)).build();
@@ -166,7 +172,8 @@ class EarlierMessagesTest {
     peer.store(PeerNode.update("db", 3, 10), PeerNode.update("web", 1, 10));
     peer.store(PeerNode.update("longest", 1, 900_000), PeerNode.update("gone", 1, 10));
     peer.store(Update.ofDeletion(new Key("shop", "gone"), 2));
-    // This server's responses are byte for byte those of a first-format node, as thePeerPortSendsTheSameAsBefore shows.
+    // This server's responses are byte for byte those of a first-format node, as
+    // thePeerPortSendsTheSameAsBefore shows.
     try (PeerServer server = peer.serve();
         PeerFetcher fetcher = empty.fetcher()) {
       String tag = "127.0.0.1:" + server.address().getPort();

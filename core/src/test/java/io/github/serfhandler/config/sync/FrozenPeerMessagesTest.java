@@ -30,7 +30,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Replays peer port exchanges that were captured from released nodes, against both the server and the client.
+ * Replays peer port exchanges that were captured from released nodes, against both the server and
+ * the client.
  */
 @Timeout(60)
 class FrozenPeerMessagesTest {
@@ -43,9 +44,7 @@ class FrozenPeerMessagesTest {
 
   @TempDir Path temp;
 
-  /**
-   * A captured exchange: the raw HTTP request, and the decrypted request and response.
-   */
+  /** A captured exchange: the raw HTTP request, and the decrypted request and response. */
   private record Captured(Payload http, String request, String response) {}
 
   private static byte[] body(byte[] http) {

@@ -22,7 +22,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A test node that stores the configuration of the product {@code shop} in a directory, with a peer server and client.
+ * A test node that stores the configuration of the product {@code shop} in a directory, with a peer
+ * server and client.
  */
 final class PeerNode {
   static final PeerSecret SECRET = PeerSecret.of("correct horse battery");

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the peer port with clients and servers that do not know the secret, hang or send invalid data.
+ * Tests the peer port with clients and servers that do not know the secret, hang or send invalid
+ * data.
  */
 @Timeout(600)
 class PeerServerTest {

@@ -6,7 +6,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.managed.KeyReaders;
+import io.github.serfhandler.files.managed.KeyWatchers;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.testing.RecordingLog;
@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the commands that run after a configuration change, with real processes, threads and clocks.
+ * Tests the commands that run after a configuration change, with real processes, threads and
+ * clocks.
  */
 @Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ChangeCommandsIT {
@@ -37,9 +38,7 @@ class ChangeCommandsIT {
   @TempDir Path folder;
   private final RecordingLog log = new RecordingLog();
 
-  /**
-   * The objects that run the commands of a set of rules.
-   */
+  /** The objects that run the commands of a set of rules. */
   private record Commands(ChangeCommands changes, ManagedFiles files) implements AutoCloseable {
     void changed(Key key, Version version) {
       changes.changed(key, version);
@@ -58,7 +57,7 @@ class ChangeCommandsIT {
     return new Commands(
         changes,
         ManagedFiles.start(
-            List.of(), changes.followUps(), KeyReaders.NONE, () -> created, store, folder, log));
+            List.of(), changes.followUps(), KeyWatchers.NONE, () -> created, store, folder, log));
   }
 
   @Test
@@ -101,7 +100,8 @@ class ChangeCommandsIT {
     List<Rule> rules = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       String script = "cd %s; echo $$ > %d.pid; touch began%2$d; sleep 1000".formatted(folder, i);
-      // The command's timeout exceeds that of the test, which shows that shutdown does not wait for it.
+      // The command's timeout exceeds that of the test, which shows that shutdown does not wait for
+      // it.
       rules.add(rule(List.of("/bin/sh", "-c", script), Duration.ofHours(1)));
     }
     try (Commands commands = start(rules)) {
@@ -157,9 +157,7 @@ class ChangeCommandsIT {
     assertThat(log.lines(Level.INFO).get(0)).contains("takes longer than its timeout of 0.1 s");
   }
 
-  /**
-   * A short-lived process exits soon, so nothing would retry a command that it killed.
-   */
+  /** A short-lived process exits soon, so nothing would retry a command that it killed. */
   @Test
   void leavesARestartAloneInAShortLivedProcess() {
     String restart = "until test -e go; do sleep 0.1; done; echo noise; echo started > app";

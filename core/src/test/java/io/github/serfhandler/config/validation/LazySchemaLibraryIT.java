@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the JSON Schema library is loaded only when content is validated, and that no lambda is used before then.
+ * Checks that the JSON Schema library is loaded only when content is validated, and that no lambda
+ * is used before then.
  */
 class LazySchemaLibraryIT {
   @TempDir Path folder;

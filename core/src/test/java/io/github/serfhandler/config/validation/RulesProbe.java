@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A test program that reads a schema and validates an update. The arguments are the schema file and the product.
+ * A test program that reads a schema and validates an update. The arguments are the schema file and
+ * the product.
  */
 final class RulesProbe {
   private RulesProbe() {}

@@ -18,7 +18,8 @@ import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 
 /**
- * Checks that error messages never contain a secret, whether it is a value or a field name in the content.
+ * Checks that error messages never contain a secret, whether it is a value or a field name in the
+ * content.
  */
 class SchemaSecretsPropertyTest {
   private static final String SECRET = "5ecre7";

@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests schema violation messages and the handling of invalid schemas.
- */
+/** Tests schema violation messages and the handling of invalid schemas. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SchemaTest {
   /** This pattern takes practically forever to match a long text of a's. */
@@ -26,9 +24,7 @@ class SchemaTest {
 
   private static final Path FILE = Path.of("schema.json");
 
-  /**
-   * Patterns for the expected violation messages, by schema keyword.
-   */
+  /** Patterns for the expected violation messages, by schema keyword. */
   private static final Map<String, String> SENTENCES =
       Map.of(
           "type", "(must be .+, not |does not fit type$)",
@@ -117,7 +113,8 @@ class SchemaTest {
       })
   void validatesAsSpecifiedByTheDraft(String schema, String fits, String not, String keyword)
       throws Exception {
-    // The tested schema describes the field x and has its own $id, so that references to the root resolve to it.
+    // The tested schema describes the field x and has its own $id, so that references to the root
+    // resolve to it.
     Schema tested = schema("{\"$ref\":\"#/$defs/t\",\"$defs\":{\"t\":" + wrap(schema) + "}}");
     assertThat(tested.violation(object("{\"x\":" + json(fits) + "}"), false)).isEmpty();
     assertThat(tested.violation(object("{\"x\":" + json(not) + "}"), false))
@@ -134,7 +131,8 @@ class SchemaTest {
   }
 
   /**
-   * The misspelt field name is shown only to the author of the content, because a name may be secret.
+   * The misspelt field name is shown only to the author of the content, because a name may be
+   * secret.
    */
   @Test
   void namesAMisspeltMemberAndThoseOfTheSchema() throws Exception {
@@ -295,9 +293,7 @@ class SchemaTest {
     assertThat(Thread.interrupted()).isTrue();
   }
 
-  /**
-   * The test thread's stack is as small as that of a handler thread.
-   */
+  /** The test thread's stack is as small as that of a handler thread. */
   @Test
   void validatesTheDeepestSchemaOnASmallStack() throws Exception {
     int depth = 31; // Each schema level uses two of the 64 nesting levels that a file may have.

@@ -42,7 +42,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests when change commands run and what input they receive, with a manual clock and without threads.
+ * Tests when change commands run and what input they receive, with a manual clock and without
+ * threads.
  */
 class ChangeCommandsTest {
   private static final Duration QUIET = Duration.ofMillis(100);
@@ -55,9 +56,7 @@ class ChangeCommandsTest {
   private Supplier<ProgramResult> outcome = () -> exited(0);
   private long now = START;
 
-  /**
-   * One run of a command. {@code at} is its start time in milliseconds.
-   */
+  /** One run of a command. {@code at} is its start time in milliseconds. */
   private record Run(long at, Map<String, String> environment, String input) {
     List<String> changes() {
       List<String> all = new ArrayList<>();
@@ -75,9 +74,7 @@ class ChangeCommandsTest {
     }
   }
 
-  /**
-   * Runs the commands of a set of rules with the manual clock.
-   */
+  /** Runs the commands of a set of rules with the manual clock. */
   private final class Commands implements AutoCloseable {
     final ChangeCommands changes;
     final ManagedFiles files;
@@ -109,7 +106,7 @@ class ChangeCommandsTest {
               new FileGroups());
       changes = new ChangeCommands(List.of(rules), store, folder, log);
       files =
-          new ManagedFiles(List.of(), changes.followUps(), KeyReaders.NONE, context, folder, log);
+          new ManagedFiles(List.of(), changes.followUps(), KeyWatchers.NONE, context, folder, log);
     }
 
     void changed(Key key, Version version) {
@@ -158,7 +155,8 @@ class ChangeCommandsTest {
   }
 
   /**
-   * A command may run {@code undrain --wait}, which waits until the files on all nodes are up to date.
+   * A command may run {@code undrain --wait}, which waits until the files on all nodes are up to
+   * date.
    */
   @Test
   void aCommandHoldsUpNoFile() throws Exception {
@@ -258,7 +256,8 @@ class ChangeCommandsTest {
   }
 
   /**
-   * Gossip delivers a key to a new node every 100 to 200 ms, but a service may restart only 5 times in 10 s.
+   * Gossip delivers a key to a new node every 100 to 200 ms, but a service may restart only 5 times
+   * in 10 s.
    */
   @Test
   void runsOnceForAllKeysOfANewNodeByDefault() throws Exception {
@@ -275,9 +274,7 @@ class ChangeCommandsTest {
     assertThat(runs).singleElement().satisfies(run -> assertThat(run.changes()).hasSize(20));
   }
 
-  /**
-   * systemd refuses the sixth start within 10 s, after it has already stopped the service.
-   */
+  /** systemd refuses the sixth start within 10 s, after it has already stopped the service. */
   @Test
   void restartsLessOftenThanSystemdAllows() throws Exception {
     Program program = Program.of(List.of("systemctl", "restart", "app"), Rule.DEFAULT_TIMEOUT);
@@ -481,9 +478,7 @@ class ChangeCommandsTest {
     assertThat(next.isIdle()).isTrue();
   }
 
-  /**
-   * During a settings reload, the remaining old components can take seconds to close.
-   */
+  /** During a settings reload, the remaining old components can take seconds to close. */
   @Test
   void startsNoCommandAfterTheBeginningOfAReload() throws Exception {
     Commands first = commands(rule("shop/*"));
@@ -524,7 +519,8 @@ class ChangeCommandsTest {
   }
 
   /**
-   * Checks that the last state of each key is eventually delivered, whatever changes and failures occur.
+   * Checks that the last state of each key is eventually delivered, whatever changes and failures
+   * occur.
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})

@@ -19,7 +19,8 @@ import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * Checks that the files are eventually up to date and that each program has reloaded them, whatever fails in between.
+ * Checks that the files are eventually up to date and that each program has reloaded them, whatever
+ * fails in between.
  */
 class ConvergingTest {
   private static final List<String> NAMES = List.of("a.cfg", "b.cfg");

@@ -20,9 +20,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A {@code FileGroup} with a manual clock and simulated programs.
- */
+/** A {@code FileGroup} with a manual clock and simulated programs. */
 final class FileGroupFixture {
   // The clock value overflows during the test.
   static final long START = Long.MAX_VALUE - 5_000_000L;
@@ -31,21 +29,18 @@ final class FileGroupFixture {
   final ManualClock clock = ManualClock.create();
 
   /**
-   * One entry for each program that ran: its last argument or, for a check, the content of the checked file.
+   * One entry for each program that ran: its last argument or, for a check, the content of the
+   * checked file.
    */
   final List<String> ran = new ArrayList<>();
 
   Function<String, ProgramResult> outcome = what -> exited(0);
   long now = START;
 
-  /**
-   * A hook that runs after each log line, to simulate another thread acting at that moment.
-   */
+  /** A hook that runs after each log line, to simulate another thread acting at that moment. */
   Runnable logged = () -> {};
 
-  /**
-   * The grace period beyond its timeout that was given to the last reload.
-   */
+  /** The grace period beyond its timeout that was given to the last reload. */
   Duration grace = Duration.ZERO;
 
   /**
@@ -111,9 +106,7 @@ final class FileGroupFixture {
     }
   }
 
-  /**
-   * Offers a snapshot, as {@code MembershipPoller} does on each pass, and runs a step.
-   */
+  /** Offers a snapshot, as {@code MembershipPoller} does on each pass, and runs a step. */
   void offer(String text) {
     if (last == null || !last.self().equals(text)) {
       last = TextRenderer.snapshot(text);
@@ -130,9 +123,7 @@ final class FileGroupFixture {
     }
   }
 
-  /**
-   * Runs the work that the group performs while its command is running.
-   */
+  /** Runs the work that the group performs while its command is running. */
   void runMeanwhile() {
     try {
       meanwhile.run();

@@ -68,9 +68,7 @@ class FileGroupTest {
         .isEqualTo(new GroupStatus.Counters(1, 0, 1, 0, 0));
   }
 
-  /**
-   * The marker file has the name that commit 67d2ff01 used for this command.
-   */
+  /** The marker file has the name that commit 67d2ff01 used for this command. */
   @Test
   void runsAReloadThatTheFirstFormatLeftPending() throws IOException {
     Path own = Files.createDirectory(folder.resolve(".serf-handler"));
@@ -123,9 +121,7 @@ class FileGroupTest {
     assertThat(folder.resolve(".serf-handler")).isDirectoryNotContaining("glob:**/reload-files-*");
   }
 
-  /**
-   * A command may read files that have no reload command of their own.
-   */
+  /** A command may read files that have no reload command of their own. */
   @Test
   void runsNoCommandBeforeThePlainFilesAreWritten() {
     FileGroupFixture fixture =
@@ -334,9 +330,7 @@ class FileGroupTest {
     assertThat(idle).containsExactly(true, false, true);
   }
 
-  /**
-   * New settings may fix the hanging reload, so it must not block them.
-   */
+  /** New settings may fix the hanging reload, so it must not block them. */
   @Test
   void isIdleDuringAReloadThatExceedsItsTimeout() {
     FileSpec spec = TextRenderer.file(path).reload(TextRenderer.program("reload")).build();
@@ -353,9 +347,7 @@ class FileGroupTest {
     assertThat(idle).containsExactly(false, true);
   }
 
-  /**
-   * A rolling update would attribute a failure with a new reason to its own change.
-   */
+  /** A rolling update would attribute a failure with a new reason to its own change. */
   @Test
   void aReloadThatWorksAgainNeverFailsForAnotherReason() {
     FileSpec spec =
@@ -434,7 +426,8 @@ class FileGroupTest {
   }
 
   /**
-   * Such a reload may restart a service whose shutdown waits until it is out of rotation on all nodes.
+   * Such a reload may restart a service whose shutdown waits until it is out of rotation on all
+   * nodes.
    */
   @Test
   void aReloadOfPublishedConfigurationUsesNoService() {
@@ -455,9 +448,7 @@ class FileGroupTest {
     assertThat(pending).containsExactly("");
   }
 
-  /**
-   * Otherwise the service's unit would wait for the reload, which in turn waits for the unit.
-   */
+  /** Otherwise the service's unit would wait for the reload, which in turn waits for the unit. */
   @Test
   void aReloadThatRestartsAServiceOfItsFileIsNotWaitedFor() {
     FileGroupFixture fixture = new FileGroupFixture(folder, checked(path));
@@ -484,7 +475,8 @@ class FileGroupTest {
   }
 
   /**
-   * The restart removes the service from the file and adds it back. Reloading for that change would restart the service forever.
+   * The restart removes the service from the file and adds it back. Reloading for that change would
+   * restart the service forever.
    */
   @ParameterizedTest
   @CsvSource({"with the service, 1", "with another one, 2"})

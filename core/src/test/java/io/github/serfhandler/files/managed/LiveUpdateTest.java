@@ -28,9 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests when a running program receives a live update, and when it is reloaded instead.
- */
+/** Tests when a running program receives a live update, and when it is reloaded instead. */
 class LiveUpdateTest {
   private static final LiveUpdate.Result FINE =
       new LiveUpdate.Result(false, Optional.empty(), "", List.of());
@@ -95,9 +93,7 @@ class LiveUpdateTest {
         .isDirectoryNotContaining(file -> !file.endsWith("written"));
   }
 
-  /**
-   * The file of a program such as HAProxy may be delayed by a slow check or by debouncing.
-   */
+  /** The file of a program such as HAProxy may be delayed by a slow check or by debouncing. */
   @Test
   void updatesARunningProgramBeforeItsFile() {
     FileSpec waiting =
@@ -206,7 +202,8 @@ class LiveUpdateTest {
   }
 
   /**
-   * No drain has to wait for a stopped program, such as HAProxy on the passive node of a load balancer pair.
+   * No drain has to wait for a stopped program, such as HAProxy on the passive node of a load
+   * balancer pair.
    */
   @Test
   void aProgramThatDoesNotRunUsesNoService() throws IOException {

@@ -38,9 +38,7 @@ class ManagedFilesIT {
     return ManagedFiles.start(List.of(files), store, folder, log);
   }
 
-  /**
-   * Creates a program from shell lines. {@code $0} is the test's directory.
-   */
+  /** Creates a program from shell lines. {@code $0} is the test's directory. */
   private Program script(Duration timeout, String lines, String... args) {
     List<String> argv =
         Stream.concat(Stream.of("/bin/sh", "-c", lines, folder.toString()), Stream.of(args))
@@ -52,16 +50,12 @@ class ManagedFilesIT {
     return script(Duration.ofSeconds(20), lines, args);
   }
 
-  /**
-   * Creates a check program that rejects files that contain "bad".
-   */
+  /** Creates a check program that rejects files that contain "bad". */
   private Program checkProgram() {
     return script("if grep -q bad \"$1\"; then echo it is bad; exit 3; fi", "{}");
   }
 
-  /**
-   * Creates a reload program that appends the content of a.cfg to the file {@code loaded}.
-   */
+  /** Creates a reload program that appends the content of a.cfg to the file {@code loaded}. */
   private Program reload() {
     return script("cat \"$0/a.cfg\" >> \"$0/loaded\"; echo >> \"$0/loaded\"");
   }

@@ -63,9 +63,7 @@ class ManagedFilesTest {
         .hasMessageEndingWith("; give one of them another path, or remove it");
   }
 
-  /**
-   * For example, two Serf clusters on one machine share /etc/hosts.
-   */
+  /** For example, two Serf clusters on one machine share /etc/hosts. */
   @Test
   void twoProcessesKeepABlockEachInOneFile() throws IOException {
     Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
@@ -126,9 +124,7 @@ class ManagedFilesTest {
     assertThat((int) Files.getAttribute(path, "unix:mode") & 0777).isEqualTo(0600);
   }
 
-  /**
-   * For example, a user adds a password to a template whose output file is world-readable.
-   */
+  /** For example, a user adds a password to a template whose output file is world-readable. */
   @Test
   void hidesAFileFromOtherUsersWhenItShowsItsFirstSecret() throws IOException {
     TextRenderer renderer = new TextRenderer();

@@ -23,7 +23,8 @@ class MountedFileIT {
   @TempDir Path folder;
 
   /**
-   * A test program that updates the file in its first argument once, with a reload and without a check, and prints the result.
+   * A test program that updates the file in its first argument once, with a reload and without a
+   * check, and prints the result.
    */
   static final class Probe {
     private Probe() {}

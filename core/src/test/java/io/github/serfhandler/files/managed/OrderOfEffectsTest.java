@@ -41,14 +41,13 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
 
 /**
- * Checks that when the command of a rule starts, all files of the node already contain the changes that are passed to it, regardless of failures, delays and thread order.
+ * Checks that when the command of a rule starts, all files of the node already contain the changes
+ * that are passed to it, regardless of failures, delays and thread order.
  */
 class OrderOfEffectsTest {
   private static final List<String> KEYS = List.of("p/a", "p/b");
 
-  /**
-   * Renders the versions of its keys, like a template that calls {@code config()}.
-   */
+  /** Renders the versions of its keys, like a template that calls {@code config()}. */
   private static final class Versions implements Renderer {
     final World world;
     final Set<String> keys;
@@ -98,17 +97,13 @@ class OrderOfEffectsTest {
     long now;
     boolean works;
 
-    /**
-     * Whether rendering {@code a.env} fails.
-     */
+    /** Whether rendering {@code a.env} fails. */
     boolean breaks;
 
     /** Whether {@code a.env} also needs a key that is missing. */
     boolean waits;
 
-    /**
-     * Whether every command fails.
-     */
+    /** Whether every command fails. */
     boolean stops;
 
     int runs;
@@ -133,7 +128,8 @@ class OrderOfEffectsTest {
               store,
               folder,
               log);
-      files = new ManagedFiles(specs(), changes.followUps(), KeyReaders.NONE, context, folder, log);
+      files =
+          new ManagedFiles(specs(), changes.followUps(), KeyWatchers.NONE, context, folder, log);
     }
 
     private List<FileSpec> specs() {
@@ -162,9 +158,7 @@ class OrderOfEffectsTest {
       return !works && random.nextInt(3) == 0;
     }
 
-    /**
-     * A runner that checks the files whenever a command starts with a list of changes.
-     */
+    /** A runner that checks the files whenever a command starts with a list of changes. */
     private final class Runner extends ProgramRunner {
       @Override
       public ProgramResult run(Program program, byte[] input) {
@@ -220,9 +214,7 @@ class OrderOfEffectsTest {
       files.configurationChanged(key);
     }
 
-    /**
-     * Steps the file groups in random order for the given time, simulating their threads.
-     */
+    /** Steps the file groups in random order for the given time, simulating their threads. */
     void pass(Duration time) throws InterruptedException {
       long end = now + time.toNanos();
       List<FileGroup> groups = new ArrayList<>(files.groups());

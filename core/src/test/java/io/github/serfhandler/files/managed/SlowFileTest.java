@@ -24,18 +24,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that a template, disk or network share that hangs does not block other files.
- */
+/** Tests that a template, disk or network share that hangs does not block other files. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SlowFileTest {
   @TempDir Path folder;
   private final RecordingLog log = new RecordingLog();
   private final FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
 
-  /**
-   * A renderer that runs a callback before it renders.
-   */
+  /** A renderer that runs a callback before it renders. */
   private record Slow(Runnable before) implements Renderer {
     @Override
     public String fileName() {
@@ -74,7 +70,8 @@ class SlowFileTest {
   }
 
   /**
-   * Commands wait on the same progress report, so they would otherwise run before the file contains the change.
+   * Commands wait on the same progress report, so they would otherwise run before the file contains
+   * the change.
    */
   @Test
   void aFileIsNotDoneIfItsRenderingBeginsDuringTheQuestion() {
@@ -137,9 +134,7 @@ class SlowFileTest {
     }
   }
 
-  /**
-   * A handler that runs next must find the files up to date.
-   */
+  /** A handler that runs next must find the files up to date. */
   @Test
   void writesQuickFilesBeforeAnythingElseSeesTheSnapshot() {
     List<FileSpec> files = List.of(file("a", new Slow(() -> {})), file("b", new Slow(() -> {})));

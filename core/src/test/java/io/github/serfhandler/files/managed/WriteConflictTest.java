@@ -14,9 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests two processes that write the same file.
- */
+/** Tests two processes that write the same file. */
 class WriteConflictTest {
   @TempDir Path folder;
 
@@ -27,7 +25,8 @@ class WriteConflictTest {
   }
 
   /**
-   * Makes both daemons check the file every 3 s for the given time, and returns the number of reloads.
+   * Makes both daemons check the file every 3 s for the given time, and returns the number of
+   * reloads.
    */
   private static int reloads(
       FileGroupFixture one, String first, FileGroupFixture other, String second, Duration time) {
@@ -67,9 +66,7 @@ class WriteConflictTest {
     assertThat(folder.resolve("a.cfg")).hasContent("new");
   }
 
-  /**
-   * For example, two clusters share /etc/hosts.
-   */
+  /** For example, two clusters share /etc/hosts. */
   @Test
   void twoAgentsWithBlocksInOneFileDoNotDisturbEachOther() {
     List<FileGroupFixture> agents =

@@ -67,9 +67,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests the handler queues with real threads and without fixed sleeps.
- */
+/** Tests the handler queues with real threads and without fixed sleeps. */
 @Timeout(600)
 class AgentHandlersTest {
   private static final Duration EVER = Duration.ofHours(1);
@@ -104,12 +102,10 @@ class AgentHandlersTest {
   }
 
   private AgentHandlers queues(SerfHandlerProxy proxy, HandlerLimits limits) {
-    return new AgentHandlers(agent, proxy, limits, ResidentFixture.replica(conf), conf, FILES, log);
+    return new AgentHandlers(agent, proxy, limits, DaemonFixture.replica(conf), conf, FILES, log);
   }
 
-  /**
-   * Replaces the queues as a restart would, and registers the given handlers for all roles.
-   */
+  /** Replaces the queues as a restart would, and registers the given handlers for all roles. */
   private void restart(Handler... handlers) {
     queues.close();
     SerfHandlerProxy proxy = new SerfHandlerProxy();
@@ -165,7 +161,8 @@ class AgentHandlersTest {
   }
 
   /**
-   * Starts with this node as the only member, in the given role, and consumes the initial join calls.
+   * Starts with this node as the only member, in the given role, and consumes the initial join
+   * calls.
    */
   private void begin(String role) throws InterruptedException {
     passed(member("self", "role=" + role));
@@ -470,9 +467,7 @@ class AgentHandlersTest {
     assertThat(log.lines(INFO)).anyMatch(line -> line.contains("user event note: all handled in"));
   }
 
-  /**
-   * The queues share the heap with the rest of the daemon.
-   */
+  /** The queues share the heap with the rest of the daemon. */
   @Test
   void dropsTheOldestEventsIfTheirPayloadsAreTooLong() throws InterruptedException {
     queues.close();
@@ -718,7 +713,8 @@ class AgentHandlersTest {
   void reportsABlockedHandlerAndRunsTheOthers() throws InterruptedException {
     begin("web");
     all.release.countDown();
-    // The short timeout applies only to this call, because on a slow machine any other call could time out too.
+    // The short timeout applies only to this call, because on a slow machine any other call could
+    // time out too.
     web.timeout = Optional.of(SOON);
     event("stuck", "");
     web.awaitHeld();
@@ -746,9 +742,7 @@ class AgentHandlersTest {
     }
   }
 
-  /**
-   * Otherwise a user who publishes configuration would get no response from the node.
-   */
+  /** Otherwise a user who publishes configuration would get no response from the node. */
   @Test
   void answersThatTheHandlerOfTheConfigurationHangs() throws InterruptedException {
     CountDownLatch end = new CountDownLatch(1);
@@ -824,9 +818,7 @@ class AgentHandlersTest {
     assertThat(all.next()).isEqualTo("join a,self");
   }
 
-  /**
-   * When the process exits, no later handlers exist that could handle the remaining events.
-   */
+  /** When the process exits, no later handlers exist that could handle the remaining events. */
   @Test
   void theLastHandlersGoOnUntilAllHaveFinished() throws InterruptedException {
     begin("web");

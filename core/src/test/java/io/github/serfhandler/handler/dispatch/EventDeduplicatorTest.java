@@ -58,9 +58,7 @@ class EventDeduplicatorTest {
                 "query_time", "" + queryTime)));
   }
 
-  /**
-   * Simulates a restart in which the Serf agent loses its state.
-   */
+  /** Simulates a restart in which the Serf agent loses its state. */
   private void restartAgent() {
     members = 1;
     eventTime = 1;

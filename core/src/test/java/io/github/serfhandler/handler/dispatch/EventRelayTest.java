@@ -31,9 +31,7 @@ class EventRelayTest {
     return EventRelay.relayTargets(self, nodes).stream().map(Member::name).toList();
   }
 
-  /**
-   * Each step takes the latency of one message.
-   */
+  /** Each step takes the latency of one message. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5, 20, 100})
   void reachesAllNodesFromAnyInFewSteps(int size) {

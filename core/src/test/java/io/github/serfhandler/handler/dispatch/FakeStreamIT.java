@@ -33,9 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/**
- * Tests handlers with a fake Serf agent whose event stream the test controls.
- */
+/** Tests handlers with a fake Serf agent whose event stream the test controls. */
 @Timeout(600)
 class FakeStreamIT {
   private static final FakeMember SELF =
@@ -46,11 +44,11 @@ class FakeStreamIT {
   private final FakeAgent agent = FakeAgent.start().members(SELF);
   private final RecordingHandler web = new RecordingHandler("web");
   private final RecordingHandler all = new RecordingHandler("all");
-  private ResidentFixture fixture;
+  private DaemonFixture fixture;
 
   @BeforeEach
   void follow() throws InterruptedException {
-    fixture = fixture(ResidentFixture.settings());
+    fixture = fixture(DaemonFixture.settings());
     assertThat(web.next()).isEqualTo("join fake");
     assertThat(all.next()).isEqualTo("join fake");
     agent.awaitStream("stream");
@@ -58,8 +56,8 @@ class FakeStreamIT {
     awaitLog(System.Logger.Level.DEBUG, "listening to user events and queries");
   }
 
-  private ResidentFixture fixture(HandlerLimits settings) {
-    return new ResidentFixture(
+  private DaemonFixture fixture(HandlerLimits settings) {
+    return new DaemonFixture(
         agent.address(),
         conf,
         settings,
@@ -96,18 +94,14 @@ class FakeStreamIT {
         .until(() -> fixture.log.lines(level).stream().anyMatch(l -> l.contains(text)));
   }
 
-  /**
-   * Waits until a JSON field of handlers.json has the given value.
-   */
+  /** Waits until a JSON field of handlers.json has the given value. */
   private void awaitStatus(String key, Object value) {
     Awaitility.await(key + " is " + value)
         .ignoreExceptionsInstanceOf(IOException.class)
         .untilAsserted(() -> assertThat(status().get(key)).isEqualTo(value));
   }
 
-  /**
-   * Waits until a JSON field in the status of the {@code web} handler has the given value.
-   */
+  /** Waits until a JSON field in the status of the {@code web} handler has the given value. */
   private void awaitWeb(String key, Object value) {
     Awaitility.await(key + " of web is " + value)
         .ignoreExceptionsInstanceOf(IOException.class)

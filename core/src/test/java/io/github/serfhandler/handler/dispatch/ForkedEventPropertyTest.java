@@ -23,9 +23,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/**
- * Tests {@code ForkedEvent} with arbitrary and malicious input.
- */
+/** Tests {@code ForkedEvent} with arbitrary and malicious input. */
 class ForkedEventPropertyTest {
 
   record GeneratedMember(String name, InetAddress addr, Map<String, String> tags) {}
@@ -113,7 +111,8 @@ class ForkedEventPropertyTest {
   }
 
   /**
-   * Generates members without the characters that the format cannot express: a backslash, and a comma or an equals sign in a tag.
+   * Generates members without the characters that the format cannot express: a backslash, and a
+   * comma or an equals sign in a tag.
    */
   @Provide
   Arbitrary<List<GeneratedMember>> members() {

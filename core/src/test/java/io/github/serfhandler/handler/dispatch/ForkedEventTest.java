@@ -51,9 +51,7 @@ class ForkedEventTest {
     return ((UserEvent) read(user(), input).event()).payload();
   }
 
-  /**
-   * An input stream that never ends.
-   */
+  /** An input stream that never ends. */
   private static final class Endless extends InputStream {
     @Override
     public int read() {

@@ -23,9 +23,7 @@ class MemberDifferenceTest {
     return byName;
   }
 
-  /**
-   * Returns a member list with one member in the given status, or an empty list for {@code -}.
-   */
+  /** Returns a member list with one member in the given status, or an empty list for {@code -}. */
   private static Map<String, Member> one(String status) {
     return status.equals("-")
         ? Map.of()

@@ -40,16 +40,12 @@ class OneShotRunTest {
   private final AtomicBoolean released = new AtomicBoolean();
   private int limit = 1024;
 
-  /**
-   * The body of a test handler.
-   */
+  /** The body of a test handler. */
   private interface Body {
     @Nullable Payload handle() throws Exception;
   }
 
-  /**
-   * Marks a handler that does not want the event.
-   */
+  /** Marks a handler that does not want the event. */
   private static final Body OTHER = () -> null;
 
   private record Lambda(String name, Body body, Optional<Duration> timeout) implements Handler {
@@ -86,9 +82,7 @@ class OneShotRunTest {
     return null;
   }
 
-  /**
-   * Blocks until {@code released} is set, ignoring interrupts.
-   */
+  /** Blocks until {@code released} is set, ignoring interrupts. */
   private @Nullable Payload hold() {
     while (!released.get()) {
       LockSupport.parkNanos(1_000_000);
@@ -141,7 +135,8 @@ class OneShotRunTest {
 
   @Test
   void doesNotWaitForAHandlerThatIgnoresTheInterrupt() throws Exception {
-    // The short timeout applies only to this handler, because on a slow machine the other one could time out too.
+    // The short timeout applies only to this handler, because on a slow machine the other one could
+    // time out too.
     proxy.register("web", new Lambda("stubborn", this::hold, Optional.of(SHORT)));
     register("good", () -> null);
     OneShotRun.Report report = run(USER, LONG, SHORT);

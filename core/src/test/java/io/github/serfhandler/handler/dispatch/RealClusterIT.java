@@ -25,9 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests handlers with real Serf agents.
- */
+/** Tests handlers with real Serf agents. */
 @Timeout(600)
 class RealClusterIT {
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
@@ -35,15 +33,14 @@ class RealClusterIT {
   @TempDir Path conf;
 
   private final RecordingHandler web = new RecordingHandler("web");
-  private @Nullable ResidentFixture fixture;
+  private @Nullable DaemonFixture fixture;
 
-  private ResidentFixture follow(SerfNode node) {
+  private DaemonFixture follow(SerfNode node) {
     return follow(node, new SerfHandlerProxy().register("web", web));
   }
 
-  private ResidentFixture follow(SerfNode node, SerfHandlerProxy handlers) {
-    ResidentFixture started =
-        new ResidentFixture(node.rpc(), conf, ResidentFixture.settings(), handlers);
+  private DaemonFixture follow(SerfNode node, SerfHandlerProxy handlers) {
+    DaemonFixture started = new DaemonFixture(node.rpc(), conf, DaemonFixture.settings(), handlers);
     fixture = started;
     return started;
   }
@@ -60,7 +57,7 @@ class RealClusterIT {
     return SerfOptions.named(name).withTag("role", "web").withProfile("local");
   }
 
-  private static void awaitLog(ResidentFixture of, String text) {
+  private static void awaitLog(DaemonFixture of, String text) {
     Awaitility.await(text).until(() -> of.log.lines().stream().anyMatch(l -> l.contains(text)));
   }
 
@@ -68,7 +65,7 @@ class RealClusterIT {
   void deliversEventsAndQueriesOfAClusterToAHandler() throws InterruptedException {
     List<SerfNode> nodes =
         serf.startJoined(List.of(web("a"), SerfOptions.named("b").withProfile("local")));
-    ResidentFixture followed = follow(nodes.get(0));
+    DaemonFixture followed = follow(nodes.get(0));
     assertThat(web.next()).isEqualTo("join a,b");
     awaitLog(followed, "listening to user events");
     nodes.get(1).event("note", "from b");
@@ -79,9 +76,7 @@ class RealClusterIT {
     assertThat(followed.log.lines(WARNING)).isEmpty();
   }
 
-  /**
-   * Sends a query to another node and waits for its response.
-   */
+  /** Sends a query to another node and waits for its response. */
   private static Map<String, Payload> echo(SerfNode asker, String asked) {
     QueryRequest query =
         QueryRequest.builder("echo")
@@ -101,7 +96,7 @@ class RealClusterIT {
   @Test
   void deliversAnEventToTheHandlersOfTheRoleThatTheNodeHasThen() throws InterruptedException {
     SerfNode node = serf.start(SerfOptions.named("a").withTag("role", "db").withProfile("local"));
-    ResidentFixture followed = follow(node);
+    DaemonFixture followed = follow(node);
     awaitLog(followed, "listening to user events");
     for (int i = 0; i < 5; i++) {
       node.setTag("role", "web");
@@ -112,16 +107,14 @@ class RealClusterIT {
     }
   }
 
-  /**
-   * Serf itself runs the next script only after the previous one has ended.
-   */
+  /** Serf itself runs the next script only after the previous one has ended. */
   @Test
   void deliversAnEventToTheRoleThatAScriptIsSetting() throws InterruptedException {
     SerfNode node = serf.start(SerfOptions.named("a").withTag("role", "db").withProfile("local"));
     String script =
         "user:promote=sleep 0.3; serf tags -rpc-addr=%s -set role=web".formatted(node.rpcAddr());
     RecordingHandler db = new RecordingHandler("db");
-    ResidentFixture followed =
+    DaemonFixture followed =
         follow(
             node,
             new SerfHandlerProxy()
@@ -163,7 +156,7 @@ class RealClusterIT {
   @Test
   void continuesAfterARestartOfTheAgent() throws InterruptedException {
     SerfNode node = serf.start(web("a"));
-    ResidentFixture followed = follow(node);
+    DaemonFixture followed = follow(node);
     assertThat(web.next()).isEqualTo("join a");
     awaitLog(followed, "listening to user events");
     node.event("note", "1");
@@ -171,7 +164,8 @@ class RealClusterIT {
     node.kill();
     node.restart();
     awaitLog(followed, "the event stream was interrupted");
-    // The Serf agent has lost its Lamport clock, so an identical event with the same Lamport time is a new event.
+    // The Serf agent has lost its Lamport clock, so an identical event with the same Lamport time
+    // is a new event.
     node.event("note", "1");
     assertThat(web.next()).isEqualTo("note 1");
     assertThat(web.rest()).isEmpty();
@@ -183,7 +177,7 @@ class RealClusterIT {
     List<SerfNode> nodes =
         serf.startJoined(
             List.of(web("a").withProfile("lan"), SerfOptions.named("b").withProfile("lan")));
-    ResidentFixture followed = follow(nodes.get(0));
+    DaemonFixture followed = follow(nodes.get(0));
     assertThat(web.next()).isEqualTo("join a,b");
     awaitLog(followed, "listening to user events");
     nodes.get(1).event("note", "1");

@@ -26,9 +26,7 @@ final class RecordingHandler extends SerfHandler {
   private final BlockingQueue<String> notes = new LinkedBlockingQueue<>();
   private final AtomicInteger inside = new AtomicInteger();
 
-  /**
-   * Releases calls that are blocked in the {@code hold} and {@code stuck} events.
-   */
+  /** Releases calls that are blocked in the {@code hold} and {@code stuck} events. */
   final CountDownLatch release = new CountDownLatch(1);
 
   /** One permit for each call that has reached {@code hold} or {@code stuck}. */
@@ -150,9 +148,7 @@ final class RecordingHandler extends SerfHandler {
     return note == null ? NOTHING + name : note;
   }
 
-  /**
-   * Waits for the given note and discards the notes before it.
-   */
+  /** Waits for the given note and discards the notes before it. */
   void await(String note) throws InterruptedException {
     String next = next();
     while (!next.equals(note)) {

@@ -56,9 +56,7 @@ class CatalogDataTest {
     assertThat(isKept("db")).isTrue();
   }
 
-  /**
-   * Only nodes whose registrations contain no reason have to be queried.
-   */
+  /** Only nodes whose registrations contain no reason have to be queried. */
   @Test
   void showsTheReasonOfARegistration() {
     Catalog members =

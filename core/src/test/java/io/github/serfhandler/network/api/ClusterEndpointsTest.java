@@ -36,9 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the Consul API endpoints that map to Serf commands, using a scripted Serf agent.
- */
+/** Tests the Consul API endpoints that map to Serf commands, using a scripted Serf agent. */
 class ClusterEndpointsTest {
   private final HttpClient client = HttpClient.newHttpClient();
   private final FakeAgent agent =

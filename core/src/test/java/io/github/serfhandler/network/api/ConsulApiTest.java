@@ -215,9 +215,7 @@ class ConsulApiTest {
     }
   }
 
-  /**
-   * {@code MembershipPoller} may deliver a snapshot while a settings change closes the API.
-   */
+  /** {@code MembershipPoller} may deliver a snapshot while a settings change closes the API. */
   @Test
   void ignoresASnapshotThatComesWhileItCloses() {
     api.close();
@@ -225,9 +223,7 @@ class ConsulApiTest {
     assertThat(server.waiting()).isZero();
   }
 
-  /**
-   * Adds the published metadata to the catalog, as discovery does.
-   */
+  /** Adds the published metadata to the catalog, as discovery does. */
   private synchronized void show(PublishedMetadata published) {
     registered.use(published);
     offer(latest);
@@ -247,9 +243,7 @@ class ConsulApiTest {
     }
   }
 
-  /**
-   * Offers a snapshot and waits until the API's responses reflect it.
-   */
+  /** Offers a snapshot and waits until the API's responses reflect it. */
   private void show(Snapshot snapshot) throws Exception {
     offer(snapshot);
     int members = snapshot.catalog().members().size();
@@ -304,9 +298,7 @@ class ConsulApiTest {
     assertThat(json(path)).isEqualTo(JsonValue.parse(expected.replace('\'', '"')));
   }
 
-  /**
-   * The response must have the JSON fields that the Java and Go clients require.
-   */
+  /** The response must have the JSON fields that the Java and Go clients require. */
   @Test
   void describesThisNode() throws Exception {
     show(
@@ -437,7 +429,8 @@ class ConsulApiTest {
   }
 
   /**
-   * Offers a snapshot in which the first service of each node has the given listing, and waits until the API reflects it.
+   * Offers a snapshot in which the first service of each node has the given listing, and waits
+   * until the API reflects it.
    */
   private void showListed(List<Member> members, Listing... listings) throws Exception {
     Catalog tags = Catalog.of(members);
@@ -720,9 +713,7 @@ class ConsulApiTest {
     assertThat(agent.requests("query")).hasSize(2);
   }
 
-  /**
-   * Simulates a client that polls every few seconds.
-   */
+  /** Simulates a client that polls every few seconds. */
   @Test
   void asksAgainForAReasonWhileTheAnswerStaysTheSame() throws Exception {
     agent.on(
@@ -761,7 +752,8 @@ class ConsulApiTest {
   }
 
   /**
-   * Checks that the down instance's output begins with {@code start}, then waits for the next output and returns it.
+   * Checks that the down instance's output begins with {@code start}, then waits for the next
+   * output and returns it.
    */
   private String outputAfter(String start) throws Exception {
     String path = "/v1/health/checks/web";
@@ -927,7 +919,8 @@ class ConsulApiTest {
   }
 
   /**
-   * Programs that read the API must also see a staged version, and must not restart when that version is published.
+   * Programs that read the API must also see a staged version, and must not restart when that
+   * version is published.
    */
   @Test
   void showsAVersionThatThisNodeTries() throws Exception {
@@ -948,9 +941,7 @@ class ConsulApiTest {
     assertThat(index(get("/v1/kv/shop/limits"))).isEqualTo(index);
   }
 
-  /**
-   * Clients interpret a 404 as a deleted key.
-   */
+  /** Clients interpret a 404 as a deleted key. */
   @Test
   void servesTheConfigurationWhileTheSerfAgentIsAwaySinceTheStart() throws Exception {
     stop();
@@ -1052,7 +1043,8 @@ class ConsulApiTest {
   }
 
   /**
-   * Each instance has its own tags. A metadata key whose name does not match its content is ignored.
+   * Each instance has its own tags. A metadata key whose name does not match its content is
+   * ignored.
    */
   @Test
   void findsThePrimary() throws Exception {

@@ -18,9 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests that hanging host name lookups of one user do not block the lookups of other users.
- */
+/** Tests that hanging host name lookups of one user do not block the lookups of other users. */
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HostNamesTest {
   private static final Owner ALICE = new Owner(false, "alice");
@@ -33,7 +31,7 @@ class HostNamesTest {
       new HostNames(
           services,
           () -> null,
-          new OpenAccess(services, () -> null, new NodeAddresses()),
+          new AnonymousAccessPolicy(services, () -> null, new NodeAddresses()),
           this::resolve);
 
   private InetAddress resolve(String host) throws UnknownHostException {

@@ -3,9 +3,9 @@ package io.github.serfhandler.network.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.network.api.IndexedData.IndexedPart;
+import io.github.serfhandler.util.http.LongPolls;
 import io.github.serfhandler.util.http.Sender;
 import io.github.serfhandler.util.http.ServerRequest;
-import io.github.serfhandler.util.http.WaitingRequests;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class IndexedDataTest {
   private static final Duration LONG = Duration.ofMinutes(10);
 
-  private final WaitingRequests waiting = new WaitingRequests(2);
+  private final LongPolls waiting = new LongPolls(2);
   private final IndexedData<String> data = new IndexedData<>("", 1000, Runnable::run);
 
   private CompletableFuture<IndexedPart<String>> await(String part) {
@@ -83,9 +83,7 @@ class IndexedDataTest {
     assertThat(await("web", 5000, Duration.ofMillis(1)).join().index()).isEqualTo(1001);
   }
 
-  /**
-   * The clock was ahead when the previous process started, and has since been corrected.
-   */
+  /** The clock was ahead when the previous process started, and has since been corrected. */
   @Test
   void answersSoonWhenTheIndexIsFromAnotherProcess() {
     IndexedData<String> before = new IndexedData<>("old", 9_000_000, Runnable::run);

@@ -67,7 +67,8 @@ class NodeAddressesTest {
                     local("empty", "172.18.0.1", 30),
                     local("lan", "10.1.0.1", 24),
                     local("overlay", "10.2.0.1", 24),
-                    // These devices are missing from the directory, as they would be in another network namespace.
+                    // These devices are missing from the directory, as they would be in another
+                    // network namespace.
                     local("other0", "10.3.0.1", 24),
                     local("other1", "10.4.0.1", 24),
                     local("other2", "10.5.0.1", 24)));

@@ -42,7 +42,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that one client's unusual requests do not change the responses to other clients, for example through a cache.
+ * Checks that one client's unusual requests do not change the responses to other clients, for
+ * example through a cache.
  */
 class OddRequestsTest {
   private static final List<String> PATHS =
@@ -61,9 +62,7 @@ class OddRequestsTest {
           "/v1/kv/shop/limits",
           "/v1/status/leader");
 
-  /**
-   * Query strings that ordinary clients send.
-   */
+  /** Query strings that ordinary clients send. */
   private static final List<String> USUAL =
       List.of(
           "",

@@ -115,9 +115,7 @@ class RegistrationApiTest {
     api.close();
   }
 
-  /**
-   * Restarts the server so that every request requires the token.
-   */
+  /** Restarts the server so that every request requires the token. */
   private void demandToken() throws IOException {
     server.close();
     token = Optional.of("secret");
@@ -251,11 +249,13 @@ class RegistrationApiTest {
   }
 
   /**
-   * A host name moves after a database failover, for example. Registering an address of another machine requires the token.
+   * A host name moves after a database failover, for example. Registering an address of another
+   * machine requires the token.
    */
   @Test
   void followsAHostNameThatMoves() throws Exception {
-    // Register directly instead of over HTTP, because the server would resolve the name concurrently.
+    // Register directly instead of over HTTP, because the server would resolve the name
+    // concurrently.
     LocalService service =
         RegistrationBody.of("{\"Name\":\"db\",\"Port\":80,\"Address\":\"db.lan\"}".getBytes(UTF_8))
             .service("", ADDRESS);
@@ -265,7 +265,7 @@ class RegistrationApiTest {
         new HostNames(
             services,
             () -> SNAPSHOT,
-            new OpenAccess(services, () -> SNAPSHOT, new NodeAddresses()),
+            new AnonymousAccessPolicy(services, () -> SNAPSHOT, new NodeAddresses()),
             host -> InetAddress.getByName(names.getOrDefault(host, host)));
     names.put("db.lan", "10.0.0.1");
     follower.refresh().join();
@@ -326,9 +326,7 @@ class RegistrationApiTest {
     assertThat(services.services()).isEmpty();
   }
 
-  /**
-   * Cleanup scripts use the IDs from the catalog, which are unique in the cluster.
-   */
+  /** Cleanup scripts use the IDs from the catalog, which are unique in the cluster. */
   @ParameterizedTest
   @ValueSource(
       strings = {"a", "test1:web:80", "test1:shop-web:80", "test1:web:81:10.9.0.1", "test1:db:82"})
@@ -403,9 +401,7 @@ class RegistrationApiTest {
             "WARNING the registration of \"db\" has unknown members, which have no effect: Prot");
   }
 
-  /**
-   * PHP and Lua write an empty object as an array, and templates produce empty strings.
-   */
+  /** PHP and Lua write an empty object as an array, and templates produce empty strings. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -638,9 +634,7 @@ class RegistrationApiTest {
     assertThat(only().id()).isEqualTo("replica");
   }
 
-  /**
-   * A deployment moves the application to another port and ends maintenance mode afterwards.
-   */
+  /** A deployment moves the application to another port and ends maintenance mode afterwards. */
   @Test
   void keepsTheMaintenanceOfAServiceThatMoves() throws Exception {
     put("service/register", "{'Name':'web','Port':80}");
@@ -652,7 +646,8 @@ class RegistrationApiTest {
   }
 
   /**
-   * The application does not know about the settings file, and requests the service by the ID that it registered.
+   * The application does not know about the settings file, and requests the service by the ID that
+   * it registered.
    */
   @Test
   void findsAServiceThatTheSettingsName() throws Exception {
@@ -686,7 +681,8 @@ class RegistrationApiTest {
   }
 
   /**
-   * The node {@code test1} belongs to shop and runs a database that is defined in the settings file.
+   * The node {@code test1} belongs to shop and runs a database that is defined in the settings
+   * file.
    */
   @ParameterizedTest
   @CsvSource(
@@ -742,7 +738,8 @@ class RegistrationApiTest {
   }
 
   /**
-   * Otherwise a local user could take a service out of rotation that the Serf agent's tags announce.
+   * Otherwise a local user could take a service out of rotation that the Serf agent's tags
+   * announce.
    */
   @Test
   void doesNotDrainWhatTheTagsAnnounce() throws Exception {

@@ -248,9 +248,7 @@ class DnsResponseTest {
         .containsExactly("1 25600 5432 0a090001.addr.serf.");
   }
 
-  /**
-   * Clients that query only address records do not see weights.
-   */
+  /** Clients that query only address records do not see weights. */
   @Test
   void anInstanceWithoutLoadHasAnAddressOnlyIfAllAreWithout() throws IOException {
     Member standby =
@@ -531,9 +529,7 @@ class DnsResponseTest {
     assertThat(data(response, Section.ANSWER)).containsExactly("1 25600 1 0a000001.addr.serf.");
   }
 
-  /**
-   * Returns a copy of the message with a random length and up to five corrupted bytes.
-   */
+  /** Returns a copy of the message with a random length and up to five corrupted bytes. */
   static byte[] damaged(byte[] message, Random random) {
     byte[] damaged = Arrays.copyOf(message, random.nextInt(message.length + 20));
     for (int i = random.nextInt(6); i > 0 && damaged.length > 0; i--) {

@@ -84,7 +84,8 @@ class DnsServerIT {
   }
 
   /**
-   * Starts a member whose service {@code shop/web} responds to HTTP requests with the member's name.
+   * Starts a member whose service {@code shop/web} responds to HTTP requests with the member's
+   * name.
    */
   private Member instance(String name) throws IOException {
     HttpServer http = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);

@@ -24,9 +24,7 @@ class ServiceNamesTest {
   /** The records of each instance, by its number. */
   private final Map<Integer, List<DnsZone.Data>> records = new TreeMap<>();
 
-  /**
-   * The services for which records were built.
-   */
+  /** The services for which records were built. */
   private final List<String> made = new ArrayList<>();
 
   private Entry entry(int number, String... tags) throws UnknownHostException {

@@ -144,9 +144,7 @@ class DashboardTest {
     return client.send(request.build(), BodyHandlers.ofByteArray());
   }
 
-  /**
-   * Waits for a dashboard state that is newer than {@code index} and returns it.
-   */
+  /** Waits for a dashboard state that is newer than {@code index} and returns it. */
   private JsonValue state(long index) throws IOException, InterruptedException {
     return json("/ui/data/state?index=" + index);
   }
@@ -168,9 +166,7 @@ class DashboardTest {
     dashboard.show(snapshot);
   }
 
-  /**
-   * Waits until the dashboard state contains the nodes, and returns the full state.
-   */
+  /** Waits until the dashboard state contains the nodes, and returns the full state. */
   private JsonValue first() throws IOException, InterruptedException {
     JsonValue state = state(0);
     while (state.member("nodes").isEmpty()) {

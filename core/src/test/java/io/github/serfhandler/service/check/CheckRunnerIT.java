@@ -104,9 +104,7 @@ class CheckRunnerIT {
     }
   }
 
-  /**
-   * Some servers keep the connection open although the request asks them to close it.
-   */
+  /** Some servers keep the connection open although the request asks them to close it. */
   @Test
   void needsNoEndOfTheConnection() throws Exception {
     CountDownLatch never = new CountDownLatch(1);
@@ -222,7 +220,8 @@ class CheckRunnerIT {
                             + ", which refuses connections; let it listen on 0.0.0.0"));
           }
         }
-        // The check passes if the announced address belongs to another machine, as behind NAT, or has another port.
+        // The check passes if the announced address belongs to another machine, as behind NAT, or
+        // has another port.
         announced = new InetSocketAddress(InetAddress.getByName("192.0.2.1"), port);
         assertThat(run(CheckKind.TCP, "127.0.0.1:" + port).output()).isEqualTo("connected");
         announced = new InetSocketAddress(other, 1);
@@ -278,9 +277,7 @@ class CheckRunnerIT {
     }
   }
 
-  /**
-   * MariaDB blocks a host that repeatedly connects without logging in.
-   */
+  /** MariaDB blocks a host that repeatedly connects without logging in. */
   @Test
   void aServerDoesNotSeeThatItsPortIsChecked() throws Exception {
     InetAddress local = InetAddress.getLoopbackAddress();
@@ -359,7 +356,8 @@ class CheckRunnerIT {
   }
 
   /**
-   * The checks use the longest timeout, so that no hanging check ends before the last result arrives.
+   * The checks use the longest timeout, so that no hanging check ends before the last result
+   * arrives.
    */
   @Test
   void noCheckWaitsForOthersThatHang() throws Exception {

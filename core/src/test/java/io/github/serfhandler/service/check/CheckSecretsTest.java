@@ -92,7 +92,8 @@ class CheckSecretsTest {
   }
 
   /**
-   * The columns are an application's output, the text shown on this node, and the text sent to other nodes.
+   * The columns are an application's output, the text shown on this node, and the text sent to
+   * other nodes.
    */
   @ParameterizedTest
   @CsvSource(

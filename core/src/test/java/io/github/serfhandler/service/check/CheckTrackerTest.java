@@ -12,9 +12,7 @@ class CheckTrackerTest {
   private static final CheckResult SUCCESS = CheckResult.of(HealthStatus.PASSING, "ok");
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-  /**
-   * A check with an interval of ten seconds.
-   */
+  /** A check with an interval of ten seconds. */
   private final CheckTracker check =
       new CheckTracker(
           new CheckSpec(
@@ -57,9 +55,7 @@ class CheckTrackerTest {
     assertThat(record(FAILURE, 46)).isEqualTo(HealthStatus.PASSING);
   }
 
-  /**
-   * An application may register a second before it starts listening.
-   */
+  /** An application may register a second before it starts listening. */
   @Test
   void aNewServiceIsInUseAfterItsFirstSuccess() {
     assertThat(record(FAILURE, 0)).isEqualTo(HealthStatus.CRITICAL);
@@ -72,9 +68,7 @@ class CheckTrackerTest {
     assertThat(record(SUCCESS, 51)).isEqualTo(HealthStatus.PASSING);
   }
 
-  /**
-   * The failure time shows that the failure does not stem from the previous version.
-   */
+  /** The failure time shows that the failure does not stem from the previous version. */
   @Test
   void aServiceThatFailsAgainFailsSinceItsRestart() {
     assertThat(record(FAILURE, 1)).isEqualTo(HealthStatus.CRITICAL);

@@ -12,9 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GrpcCheckTest {
-  /**
-   * An HTTP/2 SETTINGS frame and the HEADERS frame of a response, in hexadecimal.
-   */
+  /** An HTTP/2 SETTINGS frame and the HEADERS frame of a response, in hexadecimal. */
   private static final String HEAD = "000000 04 00 00000000  000001 01 04 00000001 88";
 
   private static Probe.Verdict result(String hex, boolean isOver) {

@@ -15,9 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HttpCheckTest {
-  /**
-   * Some servers keep the connection open although the request asks them to close it.
-   */
+  /** Some servers keep the connection open although the request asks them to close it. */
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',
@@ -65,7 +63,8 @@ class HttpCheckTest {
   }
 
   /**
-   * Go programs interpret a URL without a host in this way, so Consul definitions may use that form.
+   * Go programs interpret a URL without a host in this way, so Consul definitions may use that
+   * form.
    */
   @Test
   void aPortAloneIsOneOfThisMachine() {
@@ -76,7 +75,8 @@ class HttpCheckTest {
   }
 
   /**
-   * The health page of an application that is not ready may redirect to a page that always succeeds.
+   * The health page of an application that is not ready may redirect to a page that always
+   * succeeds.
    */
   @Test
   void followsNoRedirectIfTheRegistrationForbidsIt() {

@@ -5,15 +5,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Creates services and checks for tests.
- */
+/** Creates services and checks for tests. */
 public final class Services {
   private Services() {}
 
-  /**
-   * Returns a service {@code shop/web} as if it had been registered through the API.
-   */
+  /** Returns a service {@code shop/web} as if it had been registered through the API. */
   public static LocalService web(int port, CheckSpec... checks) {
     return service("web-" + port, "shop", port, false, checks);
   }
@@ -24,9 +20,7 @@ public final class Services {
         id, product, "web", port, null, List.of(), Map.of(), List.of(checks), configured);
   }
 
-  /**
-   * Returns a check with an interval of one second and a timeout of two seconds.
-   */
+  /** Returns a check with an interval of one second and a timeout of two seconds. */
   public static CheckSpec check(String id, CheckKind kind, String... target) {
     return check(id, kind, Duration.ofSeconds(1), Duration.ZERO, target);
   }

@@ -21,11 +21,14 @@ class MetadataPlanTest {
   private static final String[] TAGS = {"", "primary", "replica", "v2"};
 
   /**
-   * Simulates nodes with one instance each, which exchange the metadata that they publish. A message reaches each node at a different time, and the newest version of a key wins on every node.
+   * Simulates nodes with one instance each, which exchange the metadata that they publish. A
+   * message reaches each node at a different time, and the newest version of a key wins on every
+   * node.
    */
   private static final class Fleet {
     /**
-     * A version of a key. The writer breaks ties, so that all nodes choose the same of two equal versions.
+     * A version of a key. The writer breaks ties, so that all nodes choose the same of two equal
+     * versions.
      */
     private record Entry(String key, int version, int writer, Object content) {
       boolean isNewerThan(Entry other) {
@@ -72,9 +75,7 @@ class MetadataPlanTest {
           : shared(at).map(SharedMetadata::metadata).orElse(InstanceMetadata.NONE);
     }
 
-    /**
-     * Makes a node publish what its plan requires, and returns whether it published anything.
-     */
+    /** Makes a node publish what its plan requires, and returns whether it published anything. */
     boolean step(int node, boolean cleans) {
       MetadataPlan.State state =
           new MetadataPlan.State(
@@ -111,9 +112,7 @@ class MetadataPlanTest {
       return true;
     }
 
-    /**
-     * Runs until no node publishes or receives anything. Returns false if that takes too long.
-     */
+    /** Runs until no node publishes or receives anything. Returns false if that takes too long. */
     boolean settle(boolean cleans) {
       for (int i = 0; i < 1000; i++) {
         boolean isChanged = false;

@@ -59,7 +59,7 @@ class CheckProfilesTest {
   @Test
   void theRecordTurnsOffTheTcpChecksOfConsumers(@TempDir Path folder) {
     LocalServices services = new LocalServices(ManualClock.create());
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       services.configure(
           List.of(
               LocalService.configured(

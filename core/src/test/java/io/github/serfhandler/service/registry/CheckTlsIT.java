@@ -85,9 +85,7 @@ class CheckTlsIT {
     return "'HTTP': 'https://" + server.place() + "/'";
   }
 
-  /**
-   * Saves and reloads a registration, as a restart would, and then runs its check.
-   */
+  /** Saves and reloads a registration, as a restart would, and then runs its check. */
   private static CheckResult run(String... fields) throws Exception {
     String body =
         "{'Name': 'web', 'Check': {'Interval': '9s', 'Timeout': '5m', %s}}"

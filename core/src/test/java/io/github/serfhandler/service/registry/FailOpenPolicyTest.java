@@ -54,7 +54,7 @@ class FailOpenPolicyTest {
 
   @TempDir private Path folder;
   private LocalServices services;
-  private ToldServices told;
+  private ServiceRecordFixture told;
   private ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
   private CheckResult result = CheckResult.of(PASSING, "");
 
@@ -63,7 +63,7 @@ class FailOpenPolicyTest {
     services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
     services.open(new FileStore(clock, notice -> {}), folder);
     services.onChange(() -> {});
-    told = new ToldServices(services, folder);
+    told = new ServiceRecordFixture(services, folder);
   }
 
   @AfterEach
@@ -91,9 +91,7 @@ class FailOpenPolicyTest {
     return new Member(name, InetAddress.getLoopbackAddress(), 7946, tags, status);
   }
 
-  /**
-   * Makes n1 see n2 with the given tags and status, and with a service record.
-   */
+  /** Makes n1 see n2 with the given tags and status, and with a service record. */
   private void peer(Map<String, String> peerTags, MemberStatus status, int detectionSeconds) {
     Catalog catalog = Catalog.of(List.of(member("n2", peerTags, status)));
     Node node = catalog.nodes().get(0);
@@ -107,9 +105,7 @@ class FailOpenPolicyTest {
     peer(peerTags, MemberStatus.ALIVE, 0);
   }
 
-  /**
-   * Runs the checks that are due and sets the tags, as {@code ServiceMonitor} does.
-   */
+  /** Runs the checks that are due and sets the tags, as {@code ServiceMonitor} does. */
   private void step() {
     for (List<CheckTracker> due = services.start(); !due.isEmpty(); due = services.start()) {
       due.forEach(check -> services.finish(check, result));
@@ -125,9 +121,7 @@ class FailOpenPolicyTest {
     }
   }
 
-  /**
-   * Makes the check return the given status until the instance is announced accordingly.
-   */
+  /** Makes the check return the given status until the instance is announced accordingly. */
   private void become(HealthStatus status) {
     result = CheckResult.of(status, "");
     for (int i = 0; i < 100 && own().down() != (status == CRITICAL); i++) {
@@ -141,7 +135,8 @@ class FailOpenPolicyTest {
   }
 
   /**
-   * Returns the nodes in rotation once n2 fails too, as seen by a consumer that has no history. The service record and the tags must give the same result.
+   * Returns the nodes in rotation once n2 fails too, as seen by a consumer that has no history. The
+   * service record and the tags must give the same result.
    */
   private List<String> inRotationWhenAllFail() {
     Catalog catalog =
@@ -281,7 +276,8 @@ class FailOpenPolicyTest {
   @Test
   void waitsLongerForAnInstanceThatOnlyTheTagsDescribe() {
     boolean unused =
-        services.updateCluster("n1", Catalog.of(List.of(member("n2", HEALTHY, MemberStatus.ALIVE))));
+        services.updateCluster(
+            "n1", Catalog.of(List.of(member("n2", HEALTHY, MemberStatus.ALIVE))));
     define(Map.of(), tcp(1));
     become(CRITICAL);
     run(12);
@@ -293,7 +289,8 @@ class FailOpenPolicyTest {
   @Test
   void anOutdatedViewOfTheInstanceItselfIsNoEvidence() {
     boolean unused =
-        services.updateCluster("n1", Catalog.of(List.of(member("n1", HEALTHY, MemberStatus.ALIVE))));
+        services.updateCluster(
+            "n1", Catalog.of(List.of(member("n1", HEALTHY, MemberStatus.ALIVE))));
     define(Map.of(), tcp(1));
     become(CRITICAL);
     run(30);

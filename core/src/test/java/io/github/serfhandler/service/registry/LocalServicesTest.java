@@ -104,12 +104,10 @@ class LocalServicesTest {
     assertThat(services.checks()).singleElement().matches(check -> check.serviceId().equals("b"));
   }
 
-  /**
-   * The thread that sets the tags may be blocked on the Serf agent.
-   */
+  /** The thread that sets the tags may be blocked on the Serf agent. */
   @Test
   void othersKnowOfAServiceBeforeItIsInTheTags(@TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       services.registrar().register(web(80));
       assertThat(plan(EMPTY)).containsKey("record");
       services.registrar().register(web(81));
@@ -122,12 +120,10 @@ class LocalServicesTest {
     }
   }
 
-  /**
-   * A leftover tag entry must not be mistaken for one that a user set manually.
-   */
+  /** A leftover tag entry must not be mistaken for one that a user set manually. */
   @Test
   void aDeregisteredServiceDoesNotReturnWithOldTags(@TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       services.registrar().register(web(80));
       // These tags are planned but not set yet.
       assertThat(plan(EMPTY)).containsEntry("svc", "shop/web:80");
@@ -207,9 +203,7 @@ class LocalServicesTest {
     assertThat(plan(EMPTY)).containsEntry("svc", "shop/web").doesNotContainKey("down");
   }
 
-  /**
-   * Some applications generate a new service ID at each start.
-   */
+  /** Some applications generate a new service ID at each start. */
   @Test
   void aWorkerWithoutAPortRegistersAgainAfterACrash() {
     services.registrar().register(service("a", "shop", 0, false, ttl("ttl", TTL, Duration.ZERO)));
@@ -230,9 +224,7 @@ class LocalServicesTest {
     services.registrar().register(service("web-1000", "shop", 9999, false));
   }
 
-  /**
-   * Without a limit, registrations could need more memory than a small node has.
-   */
+  /** Without a limit, registrations could need more memory than a small node has. */
   @Test
   @Tag("slow")
   void limitsTheLengthOfAllRegistrations() {
@@ -266,7 +258,8 @@ class LocalServicesTest {
   }
 
   /**
-   * An application that keeps crashing and restarts on a different port leaves failed registrations behind.
+   * An application that keeps crashing and restarts on a different port leaves failed registrations
+   * behind.
    */
   @Test
   @Tag("slow")
@@ -287,9 +280,7 @@ class LocalServicesTest {
         .hasMessageContaining("1000 services");
   }
 
-  /**
-   * For example, preview environments are drained before they are removed.
-   */
+  /** For example, preview environments are drained before they are removed. */
   @Test
   void forgetsDrainsOfServicesThatHaveEnded() {
     services.adopt(EMPTY);
@@ -337,9 +328,7 @@ class LocalServicesTest {
     assertThat(services.services()).hasSize(2);
   }
 
-  /**
-   * A container crashes, and its replacement has a different address but the same check ID.
-   */
+  /** A container crashes, and its replacement has a different address but the same check ID. */
   @Test
   void aReportIsThatOfTheNewestInstanceWithTheCheck() {
     services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
@@ -366,9 +355,7 @@ class LocalServicesTest {
         .containsExactly(CRITICAL, PASSING, PASSING);
   }
 
-  /**
-   * Ansible, for example, registers a service and its check in separate requests.
-   */
+  /** Ansible, for example, registers a service and its check in separate requests. */
   @Test
   void aServiceThatRegistersAgainKeepsItsSeparateChecks(@TempDir Path folder) {
     LocalServices first = open(folder);
@@ -401,9 +388,7 @@ class LocalServicesTest {
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
   }
 
-  /**
-   * The {@code down} tag reflects the check that the service already had, not the added one.
-   */
+  /** The {@code down} tag reflects the check that the service already had, not the added one. */
   @Test
   void anotherCheckOfAServiceThatFailsHasNotFailedYet() {
     services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
@@ -466,9 +451,7 @@ class LocalServicesTest {
     assertThat(only().status()).isEqualTo(PASSING);
   }
 
-  /**
-   * Without a token, any local user can register a node check.
-   */
+  /** Without a token, any local user can register a node check. */
   @Test
   void aCheckOfTheNodeWithoutATokenCountsForSuchServicesOnly() {
     services.adopt(EMPTY);
@@ -546,7 +529,8 @@ class LocalServicesTest {
   }
 
   /**
-   * An earlier release reads the JSON fields that it knows, and finds the closest equivalent for checks that it does not support.
+   * An earlier release reads the JSON fields that it knows, and finds the closest equivalent for
+   * checks that it does not support.
    */
   @Test
   void anEarlierVersionFindsAllRegistrations(@TempDir Path folder) throws Exception {
@@ -583,7 +567,8 @@ class LocalServicesTest {
   }
 
   /**
-   * With an unknown check type, commit 4ed53701 would drop the service, and 5235e92d would drop all services.
+   * With an unknown check type, commit 4ed53701 would drop the service, and 5235e92d would drop all
+   * services.
    */
   @Test
   void aKindOfCheckThatAVersionDoesNotKnowCostsNoService(@TempDir Path folder) throws Exception {
@@ -605,9 +590,7 @@ class LocalServicesTest {
         .containsExactly(CheckKind.TCP);
   }
 
-  /**
-   * An earlier release would reject the whole file because of one such URL.
-   */
+  /** An earlier release would reject the whole file because of one such URL. */
   @Test
   void anEarlierVersionFindsNoUrlThatItRejects(@TempDir Path folder) throws Exception {
     LocalService service =
@@ -728,7 +711,8 @@ class LocalServicesTest {
   }
 
   /**
-   * For example, a virtual machine is paused with all its programs while it migrates to another host.
+   * For example, a virtual machine is paused with all its programs while it migrates to another
+   * host.
    */
   @Test
   void aPauseOfTheMachineIsNoMissingReport() {
@@ -751,9 +735,7 @@ class LocalServicesTest {
     assertThat(services.services()).hasSize(1);
   }
 
-  /**
-   * A slow startup can take longer than a short TTL.
-   */
+  /** A slow startup can take longer than a short TTL. */
   @Test
   void awaitsReportsOnlyWhenTheyCanArrive(@TempDir Path folder) {
     LocalServices first = open(folder);
@@ -812,9 +794,7 @@ class LocalServicesTest {
         .containsExactly("", "not announced: no space is left in the tags of this node");
   }
 
-  /**
-   * A crashed application leaves its registration behind and restarts on a different port.
-   */
+  /** A crashed application leaves its registration behind and restarts on a different port. */
   @Test
   void aWorkingServiceReplacesFailedOnesIfThereIsNoSpace() {
     ServiceTags tags = EMPTY;
@@ -843,7 +823,8 @@ class LocalServicesTest {
   }
 
   /**
-   * Otherwise a service that Serf's tags announce would disappear when its checks are removed from the settings.
+   * Otherwise a service that Serf's tags announce would disappear when its checks are removed from
+   * the settings.
    */
   @Test
   void keepsAServiceOfOthersThatTheSettingsNameNoMore() {
@@ -864,9 +845,7 @@ class LocalServicesTest {
         .isEqualTo(Map.of("products", "shop:crm:billing", "svc", "shop/web:80,billing/web:90"));
   }
 
-  /**
-   * This happens, for example, after a product is renamed in the settings.
-   */
+  /** This happens, for example, after a product is renamed in the settings. */
   @Test
   void aProductWithoutServicesLeavesTheTagsWhenTheSettingsAreReadAgain() {
     ServiceTags empty = new ServiceTags(Map.of());
@@ -896,7 +875,8 @@ class LocalServicesTest {
   }
 
   /**
-   * The drain must move with the service whether the new settings are applied by a reload or by a restart.
+   * The drain must move with the service whether the new settings are applied by a reload or by a
+   * restart.
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -917,7 +897,8 @@ class LocalServicesTest {
   }
 
   /**
-   * A sidecar registers alongside its service, and must not receive requests while that service is unhealthy.
+   * A sidecar registers alongside its service, and must not receive requests while that service is
+   * unhealthy.
    */
   @Test
   void anAliasFollowsTheServiceThatItNames(@TempDir Path folder) {
@@ -945,7 +926,8 @@ class LocalServicesTest {
   }
 
   /**
-   * Each deployment drains the service, and a drain does not count as a failure of its sidecar either.
+   * Each deployment drains the service, and a drain does not count as a failure of its sidecar
+   * either.
    */
   @Test
   void anAliasReturnsAtOnceAfterEachOfManyDeployments(@TempDir Path folder) {
@@ -964,7 +946,8 @@ class LocalServicesTest {
   }
 
   /**
-   * Advances the clock, updates the alias checks, and returns the tags that {@code ServiceMonitor} would set.
+   * Advances the clock, updates the alias checks, and returns the tags that {@code ServiceMonitor}
+   * would set.
    */
   private Map<String, String> tagsAfter(LocalServices node, Duration time) {
     clock.advance(time);
@@ -980,9 +963,7 @@ class LocalServicesTest {
     return state.status() + " " + state.reason();
   }
 
-  /**
-   * Otherwise services whose aliases form a cycle would never become healthy.
-   */
+  /** Otherwise services whose aliases form a cycle would never become healthy. */
   @Test
   void aliasesOfEachOtherFollowTheOtherChecks() {
     String json = "{'ID': '%s', 'Name': '%s', 'Port': 80, 'Checks': [{'AliasService': '%s'}%s]}";
@@ -996,9 +977,7 @@ class LocalServicesTest {
     assertThat(services.services()).extracting(ServiceState::status).containsOnly(PASSING);
   }
 
-  /**
-   * Consul's manual shows an alias as a node check.
-   */
+  /** Consul's manual shows an alias as a node check. */
   @Test
   void theNodeCanFollowAService() {
     services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
@@ -1013,9 +992,7 @@ class LocalServicesTest {
     }
   }
 
-  /**
-   * Otherwise a local user could return a service to rotation that the operator has drained.
-   */
+  /** Otherwise a local user could return a service to rotation that the operator has drained. */
   @Test
   void doesNotMoveTheDrainOfAServiceThatOthersAnnounce() {
     services.adopt(EMPTY.with("products", "shop").with("svc", "shop/web:80"));
@@ -1041,7 +1018,8 @@ class LocalServicesTest {
   }
 
   /**
-   * Otherwise the status file would list the old services forever, and {@code tags remove} would refuse to remove them.
+   * Otherwise the status file would list the old services forever, and {@code tags remove} would
+   * refuse to remove them.
    */
   @Test
   void isNotIdleWhileTheStatusFileNamesOldServices(@TempDir Path folder) throws Exception {
@@ -1098,7 +1076,8 @@ class LocalServicesTest {
   }
 
   /**
-   * Simulates a restart: saves the state of {@code first} and returns a new instance that has read the given tags.
+   * Simulates a restart: saves the state of {@code first} and returns a new instance that has read
+   * the given tags.
    */
   private LocalServices restarted(LocalServices first, ServiceTags tags, Path folder)
       throws IOException {
@@ -1187,7 +1166,8 @@ class LocalServicesTest {
   }
 
   /**
-   * Otherwise the service would eventually be deregistered, or stay out of rotation after the node check is removed.
+   * Otherwise the service would eventually be deregistered, or stay out of rotation after the node
+   * check is removed.
    */
   @Test
   void aFailureOfTheNodeIsNoneOfItsServicesAfterARestart(@TempDir Path folder) throws IOException {
@@ -1219,9 +1199,7 @@ class LocalServicesTest {
     assertThat(second.checks()).extracting(CheckState::status).containsExactly(next, PENDING);
   }
 
-  /**
-   * The file can be stale if the disk was full or the process was killed before it could write.
-   */
+  /** The file can be stale if the disk was full or the process was killed before it could write. */
   @Test
   void anOldSuccessInTheFileBringsNoFailedServiceBack(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
@@ -1232,7 +1210,8 @@ class LocalServicesTest {
   }
 
   /**
-   * After a reboot, Serf may still have the old tags, but it is unknown whether the service has started again.
+   * After a reboot, Serf may still have the old tags, but it is unknown whether the service has
+   * started again.
    */
   @Test
   void awaitsTheFirstResultAfterAStartOfTheMachine(@TempDir Path folder) throws Exception {
@@ -1252,9 +1231,7 @@ class LocalServicesTest {
     }
   }
 
-  /**
-   * The status in a registration was valid only at the time of registration.
-   */
+  /** The status in a registration was valid only at the time of registration. */
   @ParameterizedTest
   @EnumSource(names = {"PASSING", "CRITICAL"})
   void keepsTheAnnouncedStateOfARegistrationWithAStatus(HealthStatus last, @TempDir Path folder) {
@@ -1299,7 +1276,7 @@ class LocalServicesTest {
 
   @Test
   void aServiceThatRegistersAgainAfterItsEndHasNotStarted(@TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       for (CheckSpec check : List.of(ttl("ttl", TTL, Duration.ZERO), http(1))) {
         services.registrar().register(web(80));
         ServiceTags announced = services.next(EMPTY);
@@ -1332,7 +1309,7 @@ class LocalServicesTest {
                     .replace('\'', '"')));
     LocalServices node = open(folder);
     assertThat(node.registrar().report("service:x y", HealthStatus.WARNING, "slow")).isTrue();
-    try (ToldServices told = new ToldServices(node, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(node, folder)) {
       assertThat(node.next(EMPTY).all().get("svc")).matches("shop/a-b-c-[0-9a-f]{10}:80");
       Listing.Entry entry = told.all().get(0).metadata().listing().entries().get(0);
       assertThat(List.of(entry.id(), entry.name())).containsExactly("x y", "a;b `c`/ä");
@@ -1342,7 +1319,7 @@ class LocalServicesTest {
 
   @Test
   void workersWithoutAPortKeepTheirOwnTags(@TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       for (String id : List.of("a", "b")) {
         services
             .registrar()
@@ -1359,7 +1336,7 @@ class LocalServicesTest {
 
   @Test
   void onlyTheMaintenanceOfTheApiCountsForTheLastInstances(@TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       ServiceTags present = EMPTY.with("svc", "shop/db:1");
       services.registrar().register(web(80));
       for (Owner by : List.of(Owner.OPERATOR, Owner.TRUSTED)) {
@@ -1433,7 +1410,8 @@ class LocalServicesTest {
   }
 
   /**
-   * Runs the only check once per second, and plans the tags after each run as {@code ServiceMonitor} does.
+   * Runs the only check once per second, and plans the tags after each run as {@code
+   * ServiceMonitor} does.
    */
   private void runEachSecond(LocalServices resident, HealthStatus status, int times) {
     for (int i = 0; i < times; i++) {
@@ -1495,7 +1473,8 @@ class LocalServicesTest {
   }
 
   /**
-   * Otherwise a restarted application would stay out of rotation. Drains that cover all ports come from an operator and are kept.
+   * Otherwise a restarted application would stay out of rotation. Drains that cover all ports come
+   * from an operator and are kept.
    */
   @ParameterizedTest
   @CsvSource({"shop/web:8080, false", "shop/web, true", "*, true"})
@@ -1537,9 +1516,7 @@ class LocalServicesTest {
     assertThat(only().drained()).isTrue();
   }
 
-  /**
-   * The command exits afterwards, so the daemon would never learn of the drain.
-   */
+  /** The command exits afterwards, so the daemon would never learn of the drain. */
   @Test
   void aDrainThatCannotBeWrittenFails(@TempDir Path folder) throws IOException {
     Files.createDirectories(folder.resolve(".serf-handler/drained.json"));
@@ -1551,9 +1528,7 @@ class LocalServicesTest {
     assertThat(command.services()).allMatch(ServiceState::drained);
   }
 
-  /**
-   * Simulates two drain commands that run concurrently.
-   */
+  /** Simulates two drain commands that run concurrently. */
   @Test
   void parallelDrainsLoseNothing(@TempDir Path folder) {
     List<CompletableFuture<Void>> commands = new ArrayList<>();
@@ -1570,9 +1545,7 @@ class LocalServicesTest {
         .hasValueSatisfying(drained -> assertThat(drained.entries()).hasSize(100));
   }
 
-  /**
-   * The state files of the process that announced the service have been lost.
-   */
+  /** The state files of the process that announced the service have been lost. */
   @Test
   void aServiceReturnsAfterTheLossOfTheFiles() {
     ServiceTags present =
@@ -1659,9 +1632,7 @@ class LocalServicesTest {
     assertThat(second.services()).noneMatch(ServiceState::drained);
   }
 
-  /**
-   * A full disk or an unavailable directory must not return drained services to rotation.
-   */
+  /** A full disk or an unavailable directory must not return drained services to rotation. */
   @Test
   void keepsDrainedServicesWhileNothingCanBeWritten(@TempDir Path folder) throws IOException {
     Path conf = folder.resolve("conf");
@@ -1709,7 +1680,8 @@ class LocalServicesTest {
   }
 
   /**
-   * A client whose registration was acknowledged does not register again after serf-handler restarts.
+   * A client whose registration was acknowledged does not register again after serf-handler
+   * restarts.
    */
   @Test
   void rejectsRegistrationsThatWouldBeLost(@TempDir Path folder) throws IOException {
@@ -1726,7 +1698,8 @@ class LocalServicesTest {
     assertThat(first.services()).hasSize(1);
     assertThat(first.checks()).isEmpty();
 
-    // An application that is shutting down must not receive requests, even if the file cannot be written.
+    // An application that is shutting down must not receive requests, even if the file cannot be
+    // written.
     assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
         .isInstanceOf(StoreException.class);
     assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
@@ -1740,9 +1713,7 @@ class LocalServicesTest {
     assertThat(first.registrar().deregister("web-8080")).isFalse();
   }
 
-  /**
-   * The local node keeps these services in rotation although its tags have lost them.
-   */
+  /** The local node keeps these services in rotation although its tags have lost them. */
   @Test
   void namesTheWorkingServicesThatTheTagsHaveLost() {
     for (int port = 80; port < 84; port++) {
@@ -1789,7 +1760,7 @@ class LocalServicesTest {
 
   @Test
   void nobodyTakesTheSpaceOfOthersInTheRecord(@TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       for (int port = 3; port < 250; port++) {
         services.registrar().register(tagged(port, 3_900), Owner.ANYBODY);
       }
@@ -1807,7 +1778,7 @@ class LocalServicesTest {
 
   @Test
   void aNodeThatSignsTellsNoTagsOfLocalUsers(@TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       services.signs(true);
       services.registrar().register(tagged(1, 5), Owner.TRUSTED);
       services.registrar().register(tagged(2, 5), Owner.ANYBODY);
@@ -1825,7 +1796,8 @@ class LocalServicesTest {
   }
 
   /**
-   * A check that any local user could have registered must not take other owners' services out of rotation.
+   * A check that any local user could have registered must not take other owners' services out of
+   * rotation.
    */
   @Test
   void checksWithoutATokenDoNotCountForServicesOfOthers(@TempDir Path folder) {
@@ -1859,9 +1831,7 @@ class LocalServicesTest {
     }
   }
 
-  /**
-   * An application may register before the Serf agent has responded for the first time.
-   */
+  /** An application may register before the Serf agent has responded for the first time. */
   @Test
   void removesWhatRegisteredForAnotherProductBeforeThoseOfTheNodeWereKnown() {
     assertThat(services.registrar().ownProducts()).isEmpty();
@@ -1873,9 +1843,7 @@ class LocalServicesTest {
     assertThat(services.registrar().ownProducts()).hasValue(Set.of("crm", "shop"));
   }
 
-  /**
-   * The directory changes when a reload sets a different {@code conf_dir}.
-   */
+  /** The directory changes when a reload sets a different {@code conf_dir}. */
   @Test
   void movesToAnotherDirectoryWithItsState(@TempDir Path old, @TempDir Path folder) {
     LocalServices moved = open(old);
@@ -1900,9 +1868,7 @@ class LocalServicesTest {
     }
   }
 
-  /**
-   * Otherwise state that is left from an earlier use of the directory would be announced again.
-   */
+  /** Otherwise state that is left from an earlier use of the directory would be announced again. */
   @Test
   void doesNotBringBackWhatItFindsInAnotherDirectory(@TempDir Path one, @TempDir Path other) {
     FileStore store = new FileStore(clock, notice -> {});
@@ -1923,9 +1889,7 @@ class LocalServicesTest {
     assertThat(open(one).services()).isEmpty();
   }
 
-  /**
-   * The service may have been restarted during the drain, so its last check result is stale.
-   */
+  /** The service may have been restarted during the drain, so its last check result is stale. */
   @Test
   void bringsAServiceBackAfterASuccessfulCheck(@TempDir Path folder) {
     LocalServices resident = open(folder);
@@ -1965,9 +1929,7 @@ class LocalServicesTest {
     finish(resident, PASSING);
   }
 
-  /**
-   * The daemon itself ends a drain when the request comes through the HTTP API.
-   */
+  /** The daemon itself ends a drain when the request comes through the HTTP API. */
   @Test
   void theProcessThatEndsADrainAwaitsASuccessfulCheck(@TempDir Path folder) {
     LocalServices resident = open(folder);

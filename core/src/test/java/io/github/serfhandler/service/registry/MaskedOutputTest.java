@@ -49,7 +49,7 @@ class MaskedOutputTest {
           disk        | CRITICAL | slow dsn=Zq7
           """)
   void onlyPrivilegedReadersSeeValues(String check, HealthStatus status, String output) {
-    try (ToldServices record = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture record = new ServiceRecordFixture(services, folder)) {
       services.onChange(() -> {});
       services.adopt(TAGS);
       register("web", 80, "{'TTL':'1h','Status':'passing'}");

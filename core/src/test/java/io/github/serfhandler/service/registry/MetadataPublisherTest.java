@@ -67,7 +67,8 @@ class MetadataPublisherTest {
   private UnaryOperator<Update> signer = UnaryOperator.identity();
 
   /**
-   * A node with its own copy of the configuration, which immediately receives what other nodes send.
+   * A node with its own copy of the configuration, which immediately receives what other nodes
+   * send.
    */
   private final class TestNode implements Broadcaster {
     final String name;
@@ -116,7 +117,8 @@ class MetadataPublisherTest {
     }
 
     /**
-     * Returns the publisher's problems joined with semicolons, or an empty string if there are none.
+     * Returns the publisher's problems joined with semicolons, or an empty string if there are
+     * none.
      */
     String problems() {
       return publisher.problems().stream()
@@ -129,9 +131,7 @@ class MetadataPublisherTest {
       step();
     }
 
-    /**
-     * Publishes what is due, and returns the nanoseconds until the next work is due.
-     */
+    /** Publishes what is due, and returns the nanoseconds until the next work is due. */
     long step() throws InterruptedException {
       publisher.show(snapshot());
       publisher.show(published());
@@ -179,9 +179,7 @@ class MetadataPublisherTest {
       return new PublishedMetadata(shared, own);
     }
 
-    /**
-     * Returns the tags that this node sees for the instance of another node.
-     */
+    /** Returns the tags that this node sees for the instance of another node. */
     List<String> tags(TestNode of) throws InterruptedException {
       for (Instance instance : snapshot().view().instances("shop", "web")) {
         if (instance.node().equals(of.name)) {
@@ -192,9 +190,7 @@ class MetadataPublisherTest {
     }
   }
 
-  /**
-   * Advances the time so that all nodes perform their deferred cleanup.
-   */
+  /** Advances the time so that all nodes perform their deferred cleanup. */
   private void clean() throws InterruptedException {
     for (int i = 0; i < 10; i++) {
       now += Duration.ofMinutes(5).toNanos();
@@ -228,9 +224,7 @@ class MetadataPublisherTest {
     assertThat(sent.get(3).isDeletion()).isTrue();
   }
 
-  /**
-   * Registrator repeatedly registers a container with 53/tcp and 53/udp in this way.
-   */
+  /** Registrator repeatedly registers a container with 53/tcp and 53/udp in this way. */
   @Test
   void aPortForTcpAndUdpHasTheTagsOfBoth() throws Exception {
     TestNode node = new TestNode("a");
@@ -248,9 +242,7 @@ class MetadataPublisherTest {
     assertThat(node.tags(node)).containsExactly("v1", "udp");
   }
 
-  /**
-   * The instances are a primary and a replica that swap roles.
-   */
+  /** The instances are a primary and a replica that swap roles. */
   @Test
   void eachInstanceHasItsOwnTags() throws Exception {
     TestNode first = new TestNode("a");
@@ -275,7 +267,8 @@ class MetadataPublisherTest {
   }
 
   /**
-   * The nodes register one after another, as after an upgrade from a release in which the last change applied to all instances.
+   * The nodes register one after another, as after an upgrade from a release in which the last
+   * change applied to all instances.
    */
   @Test
   void correctsWhatAnOlderVersionHasWritten() throws Exception {
@@ -318,9 +311,7 @@ class MetadataPublisherTest {
     assertThat(sent.get(2).isDeletion()).isTrue();
   }
 
-  /**
-   * Orphaned keys would pile up in a cluster whose nodes get new names every day.
-   */
+  /** Orphaned keys would pile up in a cluster whose nodes get new names every day. */
   @Test
   void deletesWhatNobodyHasForADay() throws Exception {
     TestNode gone = new TestNode("a");
@@ -347,7 +338,8 @@ class MetadataPublisherTest {
   }
 
   /**
-   * Otherwise other nodes would treat the new instance as a primary, because all known instances are primaries.
+   * Otherwise other nodes would treat the new instance as a primary, because all known instances
+   * are primaries.
    */
   @Test
   void theTagsNameANewServiceAfterItsMetadataHaveArrived() throws Exception {
@@ -370,7 +362,8 @@ class MetadataPublisherTest {
   }
 
   /**
-   * A failover is published immediately, but an application that keeps registering different values is rate-limited.
+   * A failover is published immediately, but an application that keeps registering different values
+   * is rate-limited.
    */
   @Test
   void slowsDownAfterSomeChanges() throws Exception {
@@ -404,9 +397,7 @@ class MetadataPublisherTest {
     assertThat(node.problems()).isEmpty();
   }
 
-  /**
-   * If the API requires no token, any local user can register a service.
-   */
+  /** If the API requires no token, any local user can register a service. */
   @Test
   void doesNotSignWhatWasRegisteredWithoutAToken() throws Exception {
     TestNode node = new TestNode("a");
@@ -438,9 +429,7 @@ class MetadataPublisherTest {
         .contains("{\"81\":{\"tags\":[\"v2\"]}}");
   }
 
-  /**
-   * Oversized metadata of one service must not block the other services.
-   */
+  /** Oversized metadata of one service must not block the other services. */
   @Test
   void leavesOutWhatIsTooLong() throws Exception {
     TestNode node = new TestNode("a");
@@ -486,7 +475,8 @@ class MetadataPublisherTest {
   }
 
   /**
-   * An instance whose metadata is too long appears without tags, not with the tags of other instances.
+   * An instance whose metadata is too long appears without tags, not with the tags of other
+   * instances.
    */
   @Test
   void showsNoTagsInsteadOfWrongOnes() throws Exception {

@@ -34,7 +34,8 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tag;
 
 /**
- * Checks that an unusual registration does not affect the node's other services, whatever it contains.
+ * Checks that an unusual registration does not affect the node's other services, whatever it
+ * contains.
  */
 class OddRegistrationTest {
   private static final ServiceTags TAGS = new ServiceTags(Map.of("products", "shop"));
@@ -126,9 +127,7 @@ class OddRegistrationTest {
           "-9223372036854775808",
           "99999999999999999999");
 
-  /**
-   * Generates JSON fields whose values mostly have the correct type.
-   */
+  /** Generates JSON fields whose values mostly have the correct type. */
   private static Arbitrary<String> members(Map<String, List<String>> types) {
     Arbitrary<Map.Entry<String, String>> member =
         Arbitraries.of(types.keySet())

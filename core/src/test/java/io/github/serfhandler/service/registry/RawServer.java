@@ -9,13 +9,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/**
- * A TCP server that responds to each request with whatever the test specifies. Thread-safe.
- */
+/** A TCP server that responds to each request with whatever the test specifies. Thread-safe. */
 public final class RawServer implements AutoCloseable {
-  /**
-   * Writes a response, regardless of the request.
-   */
+  /** Writes a response, regardless of the request. */
   public interface Answer {
     void send(OutputStream out) throws IOException, InterruptedException;
   }
@@ -34,9 +30,7 @@ public final class RawServer implements AutoCloseable {
     start(this::accept);
   }
 
-  /**
-   * Returns a response that consists of exactly the given text.
-   */
+  /** Returns a response that consists of exactly the given text. */
   public static Answer text(String text) {
     return out -> out.write(text.getBytes(ISO_8859_1));
   }

@@ -91,7 +91,7 @@ class RecordAdmissionTest {
   @ParameterizedTest
   @ValueSource(strings = {"x", "€", "\""})
   void allThatIsAcceptedArrivesEvenIfEveryCheckFails(String character, @TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       String tag = character.repeat(4000);
       services.configure(configured(20, tag));
       int accepted = fill(tag, Owner.TRUSTED);
@@ -150,14 +150,12 @@ class RecordAdmissionTest {
     assertThat(services.service("web-1")).isPresent();
   }
 
-  /**
-   * Startup does not reject such settings, because discovery must keep working.
-   */
+  /** Startup does not reject such settings, because discovery must keep working. */
   @ParameterizedTest
   @CsvSource({"1502, 0, 1500, TOO_MANY_INSTANCES", "140, 4000, 140, METADATA_OMITTED"})
   void aNodeThatStartsBeyondALimitSendsWhatFitsAndSaysSo(
       int count, int length, int sent, ProblemCode code, @TempDir Path folder) {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       List<LocalService> all = configured(count, "x".repeat(length));
       services.configure(all);
       ServiceTags tags = services.next(EMPTY);

@@ -158,7 +158,7 @@ class SavedReportsTest {
 
   @Test
   void aNodeIsNotIdleWhileItsRecordMayNameADeregisteredService() {
-    try (ToldServices told = new ToldServices(services, folder)) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       services.registrar().register(web(80));
       assertThat(services.plan(tags).own().services()).hasSize(1);
       assertThat(services.registrar().deregister("web-80")).isTrue();

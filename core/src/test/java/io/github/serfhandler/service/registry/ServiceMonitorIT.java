@@ -89,9 +89,7 @@ class ServiceMonitorIT {
     return server;
   }
 
-  /**
-   * Passes the member list to the monitor, as discovery does, and returns the node's tags.
-   */
+  /** Passes the member list to the monitor, as discovery does, and returns the node's tags. */
   private Map<String, String> tags() {
     Catalog catalog = Catalog.of(client.members());
     monitor.read(new Snapshot("test1", catalog, View.EMPTY, Map.of()));
@@ -241,9 +239,7 @@ class ServiceMonitorIT {
     assertThat(monitor.announce(now + 12 * second)).isEqualTo(WorkerThread.NEVER);
   }
 
-  /**
-   * Otherwise clients would keep using an application that has just been replaced.
-   */
+  /** Otherwise clients would keep using an application that has just been replaced. */
   @Test
   void announcesWithinASecondWhatIsOutOfUse() throws Exception {
     Map<String, String> unused = tags();
@@ -261,9 +257,7 @@ class ServiceMonitorIT {
     }
   }
 
-  /**
-   * The tags can be lost again, for example, after a second SIGHUP to the Serf agent.
-   */
+  /** The tags can be lost again, for example, after a second SIGHUP to the Serf agent. */
   @Test
   void restoresLostTagsAfterOneSecond() throws Exception {
     Map<String, String> before = tags();
@@ -335,9 +329,7 @@ class ServiceMonitorIT {
         .anyMatch(output -> output.startsWith("timed out: y; y;"));
   }
 
-  /**
-   * A settings reload replaces the monitor but keeps the services.
-   */
+  /** A settings reload replaces the monitor but keeps the services. */
   @Test
   void checksThatHangWhenTheMonitorClosesRunAgain() throws Exception {
     CountDownLatch never = new CountDownLatch(1);

@@ -34,9 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests how other nodes see several service IDs that share one name and port.
- */
+/** Tests how other nodes see several service IDs that share one name and port. */
 class SharedAddressTest {
   private static final Owner ALICE = new Owner(false, "alice");
   private static final String TTL = "'Check': {'TTL': '1h'}";
@@ -46,7 +44,7 @@ class SharedAddressTest {
 
   @TempDir private Path folder;
   private LocalServices services;
-  private ToldServices told;
+  private ServiceRecordFixture told;
 
   @BeforeEach
   void start() {
@@ -54,7 +52,7 @@ class SharedAddressTest {
     services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
     services.open(new FileStore(clock, notice -> {}), folder);
     services.onChange(() -> {});
-    told = new ToldServices(services, folder);
+    told = new ServiceRecordFixture(services, folder);
     services.adopt(tags);
   }
 
@@ -105,7 +103,8 @@ class SharedAddressTest {
   }
 
   /**
-   * Returns the only instance in the service record, after checking that the Serf tags agree with it.
+   * Returns the only instance in the service record, after checking that the Serf tags agree with
+   * it.
    */
   private ServiceRegistration instance() {
     tags = services.next(tags);
@@ -164,9 +163,7 @@ class SharedAddressTest {
     assertThat(SharedInstance.tags(instance())).containsExactly(last);
   }
 
-  /**
-   * Nomad registers a job with several service stanzas in this way.
-   */
+  /** Nomad registers a job with several service stanzas in this way. */
   @Test
   void idsWithTheSameProbeFailOpenTogether() {
     services.registrar().register(service("a", "'Tags': ['all', 'a'], " + probe("health")));

@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests direct messages between real Serf agents. {@code -Dserf.others=PATH,PATH} adds Serf binaries of other versions to the one on the {@code PATH}.
+ * Tests direct messages between real Serf agents. {@code -Dserf.others=PATH,PATH} adds Serf
+ * binaries of other versions to the one on the {@code PATH}.
  */
 class DirectMessagesIT {
   private static final String KEY = "HvY8ubRZMgafUOWvrOadwOckVa1wN3QWAo46FVKbVN8=";
@@ -121,9 +122,7 @@ class DirectMessagesIT {
     }
   }
 
-  /**
-   * Checks that an event is delivered once, no matter how many nodes relay it.
-   */
+  /** Checks that an event is delivered once, no matter how many nodes relay it. */
   private static void passOn(Node from, List<Node> others) {
     UserEvent event = new UserEvent(7, "deploy", Payload.ofText("web"), /* coalesce= */ false);
     from.messages.forward(from.client.members(), event);
@@ -139,9 +138,7 @@ class DirectMessagesIT {
     }
   }
 
-  /**
-   * Sends repeatedly until a message arrives, for changes that need a moment to take effect.
-   */
+  /** Sends repeatedly until a message arrives, for changes that need a moment to take effect. */
   private static void awaitWay(Node from, Node to) {
     Payload payload = random(50);
     to.payloads.clear();
@@ -225,7 +222,8 @@ class DirectMessagesIT {
   }
 
   /**
-   * Returns all combinations of settings if other Serf versions are given, and otherwise only those that the other tests do not cover.
+   * Returns all combinations of settings if other Serf versions are given, and otherwise only those
+   * that the other tests do not cover.
    */
   private static Stream<Arguments> settings() {
     if (OTHERS.isEmpty()) {

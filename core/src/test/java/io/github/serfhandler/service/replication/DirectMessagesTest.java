@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@code DirectMessages} with a fake Serf agent whose Serf port is a socket owned by the test.
+ * Tests {@code DirectMessages} with a fake Serf agent whose Serf port is a socket owned by the
+ * test.
  */
 class DirectMessagesTest {
   private final RecordingLog log = new RecordingLog();
@@ -72,9 +73,7 @@ class DirectMessagesTest {
     assertThat(next()).containsExactly(2);
   }
 
-  /**
-   * Members ignore messages whose Lamport time is far behind their own clocks.
-   */
+  /** Members ignore messages whose Lamport time is far behind their own clocks. */
   @Test
   @Tag("slow")
   void sendAChangeAgainIfItsTimeWasTooOld() throws Exception {
@@ -93,9 +92,7 @@ class DirectMessagesTest {
             });
   }
 
-  /**
-   * In a cloud, Serf often binds to the private address and advertises the public one.
-   */
+  /** In a cloud, Serf often binds to the private address and advertises the public one. */
   @Test
   void areTestedBehindNatWhereTheAgentListens() throws Exception {
     port.close();

@@ -12,9 +12,7 @@ import java.net.Socket;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/**
- * Simulates the UDP and TCP port of a Serf agent without encryption. Thread-safe.
- */
+/** Simulates the UDP and TCP port of a Serf agent without encryption. Thread-safe. */
 final class FakeSerfPort implements AutoCloseable {
   private final ServerSocket tcp;
   private final DatagramSocket udp;

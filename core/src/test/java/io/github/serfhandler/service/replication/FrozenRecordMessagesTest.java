@@ -50,7 +50,8 @@ class FrozenRecordMessagesTest {
   }
 
   /**
-   * Returns the messages that m1 received about the given node and that contain the given JSON field.
+   * Returns the messages that m1 received about the given node and that contain the given JSON
+   * field.
    */
   private static List<JsonObject> received(String node, String field) {
     return FOURTH.all(DirectMessages.NAME, "direct").stream()
@@ -67,9 +68,7 @@ class FrozenRecordMessagesTest {
     return NodeRecord.parse(received(node, "record").get(0).required("record").asObject());
   }
 
-  /**
-   * Creates a {@code RecordExchange} for a node of the captured cluster.
-   */
+  /** Creates a {@code RecordExchange} for a node of the captured cluster. */
   private RecordExchange exchange(String self) {
     RecordExchange.Sender sender =
         new RecordExchange.Sender() {
@@ -212,9 +211,7 @@ class FrozenRecordMessagesTest {
     }
   }
 
-  /**
-   * Re-encodes a decrypted query or user event with our own encoder.
-   */
+  /** Re-encodes a decrypted query or user event with our own encoder. */
   private static byte[] rewrite(String plain) {
     long time =
         ByteBuffer.wrap(plain.getBytes(ISO_8859_1))
@@ -241,7 +238,8 @@ class FrozenRecordMessagesTest {
   }
 
   /**
-   * Decrypts a message as memberlist does. The message consists of an authenticated header, a version, a nonce and the ciphertext.
+   * Decrypts a message as memberlist does. The message consists of an authenticated header, a
+   * version, a nonce and the ciphertext.
    */
   private static String decrypt(byte[] bytes, int header) throws GeneralSecurityException {
     assertThat(bytes[header]).as("the encryption version").isEqualTo((byte) 1);

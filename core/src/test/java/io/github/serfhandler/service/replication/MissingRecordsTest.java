@@ -24,9 +24,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class MissingRecordsTest {
-  /**
-   * A memory limit that fits one large service record and several small ones.
-   */
+  /** A memory limit that fits one large service record and several small ones. */
   private static final int MEMORY = 15_000;
 
   private long now = 1;

@@ -47,7 +47,8 @@ class NodeRecordsTest {
   private final NodeRecords records = new NodeRecords(() -> now);
 
   /**
-   * A service record in which {@code web} also appears in the tags, while {@code db} and {@code mail} do not fit there.
+   * A service record in which {@code web} also appears in the tags, while {@code db} and {@code
+   * mail} do not fit there.
    */
   private final NodeRecord record =
       record(
@@ -151,9 +152,7 @@ class NodeRecordsTest {
     assertThat(labels.get()).containsExactly("v0");
   }
 
-  /**
-   * This happens when serf-handler is upgraded on a node whose tags are full.
-   */
+  /** This happens when serf-handler is upgraded on a node whose tags are full. */
   @Test
   void aServiceThatGivesItsSpaceToTheFirstRecordStays() {
     assertThat(shown("svc", "shop/mail:25,shop/web:80")).hasSize(2);
@@ -168,9 +167,7 @@ class NodeRecordsTest {
     assertThat(shown(tags)).containsExactly("shop/web:80 []");
   }
 
-  /**
-   * While serf-handler is not running on a node, its service record does not change.
-   */
+  /** While serf-handler is not running on a node, its service record does not change. */
   @Test
   void whatPeopleChangeInTheTagsCounts() {
     records.put(record);
@@ -201,9 +198,7 @@ class NodeRecordsTest {
     assertThat(shown()).isEmpty();
   }
 
-  /**
-   * The machine has rebooted, and its services have not been checked yet.
-   */
+  /** The machine has rebooted, and its services have not been checked yet. */
   @ParameterizedTest
   @EnumSource(names = {"FAILED", "LEFT"})
   void aNodeThatReturnsWithoutItsTagsHasNoServices(MemberStatus away) {
@@ -271,7 +266,7 @@ class NodeRecordsTest {
               .with(new InstanceMetadata(new ServiceMetadata(List.of(tag), Map.of()))));
     }
     NodeRecord sent =
-        new OwnRecord(JsonObject.EMPTY, new Random(1)).update("n1", services).orElseThrow();
+        new LocalRecord(JsonObject.EMPTY, new Random(1)).update("n1", services).orElseThrow();
     NodeRecord read =
         NodeRecord.parse(RecordMessage.read(RecordMessage.text(RecordMessage.write(sent.json()))));
     assertThat(read.services()).hasSize(1_000);
@@ -279,7 +274,8 @@ class NodeRecordsTest {
   }
 
   /**
-   * A rolling update that used stale service records could restart the last healthy instance of a service.
+   * A rolling update that used stale service records could restart the last healthy instance of a
+   * service.
    */
   @Test
   void aCommandThatGoesOnSeesWhatTheAgentSavesLater(@TempDir Path folder) {
@@ -306,9 +302,7 @@ class NodeRecordsTest {
         .matches(one -> one.down());
   }
 
-  /**
-   * A command trusts service records that the daemon wrote a moment ago.
-   */
+  /** A command trusts service records that the daemon wrote a moment ago. */
   @Test
   void aFileFromTheFutureIsNotNew(@TempDir Path folder) throws IOException {
     FileStore store = new FileStore(Clock.systemUTC(), warning -> {});

@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests the exchange of service records between three nodes, of which the third may send arbitrary messages.
+ * Tests the exchange of service records between three nodes, of which the third may send arbitrary
+ * messages.
  */
 class RecordExchangeTest {
   private static final List<String> SERVICES = List.of("shop/web:80", "shop/zoo:80", "shop/zoo:81");
@@ -120,9 +121,7 @@ class RecordExchangeTest {
     assertThat(first.seesOlderNodes()).isFalse();
   }
 
-  /**
-   * Otherwise every node would publish the metadata of all its services as configuration keys.
-   */
+  /** Otherwise every node would publish the metadata of all its services as configuration keys. */
   @Test
   void takesNoNodeForAnOlderOneThatIsSlowToStartInALargerFleet() {
     RecordFleet large = new RecordFleet(40, 1);
@@ -276,9 +275,7 @@ class RecordExchangeTest {
     assertThat(shown(first, third)).isEqualTo(SERVICES.subList(1, 3));
   }
 
-  /**
-   * Serf alternates between the two machines.
-   */
+  /** Serf alternates between the two machines. */
   @Test
   void ofTwoMachinesWithOneNameThatCountsWhichSerfShows() {
     third.leave();

@@ -31,22 +31,23 @@ import java.util.function.ToIntBiFunction;
 import java.util.random.RandomGenerator;
 
 /**
- * A simulated cluster for testing service record replication. The production code maintains the records, while the Serf agents, network, clock and disks are simulated. Events run in time order on one thread.
- * <p>A view is the member list that Serf's gossip has delivered to a group of nodes. Tags reach a view up to a second late. A network partition separates the odd-numbered nodes from the even-numbered ones.
+ * A simulated cluster for testing service record replication. The production code maintains the
+ * records, while the Serf agents, network, clock and disks are simulated. Events run in time order
+ * on one thread.
+ *
+ * <p>A view is the member list that Serf's gossip has delivered to a group of nodes. Tags reach a
+ * view up to a second late. A network partition separates the odd-numbered nodes from the
+ * even-numbered ones.
  */
 final class RecordFleet {
   static final long MILLIS = 1_000_000;
 
   private static final int MAX_VIEWS = 8;
 
-  /**
-   * Interval at which nodes read an unchanged member list, in nanoseconds.
-   */
+  /** Interval at which nodes read an unchanged member list, in nanoseconds. */
   private static final long LOOK = 10_000 * MILLIS;
 
-  /**
-   * The number of services that fit in the tags.
-   */
+  /** The number of services that fit in the tags. */
   private static final int NAMED = 2;
 
   private static final System.Logger LOG = System.getLogger("simulation");
@@ -68,21 +69,15 @@ final class RecordFleet {
   private long order;
   long now = 1;
 
-  /**
-   * The fraction of packets that are lost.
-   */
+  /** The fraction of packets that are lost. */
   double loss;
 
-  /**
-   * Maximum message delay, in nanoseconds.
-   */
+  /** Maximum message delay, in nanoseconds. */
   long maxDelay = 2 * MILLIS;
 
   boolean isDivided;
 
-  /**
-   * The size of the largest packet that gets from one node to another, or -1 if UDP is blocked.
-   */
+  /** The size of the largest packet that gets from one node to another, or -1 if UDP is blocked. */
   ToIntBiFunction<Peer, Peer> pathMtu = (from, to) -> Integer.MAX_VALUE;
 
   boolean isTcpBlocked;
@@ -109,9 +104,7 @@ final class RecordFleet {
     events.add(new Event(now + nanos, order++, action));
   }
 
-  /**
-   * Advances the simulated time and runs all events that become due.
-   */
+  /** Advances the simulated time and runs all events that become due. */
   void pass(Duration time) {
     long end = now + time.toNanos();
     while (!events.isEmpty() && events.peek().at() <= end) {
@@ -131,9 +124,7 @@ final class RecordFleet {
     return isDivided && one % 2 != other % 2;
   }
 
-  /**
-   * The member list as a group of nodes sees it.
-   */
+  /** The member list as a group of nodes sees it. */
   private final class View {
     final int number;
     final Map<String, Member> members = new HashMap<>();
@@ -166,9 +157,7 @@ final class RecordFleet {
       }
     }
 
-    /**
-     * Updates the catalog and makes each node that uses this view read it.
-     */
+    /** Updates the catalog and makes each node that uses this view read it. */
     private void show() {
       isOld = false;
       catalog = catalog.update(List.copyOf(members.values()));
@@ -178,9 +167,7 @@ final class RecordFleet {
     }
   }
 
-  /**
-   * An in-memory replacement for a node's service record files.
-   */
+  /** An in-memory replacement for a node's service record files. */
   private static final class Disk extends RecordFiles {
     private String own = "{}";
     private Runnable onWait = () -> {};
@@ -197,12 +184,12 @@ final class RecordFleet {
     }
 
     @Override
-    OwnRecord own(RandomGenerator random) {
-      return new OwnRecord(JsonValue.parse(own).asObject(), random);
+    LocalRecord own(RandomGenerator random) {
+      return new LocalRecord(JsonValue.parse(own).asObject(), random);
     }
 
     @Override
-    void keep(OwnRecord record, boolean isUrgent) {
+    void keep(LocalRecord record, boolean isUrgent) {
       own = record.text();
       if (!isUrgent) {
         onWait.run();
@@ -221,36 +208,24 @@ final class RecordFleet {
     }
   }
 
-  /**
-   * A simulated node with a Serf agent and, most of the time, a running serf-handler.
-   */
+  /** A simulated node with a Serf agent and, most of the time, a running serf-handler. */
   final class Peer implements RecordExchange.Sender {
     final int number;
     String name;
 
-    /**
-     * Receives the node's messages while serf-handler is not running.
-     */
+    /** Receives the node's messages while serf-handler is not running. */
     Consumer<JsonObject> other = message -> {};
 
-    /**
-     * The services that are registered with the node's serf-handler.
-     */
+    /** The services that are registered with the node's serf-handler. */
     final SortedMap<String, RecordedService> services = new TreeMap<>();
 
-    /**
-     * The current tags of the Serf agent.
-     */
+    /** The current tags of the Serf agent. */
     final Map<String, String> tags = new TreeMap<>();
 
-    /**
-     * The Serf member status, or null before the node joins.
-     */
+    /** The Serf member status, or null before the node joins. */
     MemberStatus status;
 
-    /**
-     * The services that serf-handler last put into its service record.
-     */
+    /** The services that serf-handler last put into its service record. */
     SortedMap<String, RecordedService> told = new TreeMap<>();
 
     NodeRecords records = new NodeRecords(() -> now);
@@ -259,19 +234,13 @@ final class RecordFleet {
     private long workAt;
     private long nextTag;
 
-    /**
-     * Whether the node runs an older release.
-     */
+    /** Whether the node runs an older release. */
     boolean isOlder;
 
-    /**
-     * Whether a script blocks the event stream of the node's Serf agent.
-     */
+    /** Whether a script blocks the event stream of the node's Serf agent. */
     boolean runsScript;
 
-    /**
-     * Whether the node behaves like the release that sends short messages only over UDP.
-     */
+    /** Whether the node behaves like the release that sends short messages only over UDP. */
     boolean lacksTcpFallback;
 
     private long startedAt;
@@ -303,9 +272,7 @@ final class RecordFleet {
       }
     }
 
-    /**
-     * Joins the Serf agent without any tags, and starts serf-handler.
-     */
+    /** Joins the Serf agent without any tags, and starts serf-handler. */
     void join() {
       status = MemberStatus.ALIVE;
       tags.clear();
@@ -338,7 +305,8 @@ final class RecordFleet {
     }
 
     /**
-     * Downgrades the node to a release that supports neither service record messages nor the {@code record} tag.
+     * Downgrades the node to a release that supports neither service record messages nor the {@code
+     * record} tag.
      */
     void goBack() {
       stop();
@@ -360,15 +328,14 @@ final class RecordFleet {
     }
 
     /**
-     * Returns whether other nodes have had time to learn that serf-handler has started, and which release it is.
+     * Returns whether other nodes have had time to learn that serf-handler has started, and which
+     * release it is.
      */
     boolean isKnown() {
       return now - startedAt > 60_000 * MILLIS;
     }
 
-    /**
-     * Stops serf-handler abruptly, as a crash would.
-     */
+    /** Stops serf-handler abruptly, as a crash would. */
     void stop() {
       exchange = null;
     }
@@ -377,9 +344,7 @@ final class RecordFleet {
       return exchange;
     }
 
-    /**
-     * Sets an action that runs whenever the node waits for its disk.
-     */
+    /** Sets an action that runs whenever the node waits for its disk. */
     void onDisk(Runnable action) {
       disk.onWait = action;
     }
@@ -388,16 +353,12 @@ final class RecordFleet {
       disk = new Disk();
     }
 
-    /**
-     * Replaces the node's disk with a copy of another node's disk.
-     */
+    /** Replaces the node's disk with a copy of another node's disk. */
     void clone(Peer from) {
       disk = new Disk(from.disk);
     }
 
-    /**
-     * Sets a tag as a user would do manually.
-     */
+    /** Sets a tag as a user would do manually. */
     void set(String tag, List<String> entries) {
       tags.put(tag, String.join(",", entries));
       gossip();
@@ -526,9 +487,7 @@ final class RecordFleet {
       }
     }
 
-    /**
-     * Delivers a message to this node.
-     */
+    /** Delivers a message to this node. */
     void receive(JsonObject message) {
       receive(RecordMessage.write(message));
     }

@@ -21,20 +21,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Simulates a cluster with random changes, lost and delayed messages, delayed and manually set tags, network partitions, nodes that restart, leave, return and join, and older releases. Eventually every node must show the services that each node runs.
- * <p>The run time grows with the square of the number of nodes. This command simulates 1,000 nodes and takes six minutes per seed: {@code _JAVA_OPTIONS='-Xmx10g -XX:TieredStopAtLevel=4' mvn -q -pl core -am test -Dtest=RecordSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dnodes=1000 -Dseeds=2 -Dsteps=20 -Dminutes=5}.
+ * Simulates a cluster with random changes, lost and delayed messages, delayed and manually set
+ * tags, network partitions, nodes that restart, leave, return and join, and older releases.
+ * Eventually every node must show the services that each node runs.
+ *
+ * <p>The run time grows with the square of the number of nodes. This command simulates 1,000 nodes
+ * and takes six minutes per seed: {@code _JAVA_OPTIONS='-Xmx10g -XX:TieredStopAtLevel=4' mvn -q -pl
+ * core -am test -Dtest=RecordSimulationTest -Dsurefire.failIfNoSpecifiedTests=false -Dnodes=1000
+ * -Dseeds=2 -Dsteps=20 -Dminutes=5}.
  */
 class RecordSimulationTest {
   private static final int NODES = Integer.getInteger("nodes", 6);
 
-  /**
-   * The quiet period before the nodes are compared.
-   */
+  /** The quiet period before the nodes are compared. */
   private static final Duration REST = Duration.ofMinutes(Integer.getInteger("minutes", 120));
 
-  /**
-   * A text that does not fit into a packet.
-   */
+  /** A text that does not fit into a packet. */
   private static final String LONG =
       new Random(1).ints(1_500, 'a', 'z').mapToObj(Character::toString).collect(joining());
 
@@ -144,7 +146,8 @@ class RecordSimulationTest {
   }
 
   /**
-   * Checks that all nodes show the same services for each node. For a node on which serf-handler is not running, all nodes must have the service record that its tags refer to if any node has it.
+   * Checks that all nodes show the same services for each node. For a node on which serf-handler is
+   * not running, all nodes must have the service record that its tags refer to if any node has it.
    */
   private void check() {
     List<Peer> running =

@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the TCP fallback with two simulated nodes on networks that drop UDP packets. All times are simulated.
+ * Tests the TCP fallback with two simulated nodes on networks that drop UDP packets. All times are
+ * simulated.
  */
 class TcpFallbackTest {
   private final RecordFleet fleet = new RecordFleet(2, 1);
@@ -50,9 +51,7 @@ class TcpFallbackTest {
     fleet.pathMtu = (from, to) -> -1;
   }
 
-  /**
-   * A service record with 5 services fits in a packet, and one with 100 does not.
-   */
+  /** A service record with 5 services fits in a packet, and one with 100 does not. */
   @ParameterizedTest
   @CsvSource({"both,5", "both,100", "requests,5", "requests,100", "responses,5", "responses,100"})
   void recordsAndChangesArriveWithoutUdp(String blocked, int services) {

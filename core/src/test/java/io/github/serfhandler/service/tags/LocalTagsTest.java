@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests tag changes while another process holds the lock that applies to a user without a configuration directory.
+ * Tests tag changes while another process holds the lock that applies to a user without a
+ * configuration directory.
  */
 class LocalTagsTest {
   private static final String TMP = "java.io.tmpdir";

@@ -27,9 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TagPlanTest {
   private static final Set<String> NOTHING = Set.of();
 
-  /**
-   * A fake Serf agent that applies each plan to its tags.
-   */
+  /** A fake Serf agent that applies each plan to its tags. */
   private static final class Agent {
     ServiceTags tags;
     ManagedTags own = ManagedTags.NONE;
@@ -79,9 +77,7 @@ class TagPlanTest {
         /* isTrusted= */ !entry.contains("/open") && !entry.startsWith("crm/"));
   }
 
-  /**
-   * Returns the tags plus a filler tag that leaves exactly {@code free} bytes.
-   */
+  /** Returns the tags plus a filler tag that leaves exactly {@code free} bytes. */
   private static Map<String, String> full(int free, Map<String, String> tags) {
     Map<String, String> all = new TreeMap<>(tags);
     all.put("large", "x".repeat(100));
@@ -90,7 +86,8 @@ class TagPlanTest {
   }
 
   /**
-   * Parses a list such as {@code shop/web:80 shop/api:81!}, where {@code !} marks a service that is down.
+   * Parses a list such as {@code shop/web:80 shop/api:81!}, where {@code !} marks a service that is
+   * down.
    */
   private static Map<String, State> wanted(String text) {
     Map<String, State> wanted = new LinkedHashMap<>();
@@ -112,7 +109,8 @@ class TagPlanTest {
     assertThat(agent.all())
         .isEqualTo(Map.of("role", "web", "products", "shop:crm", "svc", "crm/api:81,"));
     agent.update(Map.of(), NOTHING);
-    // The products are kept, so that a stopped application finds its configuration when it registers again.
+    // The products are kept, so that a stopped application finds its configuration when it
+    // registers again.
     assertThat(agent.all()).isEqualTo(Map.of("role", "web", "products", "shop:crm", "svc", ","));
   }
 
@@ -127,9 +125,7 @@ class TagPlanTest {
     assertThat(agent.all()).isEqualTo(Map.of("products", "shop", "svc", "shop/web:80,"));
   }
 
-  /**
-   * Otherwise two new instances that fail would be put in rotation by fail-open.
-   */
+  /** Otherwise two new instances that fail would be put in rotation by fail-open. */
   @Test
   void marksServicesUntilTheyHaveWorkedOnce() {
     Agent agent = new Agent(Map.of("products", "shop", "svc", "shop/web:80"));
@@ -273,9 +269,7 @@ class TagPlanTest {
         .endsWith("; replace the tags shop.db.service_port... by svc=shop/db:5432");
   }
 
-  /**
-   * Another instance of the service crashed earlier and left its registration behind.
-   */
+  /** Another instance of the service crashed earlier and left its registration behind. */
   @Test
   void aFailedInstanceGivesWayToOneThatWorks() {
     Agent agent = new Agent(full(66, Map.of("products", "shop")));
@@ -290,9 +284,7 @@ class TagPlanTest {
     assertThat(agent.problem).isEmpty();
   }
 
-  /**
-   * Even after many crashes have filled the tags, the healthy container must be announced.
-   */
+  /** Even after many crashes have filled the tags, the healthy container must be announced. */
   @Test
   void whatFailsGivesWayToWhatWorks() {
     Agent agent = new Agent(full(66, Map.of("products", "shop")));
@@ -307,9 +299,7 @@ class TagPlanTest {
     assertThat(agent.problem).isEmpty();
   }
 
-  /**
-   * Services that any local user can register must not take tag space from other services.
-   */
+  /** Services that any local user can register must not take tag space from other services. */
   @Test
   void whatAnybodyHasRegisteredGivesWayToTheSettings() {
     Agent agent = new Agent(full(55, Map.of("products", "shop")));
@@ -348,7 +338,8 @@ class TagPlanTest {
   }
 
   /**
-   * Checks that a service that is out of rotation never appears healthy, whatever else the tags contain.
+   * Checks that a service that is out of rotation never appears healthy, whatever else the tags
+   * contain.
    */
   private static void requireAnnounced(
       Agent agent, Map<String, String> before, Set<String> drained, String entry, State state) {

@@ -44,9 +44,7 @@ class DirectorySourceTest {
 
   /** Records a listing. */
   private static final class Feed implements SourceFeed {
-    /**
-     * The values accumulated over all listings, as a watcher of the source would know them.
-     */
+    /** The values accumulated over all listings, as a watcher of the source would know them. */
     final Map<String, String> known = new TreeMap<>();
 
     final List<String> lines = new ArrayList<>();
@@ -552,7 +550,8 @@ class DirectorySourceTest {
     listAt(0);
     listAt(2);
     assertThat(feed.known).hasSize(5);
-    // Above the maximum, new files of the largest product are held back, and all other files are still synced.
+    // Above the maximum, new files of the largest product are held back, and all other files are
+    // still synced.
     write("fixtures/a.json", "{}");
     write("fixtures/k1.json", "{\"n\":2}");
     write("shop/db.json", "{}");

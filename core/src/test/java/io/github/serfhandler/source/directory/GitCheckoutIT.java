@@ -27,19 +27,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests watching real git checkouts that are updated with the commands of {@code config-pull.service}.
+ * Tests watching real git checkouts that are updated with the commands of {@code
+ * config-pull.service}.
  */
 class GitCheckoutIT {
   private static final Path UNIT = Path.of("..", "examples", "directory", "config-pull.service");
 
   /**
-   * A shell prefix that makes writes beyond 8 KiB fail, which leaves the same partial files as a full disk.
+   * A shell prefix that makes writes beyond 8 KiB fail, which leaves the same partial files as a
+   * full disk.
    */
   private static final String FULL_DISK = "trap '' XFSZ; ulimit -f 16; ";
 
-  /**
-   * A shell prefix that kills git when it writes a file beyond 8 KiB.
-   */
+  /** A shell prefix that kills git when it writes a file beyond 8 KiB. */
   private static final String KILLED = "ulimit -f 16; ";
 
   @TempDir Path temp;
@@ -50,14 +50,10 @@ class GitCheckoutIT {
   private DirectorySource source = new DirectorySource(checkout);
 
   private static final class Feed implements SourceFeed {
-    /**
-     * The values as a watcher of the source would know them.
-     */
+    /** The values as a watcher of the source would know them. */
     final Map<String, String> values = new TreeMap<>();
 
-    /**
-     * The keys of each listing that reported at least one key.
-     */
+    /** The keys of each listing that reported at least one key. */
     final List<List<String>> reports = new ArrayList<>();
 
     Checkout checkout = new Checkout("", "", 0, "", "");
@@ -114,9 +110,7 @@ class GitCheckoutIT {
     run("cd work; git add -A; git commit -q -m '" + message + "'; git push -q -u origin HEAD");
   }
 
-  /**
-   * Runs shell commands and returns their exit status and output.
-   */
+  /** Runs shell commands and returns their exit status and output. */
   private String run(String commands) throws Exception {
     ProcessBuilder builder = new ProcessBuilder("sh", "-c", commands);
     builder.directory(temp.toFile()).redirectErrorStream(true);
@@ -131,9 +125,7 @@ class GitCheckoutIT {
     return process.waitFor() + " " + output;
   }
 
-  /**
-   * Runs the unit's commands as systemd would, stopping at the first failure.
-   */
+  /** Runs the unit's commands as systemd would, stopping at the first failure. */
   private String pull(String before) throws Exception {
     for (String line : Files.readAllLines(UNIT)) {
       if (line.matches("ExecStart(Pre)?=.*")) {
@@ -270,9 +262,7 @@ class GitCheckoutIT {
     assertThat(feed.checkout.problem()).startsWith("git has fetched commit ");
   }
 
-  /**
-   * Returns a value of 4,096 bytes, the size to which a full disk can truncate a larger file.
-   */
+  /** Returns a value of 4,096 bytes, the size to which a full disk can truncate a larger file. */
   private static String block(String value) {
     return "host: " + value + "\n" + "#".repeat(4096 - 8 - value.length()) + "\n";
   }

@@ -42,7 +42,7 @@ class EtcdAuthIT {
   }
 
   private static EtcdSettings settings(String user, String password, String prefix) {
-    EtcdSettings open = FollowRun.settings(etcd.endpoint(), prefix);
+    EtcdSettings open = EtcdWatchFixture.settings(etcd.endpoint(), prefix);
     return new EtcdSettings(
         open.endpoints(),
         open.layouts(),
@@ -54,7 +54,7 @@ class EtcdAuthIT {
   @Test
   void followsTheProductsThatTheUserMayRead() throws Exception {
     EtcdSettings settings = settings("shop", "secret2", "/config");
-    try (FollowRun run = new FollowRun(settings).awaitListings(1)) {
+    try (EtcdWatchFixture run = new EtcdWatchFixture(settings).awaitListings(1)) {
       assertThat(run.values()).containsOnlyKeys("shop/db");
       etcd.put("/config/shop/db", "{\"n\":2}");
       run.awaitValue("{\"n\":2}");
@@ -64,12 +64,13 @@ class EtcdAuthIT {
       assertThat(run.failures).isEmpty();
     }
     String before;
-    try (EtcdSource source = FollowRun.source(settings)) {
+    try (EtcdSource source = EtcdWatchFixture.source(settings)) {
       before = source.list(entries -> {}).store();
     }
     etcd.allow("shop", "read", "/config/blog/");
-    try (FollowRun run = new FollowRun(settings).awaitListings(1)) {
-      // With more permissions, etcd is treated as a different source, so no key is reported as missing.
+    try (EtcdWatchFixture run = new EtcdWatchFixture(settings).awaitListings(1)) {
+      // With more permissions, etcd is treated as a different source, so no key is reported as
+      // missing.
       assertThat(run.listings.get(0).store()).isNotEqualTo(before);
       etcd.put("/config/blog/db", "{\"n\":3}");
       run.awaitValue("{\"n\":3}");
@@ -85,28 +86,30 @@ class EtcdAuthIT {
     etcd.addUser("crm", "secret3", "crm");
     etcd.put("/config/crm/db", "{\"n\":1}");
     etcd.put("/config/mail/db", "{\"n\":1}");
-    try (FollowRun run = new FollowRun(settings("crm", "secret3", "/config")).awaitListings(1)) {
+    try (EtcdWatchFixture run =
+        new EtcdWatchFixture(settings("crm", "secret3", "/config")).awaitListings(1)) {
       assertThat(run.values()).containsOnlyKeys("crm/db");
       etcd.allow("crm", "read", "/config/mail/");
-      FollowRun.await(() -> run.values().containsKey("mail/db"));
+      EtcdWatchFixture.await(() -> run.values().containsKey("mail/db"));
       etcd.ctl("role", "revoke-permission", "--prefix", "crm", "/config/crm/");
-      FollowRun.await(() -> !run.values().containsKey("crm/db"));
-      // With different permissions, etcd is treated as a different source, so no key is treated as deleted.
+      EtcdWatchFixture.await(() -> !run.values().containsKey("crm/db"));
+      // With different permissions, etcd is treated as a different source, so no key is treated as
+      // deleted.
       assertThat(run.listings.stream().map(SourceListing::store).distinct()).hasSize(3);
       etcd.allow("crm", "read", "/config/");
-      FollowRun.await(() -> run.values().containsKey("app/main"));
+      EtcdWatchFixture.await(() -> run.values().containsKey("app/main"));
       assertThat(run.failures).isEmpty();
 
       etcd.ctl("role", "revoke-permission", "--prefix", "crm", "/config/");
       etcd.ctl("role", "revoke-permission", "--prefix", "crm", "/config/mail/");
-      FollowRun.await(() -> !run.failures.isEmpty());
+      EtcdWatchFixture.await(() -> !run.failures.isEmpty());
       assertThat(run.failures.get(0)).contains("permission denied; give the user of etcd.user");
     }
   }
 
   @Test
   void logsInAgainIfTheTokenIsInvalid() throws Exception {
-    try (EtcdSource source = FollowRun.source(settings("reads", "secret1", "/config"))) {
+    try (EtcdSource source = EtcdWatchFixture.source(settings("reads", "secret1", "/config"))) {
       assertThat(source.read(new Key("app", "main"))).isPresent();
       // etcd keeps tokens in memory, so a restart invalidates them.
       etcd.restart();
@@ -123,7 +126,7 @@ class EtcdAuthIT {
                 + etcd.endpoint()
                 + ": authentication failed, invalid user ID or password; see etcd.user and"
                 + " etcd.password_file");
-    assertFails(FollowRun.settings(etcd.endpoint(), "/config"))
+    assertFails(EtcdWatchFixture.settings(etcd.endpoint(), "/config"))
         .hasMessageContaining(": user name is empty; set etcd.user and etcd.password_file");
     assertFails(settings("reads", "secret1", "/other"))
         .hasMessage(
@@ -135,7 +138,7 @@ class EtcdAuthIT {
 
   private static AbstractThrowableAssert<?, ? extends Throwable> assertFails(
       EtcdSettings settings) {
-    try (EtcdSource source = FollowRun.source(settings)) {
+    try (EtcdSource source = EtcdWatchFixture.source(settings)) {
       return assertThatThrownBy(() -> source.list(entries -> {}))
           .isInstanceOf(SourceException.class)
           .hasMessageNotContaining("secret");

@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests the handling of error messages from different versions of etcd and Java.
- */
+/** Tests the handling of error messages from different versions of etcd and Java. */
 class EtcdExceptionTest {
   private static final URI SERVER = URI.create("http://u:secret@10.0.0.1:2379/x");
   private static final String HEAD = "listing /a at etcd http://10.0.0.1:2379: ";

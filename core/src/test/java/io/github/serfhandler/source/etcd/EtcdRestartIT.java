@@ -19,18 +19,19 @@ class EtcdRestartIT {
   @Test
   void missesNoChangeWhenEtcdRestartsOrHangs() {
     try (EtcdNode etcd = EtcdNode.start(folder);
-        FollowRun run = new FollowRun(FollowRun.settings(etcd.endpoint())).awaitListings(1)) {
+        EtcdWatchFixture run =
+            new EtcdWatchFixture(EtcdWatchFixture.settings(etcd.endpoint())).awaitListings(1)) {
       etcd.put("/app/main", "{\"n\":1}");
       etcd.put("/app/other", "{\"n\":1}");
-      FollowRun.await(() -> run.values().size() == 2);
+      EtcdWatchFixture.await(() -> run.values().size() == 2);
 
       etcd.kill();
-      FollowRun.await(() -> !run.failures.isEmpty());
+      EtcdWatchFixture.await(() -> !run.failures.isEmpty());
       etcd.restart();
       etcd.put("/app/main", "{\"n\":2}");
       etcd.delete("/app/other");
       run.awaitValue("{\"n\":2}");
-      FollowRun.await(() -> run.values().size() == 1);
+      EtcdWatchFixture.await(() -> run.values().size() == 1);
       assertThat(run.failures)
           .noneMatch(line -> line.contains("chunked"))
           .noneMatch(line -> line.contains("watching") && line.contains("is that the client port"));
@@ -38,7 +39,7 @@ class EtcdRestartIT {
       // Make the server hang.
       int failures = run.failures.size();
       etcd.pause();
-      FollowRun.await(() -> run.failures.size() > failures);
+      EtcdWatchFixture.await(() -> run.failures.size() > failures);
       assertThat(run.failures.get(failures)).contains("no answer in time");
       etcd.resume();
       etcd.put("/app/main", "{\"n\":3}");
@@ -55,7 +56,7 @@ class EtcdRestartIT {
   @SuppressWarnings("try")
   void needsANewListingAfterACompaction() throws Exception {
     try (EtcdNode etcd = EtcdNode.start(folder);
-        EtcdSource source = FollowRun.source(FollowRun.settings(etcd.endpoint()))) {
+        EtcdSource source = EtcdWatchFixture.source(EtcdWatchFixture.settings(etcd.endpoint()))) {
       var listing = source.list(entries -> {});
       etcd.put("/app/main", "{\"n\":1}");
       etcd.put("/app/main", "{\"n\":2}");

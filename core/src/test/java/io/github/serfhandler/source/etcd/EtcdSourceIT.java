@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests {@code EtcdSource} with a real etcd. All tests share one server and use different keys.
- */
+/** Tests {@code EtcdSource} with a real etcd. All tests share one server and use different keys. */
 @Timeout(600)
 class EtcdSourceIT {
   @TempDir static Path folder;
@@ -42,8 +40,9 @@ class EtcdSourceIT {
     etcd.close();
   }
 
-  private static FollowRun follow(String prefix) {
-    return new FollowRun(FollowRun.settings(etcd.endpoint(), prefix)).awaitListings(1);
+  private static EtcdWatchFixture follow(String prefix) {
+    return new EtcdWatchFixture(EtcdWatchFixture.settings(etcd.endpoint(), prefix))
+        .awaitListings(1);
   }
 
   @Test
@@ -56,7 +55,7 @@ class EtcdSourceIT {
       }
       EtcdWriter.post(etcd.endpoint(), "/v3/kv/txn", "{\"success\":[" + puts + "]}");
     }
-    try (FollowRun run = follow("/pages")) {
+    try (EtcdWatchFixture run = follow("/pages")) {
       assertThat(run.values()).hasSize(600).containsEntry("app/key599", "{\"n\":599}");
       assertThat(run.listings.get(0).store()).matches("cluster [0-9]+");
 
@@ -70,7 +69,7 @@ class EtcdSourceIT {
               + ","
               + EtcdWriter.putOp("/pages/a/y", "2")
               + "]}");
-      FollowRun.await(() -> run.allChanges().size() == 4);
+      EtcdWatchFixture.await(() -> run.allChanges().size() == 4);
 
       List<SourceEntry> changes = run.allChanges();
       assertThat(changes)
@@ -78,7 +77,8 @@ class EtcdSourceIT {
           .containsExactly("app/key1", "app/key2", "a/x", "a/y");
       assertThat(changes.get(0).revision()).isEqualTo(run.listings.get(0).revision() + 1);
       assertThat(changes.get(1).isDeletion()).isTrue();
-      // The changes of a transaction arrive in one response, which may also contain earlier changes.
+      // The changes of a transaction arrive in one response, which may also contain earlier
+      // changes.
       assertThat(run.changes.get(run.changes.size() - 1))
           .as("a transaction")
           .endsWith(changes.get(2), changes.get(3));
@@ -105,7 +105,7 @@ class EtcdSourceIT {
     EtcdWriter.put(etcd.endpoint(), notUtf8, "{}".getBytes(StandardCharsets.UTF_8));
     byte[] bytes = {(byte) 0xff, 0, 1};
     EtcdWriter.put(etcd.endpoint(), "/odd/app/bytes".getBytes(StandardCharsets.UTF_8), bytes);
-    try (FollowRun run = follow("/odd")) {
+    try (EtcdWatchFixture run = follow("/odd")) {
       assertThat(run.values())
           .containsOnlyKeys("app/good", "app/tail", "app/bytes")
           .containsEntry("app/good", value);
@@ -118,7 +118,7 @@ class EtcdSourceIT {
               "/odd/a/\ufffd\\u0000");
 
       etcd.put("/odd/app/$(id)2", "{}");
-      FollowRun.await(() -> run.skipped.containsKey("/odd/app/$(id)2"));
+      EtcdWatchFixture.await(() -> run.skipped.containsKey("/odd/app/$(id)2"));
     }
   }
 
@@ -133,7 +133,7 @@ class EtcdSourceIT {
     EtcdWriter.put(etcd.endpoint(), "/big/app/1" + mebibyte, "{}");
     EtcdWriter.put(etcd.endpoint(), "/big/app/2" + mebibyte + "x".repeat(700 * 1024), "{}");
     etcd.put("/big/app/g", "{}");
-    try (FollowRun run = follow("/big")) {
+    try (EtcdWatchFixture run = follow("/big")) {
       assertThat(run.values()).containsOnlyKeys("app/a", "app/b", "app/c", "app/g");
       assertThat(run.unusable).containsOnlyKeys("app/f");
       assertThat(run.skipped.keySet())
@@ -141,9 +141,9 @@ class EtcdSourceIT {
           .allMatch(name -> name.length() < 210 && name.endsWith("xxx..."));
 
       EtcdWriter.put(etcd.endpoint(), "/big/app/h", "x".repeat(3 * 1024 * 1024));
-      FollowRun.await(() -> run.unusable.containsKey("app/h"));
+      EtcdWatchFixture.await(() -> run.unusable.containsKey("app/h"));
       etcd.put("/big/app/i", "{}");
-      FollowRun.await(() -> run.values().containsKey("app/i"));
+      EtcdWatchFixture.await(() -> run.values().containsKey("app/i"));
       assertThatThrownBy(() -> run.source.read(new Key("app", "f")))
           .isInstanceOf(SourceException.class)
           .hasMessageContaining("app/f")
@@ -158,7 +158,7 @@ class EtcdSourceIT {
     etcd.put("/slash/app/main", "{}");
     etcd.put("slash/app/web", "{}");
     etcd.put("slash/readme", "{}");
-    try (FollowRun run = follow("/slash")) {
+    try (EtcdWatchFixture run = follow("/slash")) {
       assertThat(run.values()).containsOnlyKeys("app/main");
       assertThat(run.hints)
           .containsExactly(
@@ -170,7 +170,7 @@ class EtcdSourceIT {
   @Test
   void usesTheNextServerIfOneIsDown() throws Exception {
     etcd.put("/several/app/main", "{}");
-    EtcdSettings one = FollowRun.settings(etcd.endpoint(), "/several");
+    EtcdSettings one = EtcdWatchFixture.settings(etcd.endpoint(), "/several");
     EtcdSettings both =
         new EtcdSettings(
             List.of(URI.create("http://127.0.0.1:1"), etcd.endpoint()),
@@ -178,7 +178,7 @@ class EtcdSourceIT {
             one.format(),
             one.user(),
             one.tls());
-    try (FollowRun run = new FollowRun(both).awaitListings(1)) {
+    try (EtcdWatchFixture run = new EtcdWatchFixture(both).awaitListings(1)) {
       assertThat(run.source.read(new Key("app", "main"))).isPresent();
       assertThat(run.failures).isEmpty();
     }
@@ -188,7 +188,8 @@ class EtcdSourceIT {
   void detectsAWatchThatStoppedWithoutClosing() {
     try (Relay relay = Relay.to(etcd.host(), etcd.endpoint().getPort())) {
       URI near = URI.create("http://127.0.0.1:" + relay.port());
-      try (FollowRun run = new FollowRun(FollowRun.settings(near, "/dead")).awaitListings(1)) {
+      try (EtcdWatchFixture run =
+          new EtcdWatchFixture(EtcdWatchFixture.settings(near, "/dead")).awaitListings(1)) {
         etcd.put("/dead/app/main", "{\"n\":1}");
         run.awaitValue("{\"n\":1}");
         relay.swallowWatches();
@@ -197,7 +198,7 @@ class EtcdSourceIT {
 
         relay.swallowWatches();
         etcd.delete("/dead/app/main");
-        FollowRun.await(() -> run.values().isEmpty());
+        EtcdWatchFixture.await(() -> run.values().isEmpty());
 
         assertThat(run.failures).isEmpty();
       }
@@ -209,8 +210,8 @@ class EtcdSourceIT {
     etcd.put("/all/shop/db", "{\"of\":\"all\"}");
     etcd.put("/all/shop/mail", "{\"of\":\"all\"}");
     etcd.put("/all/site/shop/db", "{\"of\":\"site\"}");
-    EtcdSettings settings = FollowRun.settings(etcd.endpoint(), "/all/site", "/all");
-    try (FollowRun run = new FollowRun(settings).awaitListings(1)) {
+    EtcdSettings settings = EtcdWatchFixture.settings(etcd.endpoint(), "/all/site", "/all");
+    try (EtcdWatchFixture run = new EtcdWatchFixture(settings).awaitListings(1)) {
       assertThat(run.values())
           .containsExactly(
               entry("shop/db", "{\"of\":\"site\"}"), entry("shop/mail", "{\"of\":\"all\"}"));
@@ -219,13 +220,13 @@ class EtcdSourceIT {
 
       etcd.put("/all/shop/db", "{\"of\":\"all, again\"}");
       etcd.put("/all/site/shop/mail", "{\"of\":\"site\"}");
-      FollowRun.await(() -> run.values().get("shop/mail").contains("site"));
+      EtcdWatchFixture.await(() -> run.values().get("shop/mail").contains("site"));
       assertThat(run.values()).containsEntry("shop/db", "{\"of\":\"site\"}");
 
       etcd.delete("/all/site/shop/db");
-      FollowRun.await(() -> run.values().get("shop/db").contains("all, again"));
+      EtcdWatchFixture.await(() -> run.values().get("shop/db").contains("all, again"));
       etcd.delete("/all/shop/db");
-      FollowRun.await(() -> !run.values().containsKey("shop/db"));
+      EtcdWatchFixture.await(() -> !run.values().containsKey("shop/db"));
       assertThat(run.failures).isEmpty();
     }
     etcd.ctl("del", "--prefix", "/all/");
@@ -243,7 +244,7 @@ class EtcdSourceIT {
             ValueFormat.TEXT,
             Optional.empty(),
             EtcdSettings.Tls.DEFAULT);
-    try (FollowRun run = new FollowRun(settings).awaitListings(1)) {
+    try (EtcdWatchFixture run = new EtcdWatchFixture(settings).awaitListings(1)) {
       assertThat(run.values()).containsOnlyKeys("shop/db");
       assertThat(run.skipped.keySet()).noneMatch(name -> name.startsWith("serf-handler"));
     }
@@ -252,7 +253,8 @@ class EtcdSourceIT {
 
   @Test
   void isIdentifiedByTheNamesOfItsKeys() {
-    try (EtcdSource source = FollowRun.source(FollowRun.settings(etcd.endpoint(), "/none"))) {
+    try (EtcdSource source =
+        EtcdWatchFixture.source(EtcdWatchFixture.settings(etcd.endpoint(), "/none"))) {
       assertThat(source.identity()).isEqualTo("etcd /none/PRODUCT/KEY");
     }
   }

@@ -53,7 +53,7 @@ class EtcdTlsIT {
   }
 
   private static EtcdSettings settings(URI endpoint, Path ca, Path certificate, Path key) {
-    EtcdSettings plain = FollowRun.settings(endpoint);
+    EtcdSettings plain = EtcdWatchFixture.settings(endpoint);
     return new EtcdSettings(
         plain.endpoints(),
         plain.layouts(),
@@ -83,8 +83,8 @@ class EtcdTlsIT {
   void followsOverTlsOnceItsFilesAreValid() throws Exception {
     Path ca = Files.copy(wrong.ca(), folder.resolve("ca.pem"));
     EtcdSettings settings = settings(ca, right.clientCertificate(), right.clientKey());
-    try (FollowRun run = new FollowRun(settings)) {
-      FollowRun.await(() -> !run.failures.isEmpty());
+    try (EtcdWatchFixture run = new EtcdWatchFixture(settings)) {
+      EtcdWatchFixture.await(() -> !run.failures.isEmpty());
       assertThat(run.failures.get(0))
           .startsWith("reading / at etcd " + etcd.endpoint() + ": no TLS connection: ")
           .endsWith("; see etcd.endpoints, ca_file and cert_file");
@@ -106,7 +106,8 @@ class EtcdTlsIT {
     assertFails(settings(wrong.clientKey(), wrong.clientCertificate(), wrong.clientKey()))
         .hasMessageContaining(wrong.clientKey() + " has ");
     URI plain = URI.create("http://" + etcd.host() + ":" + etcd.endpoint().getPort());
-    assertFails(FollowRun.settings(plain)).hasMessageStartingWith("reading / at etcd " + plain);
+    assertFails(EtcdWatchFixture.settings(plain))
+        .hasMessageStartingWith("reading / at etcd " + plain);
   }
 
   @Test
@@ -128,14 +129,14 @@ class EtcdTlsIT {
     Files.writeString(
         key, "-----BEGIN RSA PRIVATE KEY-----\n" + pkcs1 + "\n-----END RSA PRIVATE KEY-----\n");
     try (EtcdSource source =
-        FollowRun.source(settings(right.ca(), right.clientCertificate(), key))) {
+        EtcdWatchFixture.source(settings(right.ca(), right.clientCertificate(), key))) {
       assertThat(source.read(new Key("app", "main"))).isPresent();
     }
   }
 
   private static AbstractThrowableAssert<?, ? extends Throwable> assertFails(
       EtcdSettings settings) {
-    try (EtcdSource source = FollowRun.source(settings)) {
+    try (EtcdSource source = EtcdWatchFixture.source(settings)) {
       return assertThatThrownBy(() -> source.list(entries -> {}))
           .isInstanceOf(SourceException.class)
           .hasMessageNotContaining("\n");

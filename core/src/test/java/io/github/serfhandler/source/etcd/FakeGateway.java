@@ -20,7 +20,8 @@ import java.util.concurrent.Executors;
 import java.util.function.UnaryOperator;
 
 /**
- * A fake etcd gateway that can send responses that a real etcd would not. By default it has one key at revision 5 and a watch without changes.
+ * A fake etcd gateway that can send responses that a real etcd would not. By default it has one key
+ * at revision 5 and a watch without changes.
  */
 final class FakeGateway implements AutoCloseable {
   static final String HEADER = "\"header\":{\"cluster_id\":\"7\",\"revision\":\"5\"}";
@@ -55,15 +56,14 @@ final class FakeGateway implements AutoCloseable {
     return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
   }
 
-  /**
-   * Sets the response to range requests.
-   */
+  /** Sets the response to range requests. */
   void range(String json) {
     answer("/v3/kv/range", 200, json);
   }
 
   /**
-   * Sets a function that computes the response to each range request. A response whose first JSON field is {@code error} is sent with status 400.
+   * Sets a function that computes the response to each range request. A response whose first JSON
+   * field is {@code error} is sent with status 400.
    */
   void onRange(UnaryOperator<String> answers) {
     on(
@@ -81,9 +81,7 @@ final class FakeGateway implements AutoCloseable {
         });
   }
 
-  /**
-   * Sets the response for a path.
-   */
+  /** Sets the response for a path. */
   void answer(String path, int status, String body) {
     on(
         path,
@@ -121,9 +119,7 @@ final class FakeGateway implements AutoCloseable {
     hold(ended);
   }
 
-  /**
-   * Waits until the test releases the latch.
-   */
+  /** Waits until the test releases the latch. */
   void hold(CountDownLatch until) {
     try {
       until.await();

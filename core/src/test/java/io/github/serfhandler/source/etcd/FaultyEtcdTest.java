@@ -27,9 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests invalid responses, which a real etcd does not send.
- */
+/** Tests invalid responses, which a real etcd does not send. */
 @Timeout(600)
 class FaultyEtcdTest {
   private static final SourceListing LISTED = new SourceListing("cluster 7", 5, true);
@@ -43,7 +41,7 @@ class FaultyEtcdTest {
 
   /** Lists and watches until an error occurs. */
   private AbstractThrowableAssert<?, ? extends Throwable> assertFails() {
-    try (EtcdSource source = FollowRun.source(FollowRun.settings(etcd.endpoint()))) {
+    try (EtcdSource source = EtcdWatchFixture.source(EtcdWatchFixture.settings(etcd.endpoint()))) {
       return assertThatThrownBy(() -> source.watch(source.list(entries -> {}), entries -> {}))
           .isInstanceOf(SourceException.class)
           .hasMessageNotContaining("\n")
@@ -122,7 +120,8 @@ class FaultyEtcdTest {
   }
 
   /**
-   * Writes data until the client closes the connection. The loop limit applies only if the client does not.
+   * Writes data until the client closes the connection. The loop limit applies only if the client
+   * does not.
    */
   private static void writeMuch(OutputStream out) throws java.io.IOException {
     byte[] bytes = new byte[64 * 1024];
@@ -195,8 +194,8 @@ class FaultyEtcdTest {
                     + "\""));
     String sign = "{\"result\":{" + FakeGateway.HEADER.replace("\"5\"", "\"9000\"") + "}}\n";
     etcd.stream(FakeGateway.CREATED + sign, true);
-    try (FollowRun run = new FollowRun(FollowRun.settings(etcd.endpoint()))) {
-      FollowRun.await(() -> revision.get() > 6000);
+    try (EtcdWatchFixture run = new EtcdWatchFixture(EtcdWatchFixture.settings(etcd.endpoint()))) {
+      EtcdWatchFixture.await(() -> revision.get() > 6000);
       assertThat(run.listings).hasSize(1);
       assertThat(run.failures).isEmpty();
       assertThat(etcd.requests)
@@ -232,7 +231,7 @@ class FaultyEtcdTest {
           written.countDown();
         });
     List<Long> last = new ArrayList<>();
-    try (EtcdSource source = FollowRun.source(FollowRun.settings(etcd.endpoint()))) {
+    try (EtcdSource source = EtcdWatchFixture.source(EtcdWatchFixture.settings(etcd.endpoint()))) {
       SourceFeed slow =
           entries -> {
             last.add(entries.get(entries.size() - 1).revision());
@@ -247,7 +246,7 @@ class FaultyEtcdTest {
 
   @Test
   void needsANewListingAfterTooManyChangesOrARestore() throws Exception {
-    try (EtcdSource source = FollowRun.source(FollowRun.settings(etcd.endpoint()))) {
+    try (EtcdSource source = EtcdWatchFixture.source(EtcdWatchFixture.settings(etcd.endpoint()))) {
       etcd.on(
           "/v3/watch",
           exchange -> {
@@ -264,7 +263,7 @@ class FaultyEtcdTest {
   @Test
   void logsInWithTheCurrentPassword() throws Exception {
     Queue<String> passwords = new ArrayDeque<>(List.of("first", "second"));
-    EtcdSettings open = FollowRun.settings(etcd.endpoint());
+    EtcdSettings open = EtcdWatchFixture.settings(etcd.endpoint());
     EtcdSettings settings =
         new EtcdSettings(
             open.endpoints(),
@@ -278,7 +277,7 @@ class FaultyEtcdTest {
             passwords.isEmpty()
                 ? FakeGateway.RANGE
                 : "{\"error\":\"etcdserver: invalid auth token\",\"code\":16}");
-    try (EtcdSource source = FollowRun.source(settings)) {
+    try (EtcdSource source = EtcdWatchFixture.source(settings)) {
       assertThat(source.read(new Key("app", "main"))).isPresent();
     }
     assertThat(etcd.requests)

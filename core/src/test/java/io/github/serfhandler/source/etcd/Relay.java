@@ -18,14 +18,10 @@ final class Relay implements AutoCloseable {
   private final InetSocketAddress target;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Connections on which a watch was requested.
-   */
+  /** Connections on which a watch was requested. */
   private final Set<Socket> requested = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Open watch streams on which the server has started to respond.
-   */
+  /** Open watch streams on which the server has started to respond. */
   private final Set<Socket> watches = ConcurrentHashMap.newKeySet();
 
   private final Set<Socket> swallowed = ConcurrentHashMap.newKeySet();
@@ -52,7 +48,7 @@ final class Relay implements AutoCloseable {
 
   /** Waits for an open watch stream, drops its data from now on, and keeps it open. */
   void swallowWatches() {
-    FollowRun.await(() -> !swallowed.containsAll(watches));
+    EtcdWatchFixture.await(() -> !swallowed.containsAll(watches));
     swallowed.addAll(watches);
   }
 
@@ -86,7 +82,8 @@ final class Relay implements AutoCloseable {
   }
 
   /**
-   * Copies data from one socket to the other. {@code far} is the socket to the server and identifies the connection.
+   * Copies data from one socket to the other. {@code far} is the socket to the server and
+   * identifies the connection.
    */
   private void pass(Socket from, Socket to, Socket far) {
     byte[] buffer = new byte[64 * 1024];

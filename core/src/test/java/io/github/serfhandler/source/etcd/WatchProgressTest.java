@@ -11,7 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@code WatchProgress} with a watch on 3 keys of the product shop. The newest key has revision 70, and the listing was made at revision 100.
+ * Tests {@code WatchProgress} with a watch on 3 keys of the product shop. The newest key has
+ * revision 70, and the listing was made at revision 100.
  */
 class WatchProgressTest {
   private static final KeyRange SHOP = KeyRange.withPrefix("/shop/");

@@ -21,7 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that a watched directory that yields no keys for a detectable reason is reported, and that no key is lost.
+ * Checks that a watched directory that yields no keys for a detectable reason is reported, and that
+ * no key is lost.
  */
 class DirectoryWithoutKeysTest {
   @TempDir Path temp;
@@ -51,9 +52,7 @@ class DirectoryWithoutKeysTest {
     Files.writeString(path(relative), text);
   }
 
-  /**
-   * Lists repeatedly until files are considered stable or deleted, and returns the problems.
-   */
+  /** Lists repeatedly until files are considered stable or deleted, and returns the problems. */
   private String settle() throws InterruptedException {
     for (int i = 0; i < 3; i++) {
       nanos += TimeUnit.SECONDS.toNanos(10);

@@ -22,7 +22,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.source.DeletePolicy;
-import io.github.serfhandler.source.MemoryStore;
+import io.github.serfhandler.source.InMemorySource;
 import io.github.serfhandler.util.WorkerThread;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -40,12 +40,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests a source whose changes are published as rolling updates. The only other node sends scripted responses.
+ * Tests a source whose changes are published as rolling updates. The only other node sends scripted
+ * responses.
  */
 class RollingSourceTest implements RolloutCoordinator.Host {
   private static final BatchResponse WORKS = new BatchResponse(State.LENT, true, 1, 60, "");
 
-  private final MemoryStore store = new MemoryStore();
+  private final InMemorySource store = new InMemorySource();
   private BatchResponse answer = WORKS;
   private int queries;
 
@@ -133,9 +134,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
     }
   }
 
-  /**
-   * Otherwise each node would restart its programs once per key, which could take hours.
-   */
+  /** Otherwise each node would restart its programs once per key, which could take hours. */
   @Test
   void bringsChangesThatCameTogetherInOneTurnThroughTheNodes() throws Exception {
     try (WatchingNode node = node(DeletePolicy.ON)) {
@@ -155,9 +154,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
     }
   }
 
-  /**
-   * One invalid value must not block the other changes.
-   */
+  /** One invalid value must not block the other changes. */
   @Test
   void triesChangesAloneThatDoNotWorkTogether() throws Exception {
     try (WatchingNode node = node(DeletePolicy.ON)) {
@@ -179,7 +176,8 @@ class RollingSourceTest implements RolloutCoordinator.Host {
   }
 
   /**
-   * Otherwise, if each attempt took longer than the other key's retry delay, two failing keys would block the queue forever.
+   * Otherwise, if each attempt took longer than the other key's retry delay, two failing keys would
+   * block the queue forever.
    */
   @Test
   void whatIsTriedAgainWaitsBehindTheOtherChanges() throws Exception {

@@ -115,9 +115,7 @@ class SourceSnapshotTest {
     assertThat(restarted().retained()).hasSize(1);
   }
 
-  /**
-   * The file was written by commit 67d2ff01 while it watched two etcd prefixes.
-   */
+  /** The file was written by commit 67d2ff01 while it watched two etcd prefixes. */
   @Test
   void noticesWhatWasDeletedSinceTheFirstFormat() throws IOException {
     try (InputStream saved = getClass().getResourceAsStream("first-etcd.json")) {

@@ -6,7 +6,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.source.DeletePolicy;
-import io.github.serfhandler.source.MemoryStore;
+import io.github.serfhandler.source.InMemorySource;
 import io.github.serfhandler.source.SourceEntry;
 import io.github.serfhandler.source.SourceException;
 import java.io.IOException;
@@ -23,14 +23,14 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
 
 /**
- * Checks that two watchers that publish concurrently both end up with the content of their source. The source changes, is rebuilt and reports late, gossip loses messages, and users publish other versions manually.
+ * Checks that two watchers that publish concurrently both end up with the content of their source.
+ * The source changes, is rebuilt and reports late, gossip loses messages, and users publish other
+ * versions manually.
  */
 class SourceWatcherPropertyTest {
   private static final List<String> KEYS = List.of("shop/a", "shop/b", "search/a");
 
-  /**
-   * A watcher and its position in the source's change log.
-   */
+  /** A watcher and its position in the source's change log. */
   private static final class Watcher {
     final WatchingNode node;
     int read;
@@ -41,7 +41,7 @@ class SourceWatcherPropertyTest {
   }
 
   private final List<Watcher> watchers = new ArrayList<>();
-  private MemoryStore store = new MemoryStore();
+  private InMemorySource store = new InMemorySource();
   private Random random = new Random(0);
   private int ages;
 
@@ -51,7 +51,7 @@ class SourceWatcherPropertyTest {
       throws Exception {
     Path directory = Files.createTempDirectory("watchers");
     random = new Random(seed);
-    store = new MemoryStore(numbered);
+    store = new InMemorySource(numbered);
     watchers.clear();
     try {
       for (int i = 0; i < 2; i++) {
@@ -108,7 +108,8 @@ class SourceWatcherPropertyTest {
   }
 
   /**
-   * Delivers the newest version of one key, if there is one, to the other watcher. Keys that are not delivered simulate gossip loss.
+   * Delivers the newest version of one key, if there is one, to the other watcher. Keys that are
+   * not delivered simulate gossip loss.
    */
   private void gossip(Watcher from, String key) throws InterruptedException {
     Optional<Update> update = from.node.newest(key);
@@ -140,7 +141,8 @@ class SourceWatcherPropertyTest {
   }
 
   /**
-   * Stops making changes, lets anti-entropy synchronise the nodes, and checks both nodes against the source.
+   * Stops making changes, lets anti-entropy synchronise the nodes, and checks both nodes against
+   * the source.
    */
   private void end() throws Exception {
     for (Watcher watcher : watchers) {

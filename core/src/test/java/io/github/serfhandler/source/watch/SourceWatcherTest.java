@@ -15,7 +15,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.DeletePolicy;
-import io.github.serfhandler.source.MemoryStore;
+import io.github.serfhandler.source.InMemorySource;
 import io.github.serfhandler.source.SourceEntry;
 import io.github.serfhandler.source.SourceException;
 import io.github.serfhandler.source.ValueFormat;
@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SourceWatcherTest {
-  private final MemoryStore store = new MemoryStore();
+  private final InMemorySource store = new InMemorySource();
 
   @TempDir Path directory;
 
@@ -77,9 +77,7 @@ class SourceWatcherTest {
     }
   }
 
-  /**
-   * The first release read True and ~ as strings, and the second read 0755 as a number.
-   */
+  /** The first release read True and ~ as strings, and the second read 0755 as a number. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -88,7 +86,7 @@ class SourceWatcherTest {
       })
   void keepsWhatEarlierVersionsReadUntilTheYamlChanges(String earlier) throws Exception {
     String published = earlier.replace('\'', '"');
-    MemoryStore unnumbered = new MemoryStore(false);
+    InMemorySource unnumbered = new InMemorySource(false);
     unnumbered.put("shop/old", ValueFormat.YAML, "a: 0755\nb: True\nc: ~\nd: 5\n");
     unnumbered.put("shop/new", ValueFormat.YAML, "a: 0755\n");
     for (int start = 0; start < 2; start++) {
@@ -112,7 +110,7 @@ class SourceWatcherTest {
 
   @Test
   void publishesAnotherOrderOfTheMembers() throws Exception {
-    MemoryStore unnumbered = new MemoryStore(false);
+    InMemorySource unnumbered = new InMemorySource(false);
     unnumbered.put("shop/routes", "{\"/login\":1,\"/*\":2}");
     try (WatchingNode node = new WatchingNode(directory, unnumbered, DeletePolicy.OFF)) {
       node.list();
@@ -130,12 +128,10 @@ class SourceWatcherTest {
     }
   }
 
-  /**
-   * Otherwise upgrading serf-handler would change most configuration files.
-   */
+  /** Otherwise upgrading serf-handler would change most configuration files. */
   @Test
   void leavesWhatAnEarlierVersionHasSortedUntilItChanges() throws Exception {
-    MemoryStore unnumbered = new MemoryStore(false);
+    InMemorySource unnumbered = new InMemorySource(false);
     unnumbered.put("shop/db", "{\"user\":1,\"port\":2}");
     for (int start = 0; start < 2; start++) {
       try (WatchingNode node = new WatchingNode(directory, unnumbered, DeletePolicy.OFF)) {
@@ -155,7 +151,7 @@ class SourceWatcherTest {
 
   @Test
   void doesNotDisagreeForeverWithAFollowerOfTheLastVersion() throws Exception {
-    MemoryStore unnumbered = new MemoryStore(false);
+    InMemorySource unnumbered = new InMemorySource(false);
     unnumbered.put("shop/app", ValueFormat.YAML, "zip: 01067\n");
     try (WatchingNode node = new WatchingNode(directory, unnumbered, DeletePolicy.OFF)) {
       node.list();
@@ -176,7 +172,7 @@ class SourceWatcherTest {
   @Test
   void publishesAKeyOfTwoStoresFromTheFirstAsLongAsItHasIt() throws Exception {
     SourceEntry first = store.put("shop/db", "{\"from\":1}");
-    MemoryStore second = new MemoryStore(false);
+    InMemorySource second = new InMemorySource(false);
     second.put("shop/db", "{\"from\":2}");
     second.put("shop/own", "{}");
     try (WatchingNode node = node(DeletePolicy.ALL)) {
@@ -203,7 +199,7 @@ class SourceWatcherTest {
 
   @Test
   void replacesAKeyThatWasDeletedInOneOfTwoStoresWithoutADeletion() throws Exception {
-    MemoryStore second = new MemoryStore(false);
+    InMemorySource second = new InMemorySource(false);
     second.put("shop/db", "{\"from\":2}");
     try (WatchingNode node = node(DeletePolicy.ON)) {
       SourceWatcher other = node.follow(second);
@@ -240,8 +236,8 @@ class SourceWatcherTest {
 
   @Test
   void theValueThatChangedLastCountsIfTwoNodesFollowDifferentStores() throws Exception {
-    MemoryStore one = new MemoryStore(false);
-    MemoryStore two = new MemoryStore(false);
+    InMemorySource one = new InMemorySource(false);
+    InMemorySource two = new InMemorySource(false);
     one.put("shop/db", "{\"from\":0}");
     two.put("shop/db", "{\"from\":2}");
     try (WatchingNode first = new WatchingNode(directory.resolve("1"), one, DeletePolicy.OFF);
@@ -271,16 +267,14 @@ class SourceWatcherTest {
     }
   }
 
-  /**
-   * The JSON fields are in sorted order with "z", but not with "a".
-   */
+  /** The JSON fields are in sorted order with "z", but not with "a". */
   @ParameterizedTest
   @ValueSource(strings = {"z", "a"})
   void aValueThatHasGivenWayStaysAwayWhenTheHistoryDoesNotHaveItAnyMore(String last)
       throws Exception {
     String value = "{\"from\":%d,\"" + last + "\":0}";
-    MemoryStore one = new MemoryStore(false);
-    MemoryStore two = new MemoryStore(false);
+    InMemorySource one = new InMemorySource(false);
+    InMemorySource two = new InMemorySource(false);
     one.put("shop/db", value.formatted(1));
     two.put("shop/db", value.formatted(2));
     try (WatchingNode first = new WatchingNode(directory.resolve("1"), one, DeletePolicy.OFF);
@@ -299,13 +293,11 @@ class SourceWatcherTest {
     }
   }
 
-  /**
-   * The new watcher publishes before it can know which versions the other nodes have.
-   */
+  /** The new watcher publishes before it can know which versions the other nodes have. */
   @Test
   void aFollowerThatWasSetUpAgainPublishesItsNewerValue() throws Exception {
-    MemoryStore old = new MemoryStore(false);
-    MemoryStore now = new MemoryStore(false);
+    InMemorySource old = new InMemorySource(false);
+    InMemorySource now = new InMemorySource(false);
     now.put("shop/db", "{\"v\":\"new\"}");
     try (WatchingNode first = new WatchingNode(directory.resolve("1"), old, DeletePolicy.OFF);
         WatchingNode second = new WatchingNode(directory.resolve("2"), now, DeletePolicy.OFF)) {
@@ -321,12 +313,13 @@ class SourceWatcherTest {
   }
 
   /**
-   * The sources are two clones of a repository, one of which is pulled later or was offline for weeks.
+   * The sources are two clones of a repository, one of which is pulled later or was offline for
+   * weeks.
    */
   @Test
   void aCopyOfTheStoreThatIsBehindChangesNothing() throws Exception {
-    MemoryStore one = new MemoryStore(false);
-    MemoryStore two = new MemoryStore(false);
+    InMemorySource one = new InMemorySource(false);
+    InMemorySource two = new InMemorySource(false);
     one.put("shop/db", "{\"v\":1}");
     two.put("shop/db", "{\"v\":1}");
     try (WatchingNode first = new WatchingNode(directory.resolve("1"), one, DeletePolicy.OFF)) {
@@ -354,13 +347,11 @@ class SourceWatcherTest {
     }
   }
 
-  /**
-   * Both clones were published at the same moment, so each node has its own first version.
-   */
+  /** Both clones were published at the same moment, so each node has its own first version. */
   @Test
   void aCopyThatIsBehindSoonAfterTheFirstStartChangesNothing() throws Exception {
-    MemoryStore one = new MemoryStore(false);
-    MemoryStore two = new MemoryStore(false);
+    InMemorySource one = new InMemorySource(false);
+    InMemorySource two = new InMemorySource(false);
     one.put("shop/db", "{\"v\":1}");
     two.put("shop/db", "{\"v\":1}");
     try (WatchingNode first = new WatchingNode(directory.resolve("1"), one, DeletePolicy.OFF);
@@ -438,7 +429,7 @@ class SourceWatcherTest {
 
   @Test
   void assignsVersionsIfTheStoreHasNoRevisions() throws Exception {
-    MemoryStore unnumbered = new MemoryStore(false);
+    InMemorySource unnumbered = new InMemorySource(false);
     unnumbered.put("shop/db", "{\"a\":1}");
     try (WatchingNode node = new WatchingNode(directory, unnumbered, DeletePolicy.OFF)) {
       node.list();
@@ -459,7 +450,7 @@ class SourceWatcherTest {
 
   @Test
   void deletesWithoutAWarningIfTheStoreHasNoRevisions() throws Exception {
-    MemoryStore unnumbered = new MemoryStore(false);
+    InMemorySource unnumbered = new InMemorySource(false);
     unnumbered.put("shop/db", "{}");
     try (WatchingNode node = new WatchingNode(directory, unnumbered, DeletePolicy.ON)) {
       node.list();
@@ -497,9 +488,7 @@ class SourceWatcherTest {
     }
   }
 
-  /**
-   * If several nodes watch a source, most changes arrive from another node first.
-   */
+  /** If several nodes watch a source, most changes arrive from another node first. */
   @Test
   void setsAValueBackLaterOnlyIfThatRepeatsWithoutAChangeInTheStore() throws Exception {
     store.put("shop/db", "{\"n\":0}");
@@ -833,9 +822,7 @@ class SourceWatcherTest {
     }
   }
 
-  /**
-   * Examples are directories that graphical clients create, notes, and files of other programs.
-   */
+  /** Examples are directories that graphical clients create, notes, and files of other programs. */
   @Test
   void whatIsNoConfigurationIsNamedOnceAndIsNoProblem() throws Exception {
     store.put("shop/a", "{}");
@@ -1028,15 +1015,13 @@ class SourceWatcherTest {
     }
   }
 
-  /**
-   * The value from another clone arrived first, and a local rule rejects the next value.
-   */
+  /** The value from another clone arrived first, and a local rule rejects the next value. */
   @Test
   void triesARejectedChangeOfAClonedDirectoryAgain() throws Exception {
     AtomicBoolean rejects = new AtomicBoolean();
     UpdateValidator rules = update -> rejects.get() ? Optional.of("no database") : Optional.empty();
-    MemoryStore one = new MemoryStore(false);
-    MemoryStore two = new MemoryStore(false);
+    InMemorySource one = new InMemorySource(false);
+    InMemorySource two = new InMemorySource(false);
     one.put("shop/db", "{\"v\":1}");
     two.put("shop/db", "{\"v\":1}");
     try (WatchingNode first = new WatchingNode(directory.resolve("1"), one, DeletePolicy.OFF);
@@ -1163,7 +1148,7 @@ class SourceWatcherTest {
 
   @Test
   void leavesOutNewKeysBeyondItsMemoryAndFollowsTheOthers() throws Exception {
-    MemoryStore large = new MemoryStore(false);
+    InMemorySource large = new InMemorySource(false);
     large.put("shop/a", "{}");
     try (WatchingNode node = node()) {
       node.maxKeys = 1;

@@ -21,7 +21,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.source.DeletePolicy;
-import io.github.serfhandler.source.MemoryStore;
+import io.github.serfhandler.source.InMemorySource;
 import io.github.serfhandler.testing.RecordingLog;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -43,12 +43,13 @@ class SourcesTest {
       };
 
   /**
-   * The nodes of a new product may join later, and a repository may contain directories for other programs.
+   * The nodes of a new product may join later, and a repository may contain directories for other
+   * programs.
    */
   @Test
   @Tag("slow")
   void aProductThatNobodyHasIsAProblemOnlyIfItsNameIsNearlyKnown(@TempDir Path confDir) {
-    MemoryStore store = new MemoryStore();
+    InMemorySource store = new InMemorySource();
     store.put("shop/db", "{}");
     store.put("shpo/db", "{}");
     store.put("charts/values", "{}");

@@ -36,7 +36,8 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * A test node that watches a source and has its own copy of the configuration. Its clock is manual and it sends nothing.
+ * A test node that watches a source and has its own copy of the configuration. Its clock is manual
+ * and it sends nothing.
  */
 final class WatchingNode implements AutoCloseable {
   final Replica replica;
@@ -53,9 +54,7 @@ final class WatchingNode implements AutoCloseable {
   private final ManualClock clock = ManualClock.create();
   private long now;
 
-  /**
-   * The key limit for watchers that are created after this field is set.
-   */
+  /** The key limit for watchers that are created after this field is set. */
   int maxKeys = KeyLimit.inMemory();
 
   WatchingNode(Path directory, ConfigSource source, DeletePolicy deletes) {
@@ -78,6 +77,7 @@ final class WatchingNode implements AutoCloseable {
 
   /**
    * Creates a node that can publish changes as rolling updates.
+   *
    * @param host coordinates the rolling updates; empty to publish to all nodes at once
    */
   WatchingNode(
@@ -138,23 +138,17 @@ final class WatchingNode implements AutoCloseable {
     follower = opener.apply(source, List.of());
   }
 
-  /**
-   * Watches an additional source. The first source takes precedence.
-   */
+  /** Watches an additional source. The first source takes precedence. */
   SourceWatcher follow(ConfigSource other) {
     return opener.apply(other, List.of(follower));
   }
 
-  /**
-   * Lists the source.
-   */
+  /** Lists the source. */
   void list() throws SourceException, InterruptedException {
     Duration unused = follower.listAndWatch();
   }
 
-  /**
-   * Reports changes, as a source with change notifications does.
-   */
+  /** Reports changes, as a source with change notifications does. */
   void report(SourceEntry... changes) throws InterruptedException {
     follower.changes().found(List.of(changes));
   }
@@ -179,9 +173,7 @@ final class WatchingNode implements AutoCloseable {
     }
   }
 
-  /**
-   * Runs the queued rolling updates until none is left.
-   */
+  /** Runs the queued rolling updates until none is left. */
   void leadRollouts() throws InterruptedException {
     for (long wait = 0; wait < WorkerThread.NEVER; ) {
       wait = rollouts.orElseThrow().step();
@@ -204,9 +196,7 @@ final class WatchingNode implements AutoCloseable {
     var unused = replica.apply(Update.of(Key.parse(name), version, Optional.empty()), "event");
   }
 
-  /**
-   * Receives the newest version of a key from another node that watches a source.
-   */
+  /** Receives the newest version of a key from another node that watches a source. */
   void receive(String name, WatchingNode from) throws InterruptedException {
     for (Update update : from.newest(name).stream().toList()) {
       var unused = replica.apply(update, Entry.STORE + "event");

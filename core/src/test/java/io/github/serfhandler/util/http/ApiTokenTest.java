@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests requests that prove knowledge of the API token, as the dashboard's requests do.
- */
+/** Tests requests that prove knowledge of the API token, as the dashboard's requests do. */
 class ApiTokenTest {
   private static final String TOKEN = "open sesame";
 

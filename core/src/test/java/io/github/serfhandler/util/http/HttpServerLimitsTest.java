@@ -27,9 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests that the server keeps serving while some clients are slow, disconnect or send too much.
- */
+/** Tests that the server keeps serving while some clients are slow, disconnect or send too much. */
 @Timeout(600)
 class HttpServerLimitsTest {
   private static final Duration LONG = Duration.ofMinutes(10);
@@ -130,9 +128,7 @@ class HttpServerLimitsTest {
     assertServes();
   }
 
-  /**
-   * If each queued connection got its own timeout, this test would time out.
-   */
+  /** If each queued connection got its own timeout, this test would time out. */
   @Test
   @Tag("slow")
   void answersWhileManyClientsKeepSendingHeadersSlowly() throws IOException {
@@ -246,9 +242,7 @@ class HttpServerLimitsTest {
     assertServes();
   }
 
-  /**
-   * Load balancers and connection pools keep many idle connections open.
-   */
+  /** Load balancers and connection pools keep many idle connections open. */
   @Test
   @Tag("slow")
   void keepsLittleInMemoryForConnectionsThatStayOpen() throws IOException {

@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Checks that a request that overlaps with the server's shutdown never gets an internal server error.
+ * Checks that a request that overlaps with the server's shutdown never gets an internal server
+ * error.
  */
 @Timeout(300)
 class HttpServerShutdownTest {

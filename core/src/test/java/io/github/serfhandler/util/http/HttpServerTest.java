@@ -55,7 +55,8 @@ class HttpServerTest {
   }
 
   /**
-   * Sends a request with the given request line and headers, and returns the whole response as a string.
+   * Sends a request with the given request line and headers, and returns the whole response as a
+   * string.
    */
   private static String send(HttpServer to, String lines) throws IOException {
     try (Socket socket = new Socket(to.address().getAddress(), to.address().getPort())) {
@@ -101,9 +102,7 @@ class HttpServerTest {
         .endsWith("\r\n\r\n");
   }
 
-  /**
-   * Spring Cloud Consul and node-consul send percent-encoded slashes.
-   */
+  /** Spring Cloud Consul and node-consul send percent-encoded slashes. */
   @Test
   void acceptsEncodedSlashes() throws IOException {
     assertThat(get(server, "/v1/kv/config%2Fapplication%2F?recurse"))

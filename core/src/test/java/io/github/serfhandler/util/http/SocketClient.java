@@ -11,16 +11,12 @@ import java.nio.file.Path;
 
 /** Sends requests to a Unix socket. Immutable. */
 public record SocketClient(Path path) {
-  /**
-   * Sends a request and returns the whole response as a string.
-   */
+  /** Sends a request and returns the whole response as a string. */
   public String send(String method, String uri, String body) throws IOException {
     return send(method, uri, body, "Host: localhost");
   }
 
-  /**
-   * Sends a request with the given {@code Host} header line and returns the whole response.
-   */
+  /** Sends a request with the given {@code Host} header line and returns the whole response. */
   String send(String method, String uri, String body, String host) throws IOException {
     byte[] bytes = body.getBytes(UTF_8);
     String head =

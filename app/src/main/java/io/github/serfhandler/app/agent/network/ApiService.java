@@ -45,15 +45,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The daemon's HTTP API, including the dashboard and metrics, on a TCP port, a Unix socket or both. Thread-safe. {@link #refresh} opens the two independently, so one is available even while another program occupies the other.
+ * The daemon's HTTP API, including the dashboard and metrics, on a TCP port, a Unix socket or both.
+ * Thread-safe. {@link #refresh} opens the two independently, so one is available even while another
+ * program occupies the other.
  */
 final class ApiService implements PortService {
   private static final System.Logger LOG = NetworkServices.LOG;
   private static final int MAX_BODY_BYTES = 64 * 1024;
 
-  /**
-   * How long before a certificate expires a warning is reported.
-   */
+  /** How long before a certificate expires a warning is reported. */
   private static final Duration EXPIRY_WARNING = Duration.ofDays(7);
 
   private static final long CERTIFICATE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -75,6 +75,7 @@ final class ApiService implements PortService {
 
   /**
    * Creates the API without opening its listeners.
+   *
    * @param configuration the index of this node's keys; closed with this service
    * @param problems the problems that the dashboard shows
    * @param clusterMonitor queries other nodes
@@ -205,9 +206,7 @@ final class ApiService implements PortService {
     return found.isEmpty() ? WorkerThread.NEVER : CERTIFICATE_NANOS;
   }
 
-  /**
-   * Reports a certificate that has expired or will expire soon.
-   */
+  /** Reports a certificate that has expired or will expire soon. */
   private List<Problem> expiry() {
     Instant end =
         settings.get(SettingsTable.API_CERT_FILE).flatMap(TlsFiles::expiry).orElse(Instant.MAX);

@@ -21,6 +21,7 @@ final class DnsService implements PortService {
 
   /**
    * Opens the port and starts serving.
+   *
    * @param asked receives the name of each service that is queried
    */
   static DnsService start(Settings settings, Metrics metrics, Consumer<String> asked)

@@ -29,8 +29,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The daemon's listeners for the API and DNS, which serve the latest snapshot even while the Serf agent is unavailable. Thread-safe.
- * <p>A listener stays open across a reload unless its own settings have changed. A background thread opens the listeners and retries while a port is in use. If none is configured, no thread is started and no library is loaded.
+ * The daemon's listeners for the API and DNS, which serve the latest snapshot even while the Serf
+ * agent is unavailable. Thread-safe.
+ *
+ * <p>A listener stays open across a reload unless its own settings have changed. A background
+ * thread opens the listeners and retries while a port is in use. If none is configured, no thread
+ * is started and no library is loaded.
  */
 public final class NetworkServices implements SnapshotListener, Replica.Listener, AutoCloseable {
   static final System.Logger LOG = System.getLogger("io.github.serfhandler.network");
@@ -65,6 +69,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
 
   /**
    * Creates the services without opening any port.
+   *
    * @param services this node's services, which applications register through the API
    * @param configuration the configuration that the API serves; closed with this object
    * @param problems the problems that the dashboard shows
@@ -88,9 +93,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     backend = next;
   }
 
-  /**
-   * Asynchronously opens and closes ports to match the settings.
-   */
+  /** Asynchronously opens and closes ports to match the settings. */
   public synchronized void apply(Settings next) {
     settings = next;
     if (worker.isStarted()) {
@@ -101,7 +104,8 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   }
 
   /**
-   * Opens and closes ports to match the settings, and returns the nanoseconds until the next attempt.
+   * Opens and closes ports to match the settings, and returns the nanoseconds until the next
+   * attempt.
    */
   private long update() {
     Settings now = settings;
@@ -118,9 +122,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     ports.forEach(port -> port.service.read(snapshot));
   }
 
-  /**
-   * Forwards a Serf user event to the services.
-   */
+  /** Forwards a Serf user event to the services. */
   public void received(UserEvent event) {
     ports.forEach(port -> port.service.received(event));
   }
@@ -159,7 +161,8 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   }
 
   /**
-   * One network service, which is enabled by any of its listen settings and configured by its settings group.
+   * One network service, which is enabled by any of its listen settings and configured by its
+   * settings group.
    */
   private final class Port {
     private static final PortService CLOSED = () -> {};
@@ -176,11 +179,12 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
       this.listenSettings = listenSettings;
     }
 
-    /**
-     * Returns the first listen setting that is set; null if the service is disabled.
-     */
+    /** Returns the first listen setting that is set; null if the service is disabled. */
     @Nullable Setting<?> place(Settings next) {
-      return listenSettings.stream().filter(place -> next.get(place).isPresent()).findFirst().orElse(null);
+      return listenSettings.stream()
+          .filter(place -> next.get(place).isPresent())
+          .findFirst()
+          .orElse(null);
     }
 
     /** Returns whether the port must be opened again after a change of this setting. */

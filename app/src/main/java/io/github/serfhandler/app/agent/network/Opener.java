@@ -16,7 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Opens a port or a socket, retrying with backoff. The first failure is logged with a remedy. Confined to one thread, except for {@link #problems}.
+ * Opens a port or a socket, retrying with backoff. The first failure is logged with a remedy.
+ * Confined to one thread, except for {@link #problems}.
  */
 final class Opener {
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
@@ -27,15 +28,14 @@ final class Opener {
   private boolean isOpen;
   private volatile List<Problem> problems = List.of();
 
-  /**
-   * An attempt to open the listener.
-   */
+  /** An attempt to open the listener. */
   interface Attempt {
     void run() throws IOException;
   }
 
   /**
    * Creates an opener that has made no attempt yet.
+   *
    * @param listenSetting the setting with the address or path to open
    */
   Opener(Setting<?> listenSetting) {
@@ -43,7 +43,8 @@ final class Opener {
   }
 
   /**
-   * Tries to open the listener unless it is open, and returns the nanoseconds until the next attempt.
+   * Tries to open the listener unless it is open, and returns the nanoseconds until the next
+   * attempt.
    */
   long open(Settings settings, Attempt attempt) {
     if (isOpen) {
@@ -79,9 +80,7 @@ final class Opener {
     }
   }
 
-  /**
-   * Returns why the listener could not be opened; empty if it is open. Thread-safe.
-   */
+  /** Returns why the listener could not be opened; empty if it is open. Thread-safe. */
   List<Problem> problems() {
     return problems;
   }

@@ -7,25 +7,17 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.WorkerThread;
 import java.util.List;
 
-/**
- * A service behind one listener of {@link NetworkServices}. Its methods must not block.
- */
+/** A service behind one listener of {@link NetworkServices}. Its methods must not block. */
 interface PortService extends SnapshotListener, Replica.Listener, AutoCloseable {
-  /**
-   * Receives a Serf user event.
-   */
+  /** Receives a Serf user event. */
   default void received(UserEvent event) {}
 
-  /**
-   * Rereads changed files, and returns the nanoseconds until the next refresh.
-   */
+  /** Rereads changed files, and returns the nanoseconds until the next refresh. */
   default long refresh() {
     return WorkerThread.NEVER;
   }
 
-  /**
-   * Returns this service's problems. Thread-safe.
-   */
+  /** Returns this service's problems. Thread-safe. */
   default List<Problem> problems() {
     return List.of();
   }

@@ -29,7 +29,7 @@ import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.net.InetAddress;
 import java.time.Clock;
 import java.time.Instant;
@@ -61,7 +61,8 @@ public final class CatalogCommands {
   }
 
   /**
-   * A service instance with its status, which is its node's status, {@code held} or {@code down}. Immutable.
+   * A service instance with its status, which is its node's status, {@code held} or {@code down}.
+   * Immutable.
    */
   record Row(String product, String service, Instance instance, String status) {
     private static final Comparator<Row> ORDER =
@@ -129,7 +130,8 @@ public final class CatalogCommands {
         Set<String> shown = new HashSet<>();
         rows.forEach(row -> shown.add(row.product() + "/" + row.service()));
         List<Problem> unreached =
-            new ArrayList<>(ClusterReport.uses(settings, client, catalog, shown).mergeProblems(List.of()));
+            new ArrayList<>(
+                ClusterReport.uses(settings, client, catalog, shown).mergeProblems(List.of()));
         unreached.removeIf(problem -> !shown.contains(problem.about()));
         lines(unreached).forEach(invocation::note);
       }
@@ -138,7 +140,8 @@ public final class CatalogCommands {
   }
 
   /**
-   * Returns one line for each problem, the most severe first. A problem shared by several nodes takes one line.
+   * Returns one line for each problem, the most severe first. A problem shared by several nodes
+   * takes one line.
    */
   public static List<String> lines(List<Problem> problems) {
     ProblemList list = new ProblemList(Clock.systemUTC());
@@ -151,9 +154,7 @@ public final class CatalogCommands {
         .toList();
   }
 
-  /**
-   * Returns one line for each service in these rows that has instances out of rotation.
-   */
+  /** Returns one line for each service in these rows that has instances out of rotation. */
   static List<String> counts(List<Row> rows, Catalog catalog) {
     Map<String, Integer> held = new HashMap<>();
     for (Row row : rows) {
@@ -172,9 +173,7 @@ public final class CatalogCommands {
     return lines;
   }
 
-  /**
-   * Returns one line for each product named by the flags that does not exist in the cluster.
-   */
+  /** Returns one line for each product named by the flags that does not exist in the cluster. */
   private static List<String> unknownProducts(Settings settings, Catalog catalog) {
     List<String> known = List.copyOf(catalog.products());
     Set<String> named = new TreeSet<>(settings.get(SettingsTable.PRODUCTS).orElse(List.of()));
@@ -185,29 +184,25 @@ public final class CatalogCommands {
         .map(
             product ->
                 "no node belongs to the product %s%s"
-                    .formatted(SafeText.escape(product), Nearest.hint(product, known)))
+                    .formatted(SafeText.escape(product), NameSuggestions.hint(product, known)))
         .toList();
   }
 
-  /**
-   * Suggests the product or service that the user probably meant; empty if none is similar.
-   */
+  /** Suggests the product or service that the user probably meant; empty if none is similar. */
   private static String hint(String wanted, List<Row> rows) {
     Set<String> names = new TreeSet<>();
     for (Row row : rows) {
       String name = row.product() + "/" + row.service();
       if (wanted.equals(row.service())) {
-        return Nearest.suggestion(name);
+        return NameSuggestions.suggestion(name);
       }
       names.add(row.product());
       names.add(name);
     }
-    return Nearest.hint(wanted, List.copyOf(names));
+    return NameSuggestions.hint(wanted, List.copyOf(names));
   }
 
-  /**
-   * Queries the nodes of the instances that are down for the reasons.
-   */
+  /** Queries the nodes of the instances that are down for the reasons. */
   private static DownReasons reasons(List<Row> rows, SerfClient client, Settings settings) {
     Set<String> nodes = new HashSet<>();
     for (Row row : rows) {
@@ -219,7 +214,9 @@ public final class CatalogCommands {
   }
 
   /**
-   * Returns every service of every node in any state, plus the held instances of nodes that Serf has forgotten.
+   * Returns every service of every node in any state, plus the held instances of nodes that Serf
+   * has forgotten.
+   *
    * @param oldest losses before this time are ignored, because their hold time has expired
    */
   static List<Row> rows(Catalog catalog, GuardState memory, Instant oldest) {
@@ -246,7 +243,9 @@ public final class CatalogCommands {
   }
 
   /**
-   * Builds the result table. It has a reason column only if an instance is down or labels are included.
+   * Builds the result table. It has a reason column only if an instance is down or labels are
+   * included.
+   *
    * @param withLabels whether to add the tags and metadata that applications have registered
    */
   static Rows table(List<Row> rows, Catalog catalog, DownReasons reasons, boolean withLabels) {
@@ -269,7 +268,9 @@ public final class CatalogCommands {
                           "no answer from "
                               + instance.node()
                               + "; see \"serf-handler checks\" there")
-                  + (RotationCount.failsOpen(instance.source(), catalog) ? WhyInstance.FAIL_OPEN_SUFFIX : "")
+                  + (RotationCount.failsOpen(instance.source(), catalog)
+                      ? WhyInstance.FAIL_OPEN_SUFFIX
+                      : "")
               : null;
       JsonObject labels = instance.source().metadata().content();
       @Nullable Object[] cells = {
@@ -304,7 +305,8 @@ public final class CatalogCommands {
   }
 
   /**
-   * Builds the node list. JSON lists each node's services and problems, whereas a table only counts them.
+   * Builds the node list. JSON lists each node's services and problems, whereas a table only counts
+   * them.
    */
   static Rows nodes(Catalog catalog, boolean isJson) {
     Rows rows =

@@ -32,7 +32,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code status}: prints whether the cluster is healthy, and otherwise its problems. Confined to one thread.
+ * {@code status}: prints whether the cluster is healthy, and otherwise its problems. Confined to
+ * one thread.
  */
 public final class ClusterStatusCommand {
   private static final Setting<Boolean> WATCH =
@@ -49,19 +50,16 @@ public final class ClusterStatusCommand {
   private static final Duration WAIT_POLL_INTERVAL = Duration.ofSeconds(1);
   private static final int WIDTH = 80;
 
-  /**
-   * Indentation of the text beside the severity column.
-   */
+  /** Indentation of the text beside the severity column. */
   private static final String INDENT = " ".repeat(10);
 
-  /**
-   * Matches a command at the end of a remedy, which must not be wrapped.
-   */
+  /** Matches a command at the end of a remedy, which must not be wrapped. */
   private static final Pattern COMMAND =
       Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
 
   /**
-   * Reported if no node runs serf-handler, because Serf alone cannot tell whether the cluster is healthy.
+   * Reported if no node runs serf-handler, because Serf alone cannot tell whether the cluster is
+   * healthy.
    */
   private static final Problem NO_HANDLER =
       Problem.warning(ProblemCode.NO_DAEMONS, "serf-handler runs on none of the nodes")
@@ -120,7 +118,8 @@ public final class ClusterStatusCommand {
   }
 
   /**
-   * Polls until the cluster has been healthy long enough or the timeout expires, and returns the last report.
+   * Polls until the cluster has been healthy long enough or the timeout expires, and returns the
+   * last report.
    */
   private ClusterReport awaitHealthy() throws InterruptedException {
     StopSignal stop = StopSignal.install();
@@ -165,7 +164,8 @@ public final class ClusterStatusCommand {
   }
 
   /**
-   * Returns the errors in the settings file as a problem, unless the daemon has already reported them.
+   * Returns the errors in the settings file as a problem, unless the daemon has already reported
+   * them.
    */
   private List<Problem> settingsProblems(List<Problem> known) {
     List<String> wrong = invocation.settings().problems();
@@ -180,7 +180,8 @@ public final class ClusterStatusCommand {
   }
 
   /**
-   * Returns why the Serf agent is unavailable. The daemon's last error takes precedence, because it may be more informative.
+   * Returns why the Serf agent is unavailable. The daemon's last error takes precedence, because it
+   * may be more informative.
    */
   private String reason(SerfException e) {
     String seen = String.valueOf(e.getMessage());
@@ -228,9 +229,7 @@ public final class ClusterStatusCommand {
     };
   }
 
-  /**
-   * Prints a problem with its nodes, duration, reason and remedy.
-   */
+  /** Prints a problem with its nodes, duration, reason and remedy. */
   private void print(Problem problem) {
     String word = problem.severity().word();
     String where = problem.nodes().isEmpty() ? "" : Names.of(problem.nodes()) + ": ";
@@ -252,9 +251,7 @@ public final class ClusterStatusCommand {
     }
   }
 
-  /**
-   * Formats the time since a timestamp in the largest unit that gives a value of at least two.
-   */
+  /** Formats the time since a timestamp in the largest unit that gives a value of at least two. */
   private static String time(long since) {
     long seconds = Math.max(0, (System.currentTimeMillis() - since) / 1000);
     return seconds < 120
@@ -264,9 +261,7 @@ public final class ClusterStatusCommand {
             : seconds < 172_800 ? seconds / 3600 + " h" : seconds / 86_400 + " days";
   }
 
-  /**
-   * Wraps a text to the width beside the severity column. An empty text gives no lines.
-   */
+  /** Wraps a text to the width beside the severity column. An empty text gives no lines. */
   private static List<String> wrap(String text) {
     List<String> lines = new ArrayList<>();
     StringBuilder line = new StringBuilder();

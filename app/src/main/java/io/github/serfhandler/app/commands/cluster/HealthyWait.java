@@ -8,11 +8,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides when {@code status --wait} ends: the cluster must have been healthy for five seconds, and during that time consumers must have connected to their services. While any other problem exists, no reachability checks are requested. The caller passes the time in nanoseconds. Not thread-safe.
+ * Decides when {@code status --wait} ends: the cluster must have been healthy for five seconds, and
+ * during that time consumers must have connected to their services. While any other problem exists,
+ * no reachability checks are requested. The caller passes the time in nanoseconds. Not thread-safe.
  */
 final class HealthyWait {
   /**
-   * How long the cluster must stay healthy. Most problems are reported only after they have lasted a few seconds.
+   * How long the cluster must stay healthy. Most problems are reported only after they have lasted
+   * a few seconds.
    */
   private static final Duration HEALTHY_PERIOD = Duration.ofSeconds(5);
 
@@ -24,15 +27,14 @@ final class HealthyWait {
   }
 
   /**
-   * Returns the maximum age of the reachability checks for the next report; empty if none are needed.
+   * Returns the maximum age of the reachability checks for the next report; empty if none are
+   * needed.
    */
   Optional<Duration> maxCheckAge(long now) {
     return wasHealthy ? Optional.of(Duration.ofNanos(now - healthySince)) : Optional.empty();
   }
 
-  /**
-   * Records a report and returns whether it ends the wait.
-   */
+  /** Records a report and returns whether it ends the wait. */
   boolean isOver(ClusterReport report, long now) {
     boolean isProved =
         wasHealthy && report.uses().pending().isEmpty() && report.uses().doubts().isEmpty();
@@ -41,9 +43,7 @@ final class HealthyWait {
     return isProved && now - healthySince >= HEALTHY_PERIOD.toNanos();
   }
 
-  /**
-   * Returns the final report for printing, in which failing reachability checks are problems.
-   */
+  /** Returns the final report for printing, in which failing reachability checks are problems. */
   static ClusterReport result(ClusterReport last) {
     List<Problem> problems = new ArrayList<>(last.isHealthy() ? last.uses().doubts() : List.of());
     problems.addAll(last.problems());

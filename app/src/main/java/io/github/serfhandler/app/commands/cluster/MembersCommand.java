@@ -26,7 +26,8 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 
 /**
- * {@code members}: reads the member list and updates the generated files once. Uses no logger. Stateless.
+ * {@code members}: reads the member list and updates the generated files once. Uses no logger.
+ * Stateless.
  */
 public final class MembersCommand implements Command.Work {
   private MembersCommand() {}
@@ -59,7 +60,9 @@ public final class MembersCommand implements Command.Work {
   }
 
   /**
-   * Updates the files. Warns about invalid tags only when a file has changed, since cron would otherwise mail the warnings every minute.
+   * Updates the files. Warns about invalid tags only when a file has changed, since cron would
+   * otherwise mail the warnings every minute.
+   *
    * @param agentName the name of the local Serf agent; empty to request it
    * @param reloads receives the failed reloads, which the next pass retries
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
@@ -73,7 +76,8 @@ public final class MembersCommand implements Command.Work {
     List<FileSpec> files = FileSetting.specs(settings);
     FileStore store = Factories.store(warnings);
     boolean hasOthers = !settings.value(SettingsTable.FILES_RENDER).isEmpty();
-    // Read the guard's state in parallel: in a large cluster that takes as long as reading the member list.
+    // Read the guard's state in parallel: in a large cluster that takes as long as reading the
+    // member list.
     FutureTask<Discovery> task =
         new FutureTask<>(
             () -> Factories.discovery(settings, files, store, configuration, warnings));
@@ -110,9 +114,7 @@ public final class MembersCommand implements Command.Work {
     return result;
   }
 
-  /**
-   * Updates the files that have a check or a reload command, and adds them to the result.
-   */
+  /** Updates the files that have a check or a reload command, and adds them to the result. */
   private static PassResult withManagedFiles(
       PassResult result,
       List<FileSpec> files,

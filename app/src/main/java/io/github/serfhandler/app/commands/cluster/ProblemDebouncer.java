@@ -8,14 +8,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Filters the problems that {@code status --watch} shows. The first poll shows all of them. Later polls show only those that the previous poll also found, so that a restart is not reported. Not thread-safe.
+ * Filters the problems that {@code status --watch} shows. The first poll shows all of them. Later
+ * polls show only those that the previous poll also found, so that a restart is not reported. Not
+ * thread-safe.
  */
 final class ProblemDebouncer {
   private @Nullable Set<String> before;
 
-  /**
-   * Records the problems that a poll found, and returns those to show.
-   */
+  /** Records the problems that a poll found, and returns those to show. */
   List<Problem> lasting(List<Problem> found) {
     Set<String> now = new HashSet<>();
     found.forEach(problem -> now.addAll(of(problem)));
@@ -25,7 +25,8 @@ final class ProblemDebouncer {
   }
 
   /**
-   * Returns the identity of a problem on each of its nodes, since nodes may restart one after another. The identity stays the same when a problem gets worse and its text changes.
+   * Returns the identity of a problem on each of its nodes, since nodes may restart one after
+   * another. The identity stays the same when a problem gets worse and its text changes.
    */
   private static List<String> of(Problem problem) {
     String what = problem.identity();

@@ -9,16 +9,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds numbers whose digits a program changed unintentionally. For example, many programs read {@code 70000000023456781} as a double and write it back as {@code 70000000023456780}. Confined to one thread.
+ * Finds numbers whose digits a program changed unintentionally. For example, many programs read
+ * {@code 70000000023456781} as a double and write it back as {@code 70000000023456780}. Confined to
+ * one thread.
  */
 final class ChangedNumbers {
   private final List<String> paths = new ArrayList<>();
 
   private ChangedNumbers() {}
 
-  /**
-   * Returns the paths of the changed numbers, such as {@code pool.sizes.0}.
-   */
+  /** Returns the paths of the changed numbers, such as {@code pool.sizes.0}. */
   static List<String> of(JsonObject before, JsonObject after) {
     ChangedNumbers changed = new ChangedNumbers();
     changed.compare("", before, after);

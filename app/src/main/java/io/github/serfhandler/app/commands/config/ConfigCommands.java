@@ -14,9 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands of the group {@code config}, and the arguments that they share. Stateless. */
 public final class ConfigCommands {
-  /**
-   * The value type for version numbers.
-   */
+  /** The value type for version numbers. */
   static final ValueType<Long> NUMBER =
       new ValueType<>("N") {
         @Override
@@ -60,9 +58,7 @@ public final class ConfigCommands {
         legal("key", invocation.arguments().get(1)));
   }
 
-  /**
-   * Returns the name, or throws a {@link UsageException} if it is not legal.
-   */
+  /** Returns the name, or throws a {@link UsageException} if it is not legal. */
   public static String legal(String what, String name) {
     try {
       return NameRules.requireLegal(what, name);

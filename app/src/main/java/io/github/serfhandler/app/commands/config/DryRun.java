@@ -29,7 +29,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 
 /**
- * The {@code --dry-run} option: prints the diff of an update, which nodes would accept it, and what effects it would have on them. Changes nothing. Not thread-safe.
+ * The {@code --dry-run} option: prints the diff of an update, which nodes would accept it, and what
+ * effects it would have on them. Changes nothing. Not thread-safe.
  */
 final class DryRun {
   static final Setting<Boolean> OPTION =
@@ -45,9 +46,7 @@ final class DryRun {
   /** The name of the key in the output. */
   private final String keyName;
 
-  /**
-   * A node's verdict: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}.
-   */
+  /** A node's verdict: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}. */
   private record Result(String word, String reason) {}
 
   DryRun(Invocation invocation, ProductNodes fleet, LocalCopy local, String keyName) {
@@ -59,6 +58,7 @@ final class DryRun {
 
   /**
    * Prints what an update would do, and fails if a node would reject it.
+   *
    * @param isUnchanged whether the nodes already have its content
    * @param earlier the nodes whose older release does not support the preview query
    */

@@ -16,7 +16,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
-import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.TextDecoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -25,18 +25,19 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code config edit}: opens the newest content of a key in an editor and publishes the saved text. Confined to one thread.
- * <p>The file contains the output of {@code config get} after a comment line, so {@code config publish} accepts it too. If publishing fails, the file is kept, and its {@code _version} field still prevents it from overwriting a newer version. If the content is invalid, the editor opens again with the reason in the first line.
+ * {@code config edit}: opens the newest content of a key in an editor and publishes the saved text.
+ * Confined to one thread.
+ *
+ * <p>The file contains the output of {@code config get} after a comment line, so {@code config
+ * publish} accepts it too. If publishing fails, the file is kept, and its {@code _version} field
+ * still prevents it from overwriting a newer version. If the content is invalid, the editor opens
+ * again with the reason in the first line.
  */
 final class EditCommand {
-  /**
-   * Prefix of the comment in the first line.
-   */
+  /** Prefix of the comment in the first line. */
   private static final String COMMENT = "// serf-handler: ";
 
-  /**
-   * An editor that exits within this time probably did not wait for the user.
-   */
+  /** An editor that exits within this time probably did not wait for the user. */
   private static final Duration MIN_EDIT_TIME = Duration.ofSeconds(1);
 
   private final Invocation invocation;
@@ -69,9 +70,7 @@ final class EditCommand {
     }
   }
 
-  /**
-   * Returns the newest version to edit. Fails early if an edit of it could not be published.
-   */
+  /** Returns the newest version to edit. Fails early if an edit of it could not be published. */
   private static Update base(Key key, LocalCopy local, Invocation invocation)
       throws InterruptedException {
     while (true) {
@@ -156,7 +155,8 @@ final class EditCommand {
   }
 
   /**
-   * Puts the rejection reason into the first line. The text is parsed again, so that line numbers in the reason are correct.
+   * Puts the rejection reason into the first line. The text is parsed again, so that line numbers
+   * in the reason are correct.
    */
   private byte[] withReason(byte[] text, String reason) {
     String rest = withoutComment(text);
@@ -171,17 +171,16 @@ final class EditCommand {
   }
 
   /**
-   * Returns the user's text without the comment line. It has one character for each byte, so nothing is lost if it is not UTF-8.
+   * Returns the user's text without the comment line. It has one character for each byte, so
+   * nothing is lost if it is not UTF-8.
    */
   private static String withoutComment(byte[] text) {
-    String all = WrittenText.withUnixLines(new String(text, StandardCharsets.ISO_8859_1));
+    String all = TextDecoder.withUnixLines(new String(text, StandardCharsets.ISO_8859_1));
     int end = all.indexOf('\n') + 1;
     return all.startsWith(COMMENT) ? all.substring(end == 0 ? all.length() : end) : all;
   }
 
-  /**
-   * Encodes a text as UTF-8, with one character for each byte.
-   */
+  /** Encodes a text as UTF-8, with one character for each byte. */
   private static String latin(String text) {
     return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
   }

@@ -19,7 +19,10 @@ import java.util.stream.Stream;
 
 /**
  * A temporary file that the user changes in an editor. Not thread-safe.
- * <p>The file has its own directory, readable only by this user, because editors create copies beside it. Both are removed on close and on a signal, unless {@link #keep} was called. They are also kept if a signal arrives after the user has made changes.
+ *
+ * <p>The file has its own directory, readable only by this user, because editors create copies
+ * beside it. Both are removed on close and on a signal, unless {@link #keep} was called. They are
+ * also kept if a signal arrives after the user has made changes.
  */
 final class EditedFile implements AutoCloseable {
   private static final List<String> EDITORS = List.of("editor", "nano", "vim", "vi");
@@ -31,9 +34,7 @@ final class EditedFile implements AutoCloseable {
   private byte[] shown = new byte[0];
   private boolean isKept;
 
-  /**
-   * Creates the temporary directory for a file with this name.
-   */
+  /** Creates the temporary directory for a file with this name. */
   EditedFile(String name, Invocation invocation) throws IOException {
     this.invocation = invocation;
     this.folder = Files.createTempDirectory("serf-handler-edit-");
@@ -41,9 +42,7 @@ final class EditedFile implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(hook);
   }
 
-  /**
-   * Returns the editor command. Fails if there is no editor or no terminal for it.
-   */
+  /** Returns the editor command. Fails if there is no editor or no terminal for it. */
   static String editor(Map<String, String> environment) {
     for (String variable : List.of("VISUAL", "EDITOR")) {
       String command = environment.getOrDefault(variable, "");
@@ -65,9 +64,7 @@ final class EditedFile implements AutoCloseable {
     throw new FailedException("there is no editor; install one (apt install nano), or set EDITOR");
   }
 
-  /**
-   * Opens a text in the editor and returns the saved content.
-   */
+  /** Opens a text in the editor and returns the saved content. */
   byte[] edit(String editor, byte[] text) throws IOException, InterruptedException {
     Files.write(file, text);
     shown = text.clone();
@@ -108,9 +105,7 @@ final class EditedFile implements AutoCloseable {
     return file;
   }
 
-  /**
-   * Returns whether the file differs from the text last opened in the editor.
-   */
+  /** Returns whether the file differs from the text last opened in the editor. */
   boolean isChanged() {
     try {
       return !Arrays.equals(shown, read());
@@ -119,16 +114,15 @@ final class EditedFile implements AutoCloseable {
     }
   }
 
-  /**
-   * Prevents the removal of the file and returns its path.
-   */
+  /** Prevents the removal of the file and returns its path. */
   Path keep() {
     isKept = true;
     return file;
   }
 
   private void stopped() {
-    // An editor that is still open, or was killed with its terminal, leaves its own file in the directory.
+    // An editor that is still open, or was killed with its terminal, leaves its own file in the
+    // directory.
     try (Stream<Path> files = Files.list(folder)) {
       if (isChanged() || files.count() > 1) {
         invocation.report("your text is in " + keep());

@@ -14,8 +14,8 @@ import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.util.WrittenText;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.TextDecoder;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,8 +29,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An edit of one JSON field of a configuration, as typed for {@code config set}. Immutable.
- * <table> <caption>Syntax</caption> <tr><td>{@code port=5433}<td>a value of the field's current type, see {@link #typed} <tr><td>{@code port:=null}<td>any JSON value, possibly of another type <tr><td>{@code password@FILE}<td>the text of a file, which keeps the value out of process listings <tr><td>{@code hosts+=db3}<td>appends an element to an array <tr><td>{@code pool.max=10}, {@code hosts.0=db1}<td>a nested field, an array element <tr><td>{@code "a.b"=1}<td>a new field name that contains dots </table>
- * <p>A value is never interpreted as a file reference, so a script can pass on untrusted input. Missing fields are created, but missing parent objects are not, because a misspelt name would create a new object.
+ *
+ * <table>
+ *  <caption>Syntax</caption> <tr><td>{@code port=5433}<td>a value of the field's current type, see {@link #typed} <tr><td>{@code port:=null}<td>any JSON value, possibly of another type <tr><td>{@code password@FILE}<td>the text of a file, which keeps the value out of process listings <tr><td>{@code hosts+=db3}<td>appends an element to an array <tr><td>{@code pool.max=10}, {@code hosts.0=db1}<td>a nested field, an array element <tr><td>{@code "a.b"=1}<td>a new field name that contains dots
+ * </table>
+ *
+ * <p>A value is never interpreted as a file reference, so a script can pass on untrusted input.
+ * Missing fields are created, but missing parent objects are not, because a misspelt name would
+ * create a new object.
  */
 final class FieldEdit {
   private static final Pattern SECRET =
@@ -44,9 +50,7 @@ final class FieldEdit {
     REMOVE
   }
 
-  /**
-   * The field path as the user typed it.
-   */
+  /** The field path as the user typed it. */
   private final String typed;
 
   private final List<String> names;
@@ -54,7 +58,8 @@ final class FieldEdit {
   private final String text;
 
   /**
-   * The value if it was given as JSON; null if {@link #text} is converted according to the field's type.
+   * The value if it was given as JSON; null if {@link #text} is converted according to the field's
+   * type.
    */
   private final @Nullable JsonValue json;
 
@@ -77,6 +82,7 @@ final class FieldEdit {
 
   /**
    * The outcome of an edit. Immutable.
+   *
    * @param content the edited content
    * @param before the previous value of the field; empty if it did not exist
    * @param after the new value of the field; empty if it was removed
@@ -85,15 +91,14 @@ final class FieldEdit {
   record Result(
       JsonObject content, Optional<JsonValue> before, Optional<JsonValue> after, String line) {}
 
-  /**
-   * Parses the name of a field to remove.
-   */
+  /** Parses the name of a field to remove. */
   static FieldEdit ofRemoval(String name) {
     return new FieldEdit(name, names(name, name), Operation.REMOVE, "", null, false);
   }
 
   /**
    * Parses an argument.
+   *
    * @param files reads the file named in {@code NAME@FILE}
    */
   static FieldEdit parse(String argument, Function<String, byte[]> files) {
@@ -142,22 +147,18 @@ final class FieldEdit {
         isFromFile);
   }
 
-  /**
-   * Decodes the text of a file. If it is a single line, the line terminator is removed.
-   */
+  /** Decodes the text of a file. If it is a single line, the line terminator is removed. */
   private static String text(String file, byte[] bytes) {
     try {
-      String text = WrittenText.decode(bytes);
+      String text = TextDecoder.decode(bytes);
       return text.lines().count() > 1 ? text : text.lines().findFirst().orElse("");
-    } catch (WrittenText.EncodingException e) {
+    } catch (TextDecoder.EncodingException e) {
       throw new FailedException(
           "%s: line %d: %s".formatted(SafeText.escape(file), e.line(), e.reason()), e);
     }
   }
 
-  /**
-   * Returns the first index of a character outside quotes; -1 if there is none.
-   */
+  /** Returns the first index of a character outside quotes; -1 if there is none. */
   private static int indexOf(char wanted, String argument) {
     for (int i = 0; i < argument.length(); i++) {
       if (argument.charAt(i) == wanted) {
@@ -170,9 +171,7 @@ final class FieldEdit {
     return -1;
   }
 
-  /**
-   * Returns whether a quoted name starts at this index. Quotes can only enclose a whole name.
-   */
+  /** Returns whether a quoted name starts at this index. Quotes can only enclose a whole name. */
   private static boolean isQuote(String text, int index) {
     return text.charAt(index) == '"' && (index == 0 || text.charAt(index - 1) == '.');
   }
@@ -232,9 +231,7 @@ final class FieldEdit {
     }
   }
 
-  /**
-   * Returns this edit as a command-line argument, omitting a value that may be secret.
-   */
+  /** Returns this edit as a command-line argument, omitting a value that may be secret. */
   String argument() {
     String sign = operation == Operation.ADD ? "+=" : json == null ? "=" : ":=";
     return operation == Operation.REMOVE
@@ -266,7 +263,10 @@ final class FieldEdit {
       }
     } else if (before == null) {
       return new Result(
-          content, Optional.empty(), Optional.empty(), shown() + ": was missing" + nameHint(content));
+          content,
+          Optional.empty(),
+          Optional.empty(),
+          shown() + ": was missing" + nameHint(content));
     }
     try {
       JsonObject changed = replace(content, path, after).asObject();
@@ -311,14 +311,16 @@ final class FieldEdit {
   }
 
   /**
-   * Returns whether a value is an object or array. These are not printed, because they can contain secrets under any name.
+   * Returns whether a value is an object or array. These are not printed, because they can contain
+   * secrets under any name.
    */
   private static boolean isContainer(@Nullable JsonValue value) {
     return value instanceof JsonObject || value instanceof JsonArray;
   }
 
   /**
-   * Suggests the field name that the user probably meant. Names that differ only in digits, such as db1 and db2, are not suggested.
+   * Suggests the field name that the user probably meant. Names that differ only in digits, such as
+   * db1 and db2, are not suggested.
    */
   private String nameHint(JsonObject content) {
     List<String> parent = names.subList(0, names.size() - 1);
@@ -332,7 +334,7 @@ final class FieldEdit {
         object.members().keySet().stream()
             .filter(other -> !withoutDigits(other).equals(withoutDigits(name)))
             .toList();
-    return SafeText.escape(Nearest.hint(name, others));
+    return SafeText.escape(NameSuggestions.hint(name, others));
   }
 
   private static String withoutDigits(String name) {
@@ -340,14 +342,18 @@ final class FieldEdit {
   }
 
   /**
-   * Converts the typed text to the field's current type. A string field stays a string, so {@code 07}, {@code 1.10} and {@code true} are stored as typed. For other types, this fails if the text does not match the type. The value of a new field is read as in YAML files: a JSON number, true, false or null has that type, and anything else is a string. Applying the same edit twice is idempotent.
+   * Converts the typed text to the field's current type. A string field stays a string, so {@code
+   * 07}, {@code 1.10} and {@code true} are stored as typed. For other types, this fails if the text
+   * does not match the type. The value of a new field is read as in YAML files: a JSON number,
+   * true, false or null has that type, and anything else is a string. Applying the same edit twice
+   * is idempotent.
    */
   private JsonValue typed(@Nullable JsonValue present) {
     if (json != null) {
       return json;
     }
     if (present == null || present instanceof JsonNull) {
-      boolean isText = isFromFile || WrittenText.isHash(text) || !text.equals(text.strip());
+      boolean isText = isFromFile || TextDecoder.isHash(text) || !text.equals(text.strip());
       return isText ? new JsonText(text) : parsed();
     }
     boolean isText = present instanceof JsonText && (isFromFile || !text.startsWith("\""));
@@ -363,9 +369,7 @@ final class FieldEdit {
     return value;
   }
 
-  /**
-   * Suggests what to type instead of a value whose type differs from the field's.
-   */
+  /** Suggests what to type instead of a value whose type differs from the field's. */
   private String remedy(JsonValue present, JsonValue value) {
     if (present instanceof JsonObject) {
       return "to change one of its members, write " + shown() + ".NAME=VALUE";
@@ -380,9 +384,7 @@ final class FieldEdit {
         : "to change the type, write " + shownJson(value);
   }
 
-  /**
-   * Formats a shell-quoted {@code NAME:=JSON} argument. A long or secret value is omitted.
-   */
+  /** Formats a shell-quoted {@code NAME:=JSON} argument. A long or secret value is omitted. */
   private String shownJson(JsonValue value) {
     String written = value.compact();
     boolean isShown = !isSecret() && written.length() <= MAX_SHOWN;
@@ -390,7 +392,8 @@ final class FieldEdit {
   }
 
   /**
-   * Converts a comma-separated value such as {@code db1,db2} to the array that the user probably meant.
+   * Converts a comma-separated value such as {@code db1,db2} to the array that the user probably
+   * meant.
    */
   private static JsonArray list(JsonArray present, JsonValue value) {
     boolean hasTexts = present.size() > 0 && present.elements().get(0) instanceof JsonText;
@@ -409,9 +412,7 @@ final class FieldEdit {
     return JsonArray.of(elements);
   }
 
-  /**
-   * Parses common boolean words such as {@code yes} and {@code off}; empty for any other word.
-   */
+  /** Parses common boolean words such as {@code yes} and {@code off}; empty for any other word. */
   private static Optional<JsonValue> truth(String word) {
     return switch (word.strip().toLowerCase(Locale.ROOT)) {
       case "true", "yes", "on", "1" -> Optional.of(JsonBool.TRUE);
@@ -420,9 +421,7 @@ final class FieldEdit {
     };
   }
 
-  /**
-   * Returns a hint if a new field is a string that other programs would read as a boolean.
-   */
+  /** Returns a hint if a new field is a string that other programs would read as a boolean. */
   private String booleanHint(JsonValue after) {
     boolean isTyped = operation == Operation.SET && json == null && !isFromFile;
     return isTyped && after.equals(new JsonText(text))
@@ -432,9 +431,7 @@ final class FieldEdit {
         : "";
   }
 
-  /**
-   * Parses the typed text as JSON, falling back to a string.
-   */
+  /** Parses the typed text as JSON, falling back to a string. */
   private JsonValue parsed() {
     try {
       return JsonValue.parse(text);
@@ -449,9 +446,7 @@ final class FieldEdit {
     }
   }
 
-  /**
-   * Returns the path for a new field of an object or a new last element of an array.
-   */
+  /** Returns the path for a new field of an object or a new last element of an array. */
   private List<String> newPath(JsonObject content) {
     List<String> parent = names.subList(0, names.size() - 1);
     String name = names.get(names.size() - 1);
@@ -475,7 +470,7 @@ final class FieldEdit {
       throw new FailedException(
           "cannot set %s: %s is %s, not an object".formatted(shown(), joined, around.kind()));
     }
-    String hint = Nearest.hint(parent.get(0), List.copyOf(content.members().keySet()));
+    String hint = NameSuggestions.hint(parent.get(0), List.copyOf(content.members().keySet()));
     throw new FailedException(
         "cannot set %s: there is no object %s%s To create it, write '%s:={\"%s\": ...}'; for one name with a dot, '\"%s\"=...'"
             .formatted(
@@ -538,7 +533,8 @@ final class FieldEdit {
       if (next == null) {
         return object.without(name);
       }
-      // Append new fields. with() would insert them in sorted order if the existing names are sorted.
+      // Append new fields. with() would insert them in sorted order if the existing names are
+      // sorted.
       Map<String, JsonValue> members = new LinkedHashMap<>(object.written());
       members.put(name, next);
       return JsonObject.ofWritten(members);

@@ -8,7 +8,11 @@ import java.util.Optional;
 
 /**
  * A key that {@code config import} has read from a file. Immutable.
- * <p>Without {@code --force}, an import loses no data. A key from a backup replaces only older versions: version 5 replaces version 4, but neither version 6 nor a different version 5. A key from Consul has no version, so it replaces only a tombstone.
+ *
+ * <p>Without {@code --force}, an import loses no data. A key from a backup replaces only older
+ * versions: version 5 replaces version 4, but neither version 6 nor a different version 5. A key
+ * from Consul has no version, so it replaces only a tombstone.
+ *
  * @param name the name for messages: {@code PRODUCT/KEY}, or the name of a KV pair
  * @param number the exported version; empty for a key from Consul
  */
@@ -22,15 +26,14 @@ public record ImportedKey(String name, Key key, JsonObject content, Optional<Lon
     byte[] unused = Update.of(key, number.orElse(1L), content).fileBytes();
   }
 
-  /**
-   * Returns whether the exported version number is higher than that of the given version.
-   */
+  /** Returns whether the exported version number is higher than that of the given version. */
   boolean isNewerThan(Version version) {
     return number.isPresent() && number.get() > version.number();
   }
 
   /**
-   * Returns the version number to publish: the exported one, unless the nodes have already reached it.
+   * Returns the version number to publish: the exported one, unless the nodes have already reached
+   * it.
    */
   long numberAfter(NextVersion next) {
     long lowest = next.number();

@@ -24,12 +24,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Publishes an update to all nodes at once, without a rolling update, verifies that it was not lost, and prints the result. With {@code --wait}, {@link NodeResults} waits for the nodes. Used once, by one thread.
+ * Publishes an update to all nodes at once, without a rolling update, verifies that it was not
+ * lost, and prints the result. With {@code --wait}, {@link NodeResults} waits for the nodes. Used
+ * once, by one thread.
  */
 final class InstantPublication {
-  /**
-   * Time within which an event that another node sent concurrently reaches this node.
-   */
+  /** Time within which an event that another node sent concurrently reaches this node. */
   private static final Duration GOSSIP_TIME = Duration.ofSeconds(1);
 
   private final Invocation invocation;
@@ -51,9 +51,7 @@ final class InstantPublication {
     this.results = new NodeResults(invocation, fleet, update);
   }
 
-  /**
-   * Reports an update that the nodes already have, without sending it. Returns the exit status.
-   */
+  /** Reports an update that the nodes already have, without sending it. Returns the exit status. */
   int confirm() throws InterruptedException {
     results.await(System.nanoTime());
     return report(/* isUnchanged= */ true, "none", 0, 0);
@@ -61,7 +59,9 @@ final class InstantPublication {
 
   /**
    * Sends the update and returns the exit status.
-   * @param base the version that the content was derived from, which must still be the newest; empty to skip this check
+   *
+   * @param base the version that the content was derived from, which must still be the newest;
+   *     empty to skip this check
    * @param answering the nodes that responded to the preceding version query
    */
   int send(Optional<Version> base, Set<String> answering) throws InterruptedException {
@@ -85,7 +85,7 @@ final class InstantPublication {
     long sent = System.nanoTime();
     if (waits) {
       results.await(sent);
-    // An announced update needs no check, because this node has already stored it.
+      // An announced update needs no check, because this node has already stored it.
     } else if (message.way() != Publisher.Transport.ANNOUNCED) {
       checkStored(answering, sent);
     }
@@ -97,7 +97,9 @@ final class InstantPublication {
   }
 
   /**
-   * Fails if no node has stored the update and each reports a reason, such as a full disk, because Serf does not redeliver the message. The local node is queried first, since it receives the message before the query.
+   * Fails if no node has stored the update and each reports a reason, such as a full disk, because
+   * Serf does not redeliver the message. The local node is queried first, since it receives the
+   * message before the query.
    */
   private void checkStored(Set<String> answering, long sent) throws InterruptedException {
     Set<String> others = new HashSet<>(answering);
@@ -135,7 +137,8 @@ final class InstantPublication {
   }
 
   /**
-   * Fails if a concurrent publisher used the same version number for different content and that content won. Without a coordinator, such a conflict can be detected only afterwards.
+   * Fails if a concurrent publisher used the same version number for different content and that
+   * content won. Without a coordinator, such a conflict can be detected only afterwards.
    */
   private void checkNoConflict(Optional<Version> base, long sent) throws InterruptedException {
     if (base.isEmpty() || fleet.alive().size() < 2) {

@@ -21,9 +21,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/**
- * {@code config keygen}: creates a signing key pair for a publisher, or a peer secret.
- */
+/** {@code config keygen}: creates a signing key pair for a publisher, or a peer secret. */
 final class KeygenCommand {
   private static final Setting<Path> OUT =
       Setting.option(

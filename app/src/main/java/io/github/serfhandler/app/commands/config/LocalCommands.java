@@ -23,7 +23,7 @@ import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -77,9 +77,7 @@ final class LocalCommands {
     return ExitStatus.DONE;
   }
 
-  /**
-   * Formats the content with its version field, so that it can be edited and published again.
-   */
+  /** Formats the content with its version field, so that it can be edited and published again. */
   static String text(Update update) {
     JsonValue number = JsonValue.of(update.version().number());
     JsonObject file = update.content().orElse(JsonObject.EMPTY).with(Update.VERSION_MEMBER, number);
@@ -114,7 +112,7 @@ final class LocalCommands {
       String directory = invocation.settings().text(SettingsTable.CONF_DIR);
       invocation.note("no configuration in " + directory + "; see --conf-dir");
     } else if (rows.isEmpty()) {
-      String hint = Nearest.hint(selected, List.copyOf(products));
+      String hint = NameSuggestions.hint(selected, List.copyOf(products));
       invocation.note(
           "this node has no keys of the product %s%s"
               .formatted(selected, hint.isEmpty() ? "; see: serf-handler config list" : hint));
@@ -138,7 +136,8 @@ final class LocalCommands {
       @Nullable String pairName) {}
 
   /**
-   * Builds the table, listing KV pairs after the other keys of their product. The NAME column appears only if there are pairs.
+   * Builds the table, listing KV pairs after the other keys of their product. The NAME column
+   * appears only if there are pairs.
    */
   private static Rows table(List<ListedKey> keys) {
     String[] columns = {"product", "key", "version", "bytes", "updated", "origin", "state", "name"};
@@ -258,9 +257,7 @@ final class LocalCommands {
     return lines(local.content(key, version));
   }
 
-  /**
-   * Formats content as lines for a diff; a deletion has no lines.
-   */
+  /** Formats content as lines for a diff; a deletion has no lines. */
   static List<String> lines(Optional<JsonObject> content) {
     return content.isPresent()
         ? new String(content.get().indented(MAX_DIFF_BYTES).toByteArray(), StandardCharsets.UTF_8)
@@ -270,7 +267,8 @@ final class LocalCommands {
   }
 
   /**
-   * Compares the published version with the raw text of the file, even if that is not valid configuration.
+   * Compares the published version with the raw text of the file, even if that is not valid
+   * configuration.
    */
   private static List<String> fileDiff(Key key, LocalCopy local, Version newest)
       throws InterruptedException {

@@ -18,7 +18,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.source.ValueFormat;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,11 +26,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives commands access to this node's copy of the configuration, with error messages for the user. Safe to use while the daemon uses the same directory.
+ * Gives commands access to this node's copy of the configuration, with error messages for the user.
+ * Safe to use while the daemon uses the same directory.
  */
 public final class LocalCopy {
   /**
-   * How long to wait for a newer version. Gossip takes a second or two, and large content must then be fetched.
+   * How long to wait for a newer version. Gossip takes a second or two, and large content must then
+   * be fetched.
    */
   private static final Duration ARRIVAL_TIMEOUT = Duration.ofSeconds(10);
 
@@ -69,9 +71,7 @@ public final class LocalCopy {
                 hint.isEmpty() ? "; " + SEE_LIST : hint));
   }
 
-  /**
-   * Returns the name of a key without a file extension such as {@code .json}.
-   */
+  /** Returns the name of a key without a file extension such as {@code .json}. */
   static String withoutExtension(Key key) {
     String name = key.name();
     int dot = name.lastIndexOf('.');
@@ -79,11 +79,9 @@ public final class LocalCopy {
     return isFile ? name.substring(0, dot) : name;
   }
 
-  /**
-   * Suggests the key that the user probably meant; empty if no name is similar.
-   */
+  /** Suggests the key that the user probably meant; empty if no name is similar. */
   String keyHint(Key key) {
-    return Nearest.hint(
+    return NameSuggestions.hint(
         key.product() + "/" + withoutExtension(key),
         store.products().stream()
             .flatMap(product -> store.names(product).stream().map(name -> product + "/" + name))
@@ -91,7 +89,9 @@ public final class LocalCopy {
   }
 
   /**
-   * Returns the newest version of a key with its content, falling back to a file that was never published; empty if this node has neither. Warns if the file has been edited and differs from the returned content.
+   * Returns the newest version of a key with its content, falling back to a file that was never
+   * published; empty if this node has neither. Warns if the file has been edited and differs from
+   * the returned content.
    */
   public Optional<Update> newest(Key key, Invocation invocation) throws InterruptedException {
     List<Entry> history = store.history(key);
@@ -113,7 +113,8 @@ public final class LocalCopy {
   }
 
   /**
-   * Returns the newest version of a key like {@link #newest}, but fails if the key is missing or deleted.
+   * Returns the newest version of a key like {@link #newest}, but fails if the key is missing or
+   * deleted.
    */
   Update existing(Key key, Invocation invocation) throws InterruptedException {
     Update newest = newest(key, invocation).orElseThrow(() -> unknown(key));
@@ -130,7 +131,9 @@ public final class LocalCopy {
   }
 
   /**
-   * Waits until this node receives a version newer than the given one, which other nodes are known to have.
+   * Waits until this node receives a version newer than the given one, which other nodes are known
+   * to have.
+   *
    * @param except content to ignore, because its publication lost a conflict
    * @return whether a newer version arrived in time
    */
@@ -151,7 +154,8 @@ public final class LocalCopy {
   }
 
   /**
-   * Returns the error for a command that needs the newest version when that version does not reach this node.
+   * Returns the error for a command that needs the newest version when that version does not reach
+   * this node.
    */
   FailedException outdatedError(Key key, Version version, OutdatedException e) {
     return new FailedException(
@@ -165,7 +169,8 @@ public final class LocalCopy {
   }
 
   /**
-   * Returns this node's version with the given number, or a placeholder with that number if the history has none.
+   * Returns this node's version with the given number, or a placeholder with that number if the
+   * history has none.
    */
   Version ofNumber(Key key, long number) throws InterruptedException {
     for (Entry entry : store.history(key)) {
@@ -179,6 +184,7 @@ public final class LocalCopy {
 
   /**
    * Validates the successor of a version against this node's rules, as the other nodes will later.
+   *
    * @throws RejectedException if the rules reject it
    */
   void checkRules(Update base, Optional<JsonObject> content) throws InterruptedException {
@@ -191,7 +197,8 @@ public final class LocalCopy {
   }
 
   /**
-   * Fails if one of this node's schemas rejects the content, since publishing it would be pointless.
+   * Fails if one of this node's schemas rejects the content, since publishing it would be
+   * pointless.
    */
   public void checkSchemas(Key key, JsonObject content) throws InterruptedException {
     Optional<String> reason = Factories.rules(settings).forAuthor().violation(key, content);
@@ -224,16 +231,12 @@ public final class LocalCopy {
     return content;
   }
 
-  /**
-   * Returns the path of the key's file, which applications read.
-   */
+  /** Returns the path of the key's file, which applications read. */
   public Path file(Key key) {
     return key.file(settings.value(SettingsTable.CONF_DIR));
   }
 
-  /**
-   * Returns the configuration in the key's file; empty if the file is unreadable or invalid.
-   */
+  /** Returns the configuration in the key's file; empty if the file is unreadable or invalid. */
   Optional<Update> unmanaged(Key key) {
     try {
       return store.file(key).update();
@@ -242,9 +245,7 @@ public final class LocalCopy {
     }
   }
 
-  /**
-   * Formats the command line of a {@code config} subcommand for a key.
-   */
+  /** Formats the command line of a {@code config} subcommand for a key. */
   static String command(String name, Key key) {
     return "serf-handler config " + name + " " + key.product() + " " + key.name();
   }
@@ -269,7 +270,9 @@ public final class LocalCopy {
   }
 
   /**
-   * Stores an update that is not yet published, so that other nodes can fetch it from this node. The local daemon removes it later.
+   * Stores an update that is not yet published, so that other nodes can fetch it from this node.
+   * The local daemon removes it later.
+   *
    * @throws FailedException if this node does not belong to the product, or the update is too long
    */
   void offer(Update update, ProductNodes fleet) throws InterruptedException {

@@ -13,18 +13,23 @@ import java.util.function.Consumer;
 
 /**
  * Determines the next version number of a key from the versions that the nodes have. Immutable.
+ *
  * @param newest the newest version in this node's files or in a response; empty if there is none
  * @param rejected the highest number that a node has rejected or staged; -1 if there is none
  * @param isUnknown whether this node lacks the key and no other node responded
  */
 record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isUnknown) {
   /**
-   * The largest plausible jump in version numbers. It allows for counters and for dates such as 20261217.
+   * The largest plausible jump in version numbers. It allows for counters and for dates such as
+   * 20261217.
    */
   static final long MAX_STEP = 1_000_000_000;
 
   /**
-   * Evaluates the nodes' responses, which are not trusted because any member can claim any version. With trusted keys, a version must be signed, or be on most nodes because it predates the keys. Without them, it must not be far above this node's version, unless most nodes agree.
+   * Evaluates the nodes' responses, which are not trusted because any member can claim any version.
+   * With trusted keys, a version must be signed, or be on most nodes because it predates the keys.
+   * Without them, it must not be far above this node's version, unless most nodes agree.
+   *
    * @param local the version on this node
    * @param warnings receives a line for each ignored response
    */
@@ -76,7 +81,8 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
   }
 
   /**
-   * Returns whether a majority of nodes has this version. Silent nodes are included in the total, so that a single response cannot decide.
+   * Returns whether a majority of nodes has this version. Silent nodes are included in the total,
+   * so that a single response cannot decide.
    */
   private static boolean isOnMostNodes(Version version, ProductNodes.Answers answers) {
     long agreeing =
@@ -98,9 +104,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     return number <= plausible || 2 * agreeing > answers.statuses().size();
   }
 
-  /**
-   * Returns the next version number. Fails if the newest version is unknown.
-   */
+  /** Returns the next version number. Fails if the newest version is unknown. */
   long number() {
     if (isUnknown) {
       throw new FailedException(
@@ -111,7 +115,8 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
   }
 
   /**
-   * Fails if the nodes would ignore the update as outdated, or have different content under its number. Resending an identical version is allowed.
+   * Fails if the nodes would ignore the update as outdated, or have different content under its
+   * number. Resending an identical version is allowed.
    */
   void checkNewer(Update update) {
     Version known = newest.orElse(null);
@@ -130,9 +135,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     throw new FailedException("cannot publish " + update + ": " + known + " is known" + remedy);
   }
 
-  /**
-   * Fails if a version exists that is newer than the one an update was derived from.
-   */
+  /** Fails if a version exists that is newer than the one an update was derived from. */
   void checkBase(Version base) {
     if (newest.isPresent() && newest.get().isNewerThan(base)) {
       throw new OutdatedException(

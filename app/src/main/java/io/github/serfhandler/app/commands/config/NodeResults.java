@@ -39,7 +39,9 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Collects each node's result for an update, for {@code --wait}. It polls the nodes until each has applied the update, rejected it or timed out. Without {@code --wait} it tracks no nodes. Not thread-safe.
+ * Collects each node's result for an update, for {@code --wait}. It polls the nodes until each has
+ * applied the update, rejected it or timed out. Without {@code --wait} it tracks no nodes. Not
+ * thread-safe.
  */
 final class NodeResults {
   static final Setting<Boolean> WAIT =
@@ -71,12 +73,14 @@ final class NodeResults {
           "with --wait, wait only for nodes with this tag; may be repeated");
 
   /**
-   * Default timeout for a silent node. It is ample for a healthy node, and allows for one that is starting.
+   * Default timeout for a silent node. It is ample for a healthy node, and allows for one that is
+   * starting.
    */
   private static final Duration SILENT_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * Default timeout for a node that is restarting a program or waiting for its slot to do so. The node itself ends that wait or reports a failure.
+   * Default timeout for a node that is restarting a program or waiting for its slot to do so. The
+   * node itself ends that wait or reports a failure.
    */
   private static final Duration IN_PROGRESS_TIMEOUT = Duration.ofDays(1);
 
@@ -89,18 +93,17 @@ final class NodeResults {
   private final ProductNodes fleet;
   private final Update update;
 
-  /**
-   * The result of each awaited node, by node name.
-   */
+  /** The result of each awaited node, by node name. */
   private final SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
 
-  /**
-   * Whether the reason for the long wait has been printed.
-   */
+  /** Whether the reason for the long wait has been printed. */
   private boolean isExplained;
 
   /**
-   * A node's result for the update: {@code applied}, {@code stored} if its files or programs do not reflect it yet, {@code rejected}, {@code silent}, or {@code absent} if the node runs only the Serf agent.
+   * A node's result for the update: {@code applied}, {@code stored} if its files or programs do not
+   * reflect it yet, {@code rejected}, {@code silent}, or {@code absent} if the node runs only the
+   * Serf agent.
+   *
    * @param defaultTimeout how long the command waits by default for this result to change
    */
   private record Result(String word, String reason, Duration defaultTimeout) {
@@ -113,9 +116,7 @@ final class NodeResults {
       return new Result("silent", reason, SILENT_TIMEOUT);
     }
 
-    /**
-     * Returns the result for a node whose handler is busy and will process the update later.
-     */
+    /** Returns the result for a node whose handler is busy and will process the update later. */
     static Result busy(String reason) {
       return new Result("silent", "busy: " + reason, FETCH_TIMEOUT);
     }
@@ -125,7 +126,8 @@ final class NodeResults {
     }
 
     /**
-     * Returns the result for a node that is applying the update normally and enforces its own timeout.
+     * Returns the result for a node that is applying the update normally and enforces its own
+     * timeout.
      */
     static Result planned(String reason) {
       return new Result(
@@ -137,9 +139,7 @@ final class NodeResults {
           "stored", "stored, but " + LegacyReasons.readPending(reason).text(), FETCH_TIMEOUT);
     }
 
-    /**
-     * Returns whether this result can still change.
-     */
+    /** Returns whether this result can still change. */
     boolean isPending() {
       return word.equals("silent") || word.equals("stored");
     }
@@ -147,6 +147,7 @@ final class NodeResults {
 
   /**
    * Selects the nodes to wait for from the options. Call before the update is sent.
+   *
    * @throws FailedException if there is no node to wait for
    */
   NodeResults(Invocation invocation, ProductNodes fleet, Update update) {
@@ -200,9 +201,7 @@ final class NodeResults {
     return expected;
   }
 
-  /**
-   * Sends the update as a query, to which each node responds with its result.
-   */
+  /** Sends the update as a query, to which each node responds with its result. */
   void query(Payload payload, long start) {
     ClusterQuery.Answers found =
         fleet.query(
@@ -236,9 +235,7 @@ final class NodeResults {
     return Result.silent("it answered: " + answer);
   }
 
-  /**
-   * Polls the nodes until each has a final result or has timed out.
-   */
+  /** Polls the nodes until each has a final result or has timed out. */
   void await(long start) throws InterruptedException {
     Set<String> missing = missing(start);
     while (!missing.isEmpty()) {
@@ -250,7 +247,9 @@ final class NodeResults {
         int done = results.size() - missing.size();
         String text = "%d of %d; %s: %s".formatted(done, results.size(), node, result.reason());
         fleet.showProgress(text);
-        if (!isExplained && result.defaultTimeout().equals(IN_PROGRESS_TIMEOUT) && !StandardStreams.errIsTerminal()) {
+        if (!isExplained
+            && result.defaultTimeout().equals(IN_PROGRESS_TIMEOUT)
+            && !StandardStreams.errIsTerminal()) {
           isExplained = true; // Without a terminal, print the progress once for the pipeline's log.
           invocation.note(SafeText.escape(text));
         }
@@ -259,9 +258,7 @@ final class NodeResults {
     }
   }
 
-  /**
-   * Returns the nodes that have no final result and have not timed out.
-   */
+  /** Returns the nodes that have no final result and have not timed out. */
   private Set<String> missing(long start) {
     Duration passed = Duration.ofNanos(System.nanoTime() - start);
     Set<String> missing = ProductNodes.names();
@@ -275,21 +272,22 @@ final class NodeResults {
     return missing;
   }
 
-  /**
-   * Returns the timeout for the next query; 0 means the Serf agent's default.
-   */
+  /** Returns the timeout for the next query; 0 means the Serf agent's default. */
   private Duration limit(long start) {
     Duration passed = Duration.ofNanos(System.nanoTime() - start);
     return invocation.given(TIMEOUT).map(timeout -> limit(timeout, passed)).orElse(Duration.ZERO);
   }
 
   /**
-   * Returns the timeout for a query, given the total timeout and the elapsed time. Even the last query allows time for a response, because each node logs a warning about a late one.
+   * Returns the timeout for a query, given the total timeout and the elapsed time. Even the last
+   * query allows time for a response, because each node logs a warning about a late one.
    */
   static Duration limit(Duration timeout, Duration passed) {
     Duration left = timeout.minus(passed);
     Duration least = Collections.min(List.of(timeout, POLL_INTERVAL));
-    return left.compareTo(SILENT_TIMEOUT) > 0 ? Duration.ZERO : Collections.max(List.of(left, least));
+    return left.compareTo(SILENT_TIMEOUT) > 0
+        ? Duration.ZERO
+        : Collections.max(List.of(left, least));
   }
 
   private void ask(Set<String> nodes, long start) {
@@ -334,7 +332,8 @@ final class NodeResults {
   }
 
   /**
-   * Builds a table with one row for each node that applied the update, followed by one row for each other result.
+   * Builds a table with one row for each node that applied the update, followed by one row for each
+   * other result.
    */
   private Rows table() {
     Rows rows = new Rows("node", "result", "reason");
@@ -370,9 +369,7 @@ final class NodeResults {
     }
   }
 
-  /**
-   * Adds Serf's member status to the results of silent nodes. Call after the wait.
-   */
+  /** Adds Serf's member status to the results of silent nodes. Call after the wait. */
   void explainSilence() {
     List<String> silent =
         results.keySet().stream()
@@ -389,9 +386,7 @@ final class NodeResults {
     return rows.json();
   }
 
-  /**
-   * Prints the results as a table.
-   */
+  /** Prints the results as a table. */
   void print(boolean isSent) {
     if (!results.isEmpty()) {
       table().printTable(invocation.out());
@@ -422,7 +417,10 @@ final class NodeResults {
     }
     boolean hasFailed =
         results.values().stream()
-            .anyMatch(one -> one.word().equals("stored") && !one.defaultTimeout().equals(IN_PROGRESS_TIMEOUT));
+            .anyMatch(
+                one ->
+                    one.word().equals("stored")
+                        && !one.defaultTimeout().equals(IN_PROGRESS_TIMEOUT));
     throw new Publication.UnconfirmedException(
         "%d of %d nodes have not confirmed it; fix what the reasons say, start serf-handler agent on silent nodes, then run: %s%s"
             .formatted(

@@ -4,7 +4,8 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.config.Version;
 
 /**
- * Thrown when another publisher has published a newer version than the one an update was derived from.
+ * Thrown when another publisher has published a newer version than the one an update was derived
+ * from.
  */
 final class OutdatedException extends FailedException {
   private static final long serialVersionUID = 1L;

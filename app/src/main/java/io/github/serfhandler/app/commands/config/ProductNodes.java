@@ -53,27 +53,23 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries the cluster's nodes for their configuration status, and sends them updates. The member list is read once, on construction. Not thread-safe.
+ * Queries the cluster's nodes for their configuration status, and sends them updates. The member
+ * list is read once, on construction. Not thread-safe.
  */
 public final class ProductNodes {
-  /**
-   * Prefix of a response with which a node rejects a query.
-   */
+  /** Prefix of a response with which a node rejects a query. */
   static final String ERROR = "error: ";
 
-  /**
-   * The reason shown for an alive node that responds to no query.
-   */
+  /** The reason shown for an alive node that responds to no query. */
   public static final String NO_AGENT = "no serf-handler answers there";
 
   /**
-   * The reason shown for a node that responds to the configuration status query but not to another query.
+   * The reason shown for a node that responds to the configuration status query but not to another
+   * query.
    */
   public static final String OLDER = "its serf-handler does not answer this, as older versions do";
 
-  /**
-   * The reason shown for a node that is not waited for, see {@link #isSerfOnly}.
-   */
+  /** The reason shown for a node that is not waited for, see {@link #isSerfOnly}. */
   static final String NEVER_RAN = "serf-handler has never run there";
 
   private static final String CLEAR_LINE = "\r\u001b[K";
@@ -84,27 +80,22 @@ public final class ProductNodes {
   private final Catalog catalog;
   private boolean warned;
 
-  /**
-   * The nodes that run only the Serf agent, see {@link #isSerfOnly}; null until first needed.
-   */
+  /** The nodes that run only the Serf agent, see {@link #isSerfOnly}; null until first needed. */
   private @Nullable Set<String> serfOnly;
 
   /**
-   * The nodes that have never responded to a query. A superset of {@link #serfOnly}, loaded together with it.
+   * The nodes that have never responded to a query. A superset of {@link #serfOnly}, loaded
+   * together with it.
    */
   private final Set<String> neverResponded = new HashSet<>();
 
-  /**
-   * Whether some node supports only the legacy format of messages and signatures.
-   */
+  /** Whether some node supports only the legacy format of messages and signatures. */
   private boolean hasLegacyNodes;
 
   /** The result of {@link #identity}, once it is known. */
   private Optional<String> identity = Optional.empty();
 
-  /**
-   * Reads the member list from the Serf agent. Query progress is shown on standard error.
-   */
+  /** Reads the member list from the Serf agent. Query progress is shown on standard error. */
   public ProductNodes(SerfClient client, Invocation invocation) {
     this.client = client;
     this.invocation = invocation;
@@ -114,6 +105,7 @@ public final class ProductNodes {
 
   /**
    * The responses to a configuration status query, by node name. Immutable.
+   *
    * @param statuses the valid responses
    * @param errors other responses: a node's error, or the output of another program
    * @param busy the nodes that cannot respond yet, with the reason
@@ -124,9 +116,7 @@ public final class ProductNodes {
       SortedMap<String, String> errors,
       SortedMap<String, String> busy,
       SortedSet<String> silent) {
-    /**
-     * No responses, for use before any query.
-     */
+    /** No responses, for use before any query. */
     static final Answers NONE =
         new Answers(new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), names());
 
@@ -139,9 +129,7 @@ public final class ProductNodes {
       return NextVersion.of(key, Optional.empty(), this, trust, warning -> {}).newest();
     }
 
-    /**
-     * Returns the nodes that run an older release, judging by their responses about a key.
-     */
+    /** Returns the nodes that run an older release, judging by their responses about a key. */
     public SortedSet<String> earlier() {
       SortedSet<String> nodes = names();
       nodes.addAll(statuses.keySet());
@@ -149,9 +137,7 @@ public final class ProductNodes {
       return nodes;
     }
 
-    /**
-     * Returns a copy with {@link ConfigStatus#knowing} applied to each response.
-     */
+    /** Returns a copy with {@link ConfigStatus#knowing} applied to each response. */
     public Answers knowing(Optional<Version> version) {
       if (version.isEmpty()) {
         return this;
@@ -162,7 +148,8 @@ public final class ProductNodes {
     }
 
     /**
-     * Returns the cluster identity for signatures: the one that this node reports, or else the most common one.
+     * Returns the cluster identity for signatures: the one that this node reports, or else the most
+     * common one.
      */
     private Optional<String> fleetIdentity(String self) {
       ConfigStatus own = statuses.get(self);
@@ -205,7 +192,9 @@ public final class ProductNodes {
   }
 
   /**
-   * Queries nodes for the rolling updates in progress. Nodes forget a rolling update soon after its last message.
+   * Queries nodes for the rolling updates in progress. Nodes forget a rolling update soon after its
+   * last message.
+   *
    * @return empty if no node responds
    */
   Optional<List<RolloutProgress>> rollouts(Collection<String> nodes) {
@@ -227,9 +216,7 @@ public final class ProductNodes {
     return names;
   }
 
-  /**
-   * Returns the failed nodes whose tags subscribe to one of these products.
-   */
+  /** Returns the failed nodes whose tags subscribe to one of these products. */
   public SortedSet<String> failed(Collection<String> products) {
     SortedSet<String> names = names();
     for (Node node : catalog.nodes()) {
@@ -259,7 +246,10 @@ public final class ProductNodes {
   }
 
   /**
-   * Queries all nodes for their status, until the expected ones have responded or the timeout expires. Nodes that run only the Serf agent are not reported as silent, including those that this query reveals as such.
+   * Queries all nodes for their status, until the expected ones have responded or the timeout
+   * expires. Nodes that run only the Serf agent are not reported as silent, including those that
+   * this query reveals as such.
+   *
    * @param subject the payload of the query, see {@link ConfigStatus}
    * @param timeout 0 for the Serf agent's default
    */
@@ -274,7 +264,10 @@ public final class ProductNodes {
   }
 
   /**
-   * Queries all nodes for their version of a key before it is changed. If all nodes of the product seem to run only the Serf agent, this still waits for them, because no other node can report the version.
+   * Queries all nodes for their version of a key before it is changed. If all nodes of the product
+   * seem to run only the Serf agent, this still waits for them, because no other node can report
+   * the version.
+   *
    * @param timeout 0 for the Serf agent's default
    */
   Answers queryBeforeChange(Key key, Duration timeout) {
@@ -289,7 +282,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Queries only the given nodes for their version of a key. If all of them seem to run only the Serf agent, this still waits for them, because no other node can report the version.
+   * Queries only the given nodes for their version of a key. If all of them seem to run only the
+   * Serf agent, this still waits for them, because no other node can report the version.
    */
   public Answers ask(Key key, Collection<String> nodes, Duration timeout) {
     if (serfOnly().containsAll(nodes)) {
@@ -343,7 +337,9 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns why nodes do not respond to the configuration status query, based on their current Serf status.
+   * Returns why nodes do not respond to the configuration status query, based on their current Serf
+   * status.
+   *
    * @param nodes nodes that were alive when the member list was last read
    */
   SortedMap<String, String> explainSilence(Collection<String> nodes) {
@@ -357,22 +353,23 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns whether a node runs only the Serf agent (see {@link SerfOnlyNodes}) and has not responded to any query of this object. {@code status} does not report serf-handler as missing on such a node either.
+   * Returns whether a node runs only the Serf agent (see {@link SerfOnlyNodes}) and has not
+   * responded to any query of this object. {@code status} does not report serf-handler as missing
+   * on such a node either.
    */
   boolean isSerfOnly(String node) {
     return serfOnly().contains(node);
   }
 
-  /**
-   * Makes queries wait for these nodes, even if they seem to run only the Serf agent.
-   */
+  /** Makes queries wait for these nodes, even if they seem to run only the Serf agent. */
   public void expect(Collection<String> nodes) {
     serfOnly().removeAll(nodes);
     neverResponded.removeAll(nodes);
   }
 
   /**
-   * Returns those of the given nodes that identify themselves within one second as running the first release, which supports only the configuration status query.
+   * Returns those of the given nodes that identify themselves within one second as running the
+   * first release, which supports only the configuration status query.
    */
   public Set<String> legacyNodes(Collection<String> nodes, String product) {
     var request = Queries.Config.STATUS.request(product).timeout(Duration.ofSeconds(1));
@@ -381,9 +378,7 @@ public final class ProductNodes {
     return older.keySet();
   }
 
-  /**
-   * Returns the nodes for which {@link #isSerfOnly} is true.
-   */
+  /** Returns the nodes for which {@link #isSerfOnly} is true. */
   Set<String> serfOnly() {
     if (serfOnly == null) {
       KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
@@ -397,7 +392,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns why nodes did not respond to some other query. It probes them with the configuration status query, which all releases support.
+   * Returns why nodes did not respond to some other query. It probes them with the configuration
+   * status query, which all releases support.
    */
   public SortedMap<String, String> explainMissingAnswers(Collection<String> nodes) {
     SortedMap<String, String> reasons = explainSilence(nodes);
@@ -413,7 +409,9 @@ public final class ProductNodes {
 
   /**
    * Sends a query and, on a terminal, shows how many nodes have responded.
-   * @param isForAll whether all other nodes also receive the query and may respond until the expected ones have
+   *
+   * @param isForAll whether all other nodes also receive the query and may respond until the
+   *     expected ones have
    */
   public ClusterQuery.Answers query(
       QueryRequest.Builder question, Collection<String> expected, boolean isForAll) {
@@ -446,9 +444,7 @@ public final class ProductNodes {
     showProgress(expected > 0 ? answered + " of " + expected : "");
   }
 
-  /**
-   * Replaces the progress line, if standard error is a terminal.
-   */
+  /** Replaces the progress line, if standard error is a terminal. */
   void showProgress(String text) {
     if (StandardStreams.errIsTerminal()) {
       invocation.err().print(CLEAR_LINE + SafeText.shorten(SafeText.replace(text, ' '), 79));
@@ -461,7 +457,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Warns once if a response is not from serf-handler. Serf delivers only a node's first response, so an event handler that responds to every query masks serf-handler's.
+   * Warns once if a response is not from serf-handler. Serf delivers only a node's first response,
+   * so an event handler that responds to every query masks serf-handler's.
    */
   void warnIfForeign(String node, String answer) {
     if (!warned && !answer.startsWith(ERROR)) {
@@ -473,7 +470,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns the cluster identity to sign for, taken from this node, from the given responses or else from any node; empty if no node has one.
+   * Returns the cluster identity to sign for, taken from this node, from the given responses or
+   * else from any node; empty if no node has one.
    */
   public Optional<String> identity(Answers answers) {
     identity =
@@ -485,9 +483,14 @@ public final class ProductNodes {
   }
 
   /**
-   * Signs an update if a signing key is configured. While the cluster has legacy nodes and {@code config.fleet} is not set, the signature uses the legacy format, so that all nodes accept it.
-   * @param answers supply the cluster identity if this node does not know it; if no node does, a new identity is used but not stored, because the next command may publish to another cluster
-   * @throws RejectedException if this node would not accept the update, since the others trust the same keys
+   * Signs an update if a signing key is configured. While the cluster has legacy nodes and {@code
+   * config.fleet} is not set, the signature uses the legacy format, so that all nodes accept it.
+   *
+   * @param answers supply the cluster identity if this node does not know it; if no node does, a
+   *     new identity is used but not stored, because the next command may publish to another
+   *     cluster
+   * @throws RejectedException if this node would not accept the update, since the others trust the
+   *     same keys
    */
   public Update sign(Update update, Answers answers) {
     Settings settings = invocation.settings();
@@ -504,7 +507,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns the signing key bound to this cluster, as {@link #sign} uses it; empty if none is configured.
+   * Returns the signing key bound to this cluster, as {@link #sign} uses it; empty if none is
+   * configured.
    */
   Optional<SigningKey> signer(Answers answers) {
     Settings settings = invocation.settings();
@@ -517,7 +521,8 @@ public final class ProductNodes {
   }
 
   /**
-   * Returns the message that {@link #send} would send. Like that method, it throws if the update is too long.
+   * Returns the message that {@link #send} would send. Like that method, it throws if the update is
+   * too long.
    */
   Publisher.Message messageOf(Update update) {
     return new Publisher(client, Factories.limits(invocation.settings()))

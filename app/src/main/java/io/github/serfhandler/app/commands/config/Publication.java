@@ -22,7 +22,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.FreeText;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the update that a command publishes: queries the nodes for their version, checks that the change is allowed, and signs it. {@link InstantPublication} or {@link RollingPublication} sends the update, or {@link DryRun} shows what it would do. Not thread-safe.
+ * Builds the update that a command publishes: queries the nodes for their version, checks that the
+ * change is allowed, and signs it. {@link InstantPublication} or {@link RollingPublication} sends
+ * the update, or {@link DryRun} shows what it would do. Not thread-safe.
  */
 public final class Publication {
   private static final Setting<Long> VERSION =
@@ -75,24 +77,21 @@ public final class Publication {
           ALL_AT_ONCE,
           Rows.FORMAT);
 
-  /**
-   * The options of a command that publishes and also supports rolling updates.
-   */
+  /** The options of a command that publishes and also supports rolling updates. */
   static final List<Setting<?>> ROLLING_OPTIONS =
       Stream.concat(
               OPTIONS.stream(), Stream.of(RollingPublication.ROLLING, RollingPublication.SOAK))
           .toList();
 
   /**
-   * Timeout of a second query when the command would otherwise fail for lack of a response. On a busy machine, a daemon's first response can take longer than Serf's default timeout.
+   * Timeout of a second query when the command would otherwise fail for lack of a response. On a
+   * busy machine, a daemon's first response can take longer than Serf's default timeout.
    */
   private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(5);
 
   private final Invocation invocation;
 
-  /**
-   * The command line to suggest in messages, without irrelevant options.
-   */
+  /** The command line to suggest in messages, without irrelevant options. */
   private final String command;
 
   private final Settings settings;
@@ -100,16 +99,15 @@ public final class Publication {
   private final LocalCopy local;
 
   /**
-   * The version that the content was derived from, which must still be the newest; empty to replace any version.
+   * The version that the content was derived from, which must still be the newest; empty to replace
+   * any version.
    */
   private final Optional<Version> base;
 
   /** The key that is being imported; null for other commands. */
   private @Nullable ImportedKey imported;
 
-  /**
-   * Thrown when an update was published but some nodes have not confirmed it.
-   */
+  /** Thrown when an update was published but some nodes have not confirmed it. */
   public static final class UnconfirmedException extends FailedException {
     private static final long serialVersionUID = 1L;
 
@@ -130,11 +128,13 @@ public final class Publication {
 
   /**
    * Publishes new content or a deletion.
+   *
    * @param command the command line for messages, to which an option can be appended
    * @param content empty to delete the key
    * @param base the version that the content was derived from; empty to replace any version
    * @return the exit status
-   * @throws OutdatedException if {@code base} is not the newest version; nothing has changed in that case
+   * @throws OutdatedException if {@code base} is not the newest version; nothing has changed in
+   *     that case
    * @throws UnconfirmedException if the update was published but not confirmed by all awaited nodes
    */
   static int run(
@@ -148,7 +148,8 @@ public final class Publication {
   }
 
   /**
-   * Publishes new content or a deletion, and prints {@code lines}, which describe the change, once the update has passed its checks.
+   * Publishes new content or a deletion, and prints {@code lines}, which describe the change, once
+   * the update has passed its checks.
    */
   static int run(
       Invocation invocation,
@@ -220,7 +221,8 @@ public final class Publication {
   }
 
   /**
-   * Fails, as {@link #run} would, if content derived from {@code base} could not be published. Meant for commands that must check this before they prompt for the content.
+   * Fails, as {@link #run} would, if content derived from {@code base} could not be published.
+   * Meant for commands that must check this before they prompt for the content.
    */
   static void check(Invocation invocation, String command, Key key, Version base)
       throws InterruptedException {
@@ -237,9 +239,7 @@ public final class Publication {
     }
   }
 
-  /**
-   * Checks the options for conflicts, and returns whether a rolling update was requested.
-   */
+  /** Checks the options for conflicts, and returns whether a rolling update was requested. */
   private static boolean checkOptions(Invocation invocation) {
     boolean isRolling = invocation.value(RollingPublication.ROLLING);
     for (Setting<?> option :
@@ -264,13 +264,12 @@ public final class Publication {
 
   /**
    * What the nodes report about a key.
+   *
    * @param next the next version that can be published
    */
   private record Known(ProductNodes.Answers answers, NextVersion next) {}
 
-  /**
-   * Queries the nodes for their version, and fails if the base version is not the newest.
-   */
+  /** Queries the nodes for their version, and fails if the base version is not the newest. */
   private Known ask(Key key) throws InterruptedException {
     SortedSet<String> nodes = fleet.of(key.product());
     if (nodes.isEmpty()) {
@@ -278,7 +277,7 @@ public final class Publication {
           "no alive node belongs to %s by its tags; only nodes whose settings name it apply this%s"
               .formatted(
                   key.product(),
-                  Nearest.hint(key.product(), List.copyOf(fleet.byProduct().keySet()))));
+                  NameSuggestions.hint(key.product(), List.copyOf(fleet.byProduct().keySet()))));
     }
     Optional<Version> own = local.store().newest(key);
     // Wait for all nodes, because the last to respond may be the one that requires rolling updates.
@@ -300,6 +299,7 @@ public final class Publication {
 
   /**
    * The update to publish.
+   *
    * @param isUnchanged whether the nodes already have this content, so that nothing is sent
    * @param answers the nodes' responses to the version query
    */
@@ -343,7 +343,8 @@ public final class Publication {
   }
 
   /**
-   * Adds the author and the message to an update. Warns if a message is truncated or will not reach all nodes.
+   * Adds the author and the message to an update. Warns if a message is truncated or will not reach
+   * all nodes.
    */
   private Update withAuthor(Update signed, Set<String> earlier) {
     String subject = FreeText.firstLine(invocation.given(MESSAGE).orElse("")).strip();
@@ -371,9 +372,7 @@ public final class Publication {
     return update;
   }
 
-  /**
-   * Fails if this node or any responding node requires rolling updates for the key.
-   */
+  /** Fails if this node or any responding node requires rolling updates for the key. */
   private void checkRollingNotRequired(Key key, boolean isDeletion, ProductNodes.Answers answers) {
     if (invocation.value(ALL_AT_ONCE)) {
       return;
@@ -401,12 +400,14 @@ public final class Publication {
   }
 
   /**
-   * Returns whether there is nothing to publish, because every responding node has this version with the same field order and a signature that is still valid.
+   * Returns whether there is nothing to publish, because every responding node has this version
+   * with the same field order and a signature that is still valid.
    */
   private boolean isEverywhere(Update update, ProductNodes.Answers answers) {
     Trust trust = Factories.trust(settings);
     boolean isSigned = trust.requiresSignature() || Factories.signingKey(settings).isPresent();
-    // Without a list of trusted keys, only a signature by this command's own key is known to be valid.
+    // Without a list of trusted keys, only a signature by this command's own key is known to be
+    // valid.
     Optional<String> own =
         isSigned && !trust.requiresSignature()
             ? fleet.sign(update, answers).signature()
@@ -430,7 +431,8 @@ public final class Publication {
   }
 
   /**
-   * Returns whether a signature is for the current cluster identity. After config.fleet changes, each value must be published again.
+   * Returns whether a signature is for the current cluster identity. After config.fleet changes,
+   * each value must be published again.
    */
   private boolean isSignedForFleet(Optional<String> signature, ProductNodes.Answers answers) {
     return signature.isPresent()

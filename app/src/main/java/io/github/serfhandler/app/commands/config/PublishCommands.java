@@ -16,7 +16,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Names;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileSystemException;
@@ -41,9 +41,7 @@ public final class PublishCommands {
 
   private PublishCommands() {}
 
-  /**
-   * Creates a command with the options and settings needed for publishing.
-   */
+  /** Creates a command with the options and settings needed for publishing. */
   public static Command command(String name, String summary, Command.Work work) {
     return new Command(name, summary, work)
         .options(Publication.OPTIONS.toArray(new Setting<?>[0]))
@@ -52,9 +50,7 @@ public final class PublishCommands {
                 + " config.event_limit config.query_limit");
   }
 
-  /**
-   * Returns the given options plus {@code --dry-run}.
-   */
+  /** Returns the given options plus {@code --dry-run}. */
   static Setting<?>[] withDryRun(List<Setting<?>> options) {
     return Stream.concat(Stream.of(DryRun.OPTION), options.stream()).toArray(Setting<?>[]::new);
   }
@@ -76,7 +72,9 @@ public final class PublishCommands {
             : Optional.empty();
     String name = LocalCopy.withoutExtension(key);
     if (!name.equals(key.name()) && local.store().newest(key).isEmpty()) {
-      invocation.warn("the file of %s is %s.json%s".formatted(key, key.name(), Nearest.suggestion(name)));
+      invocation.warn(
+          "the file of %s is %s.json%s"
+              .formatted(key, key.name(), NameSuggestions.suggestion(name)));
     }
     local.checkSchemas(key, content);
     warnOfChangedNumbers(invocation, key, local.store(), base, content);
@@ -87,7 +85,8 @@ public final class PublishCommands {
   }
 
   /**
-   * Warns about rounded numbers by comparing the content with its base version, or else with the newest version.
+   * Warns about rounded numbers by comparing the content with its base version, or else with the
+   * newest version.
    */
   private static void warnOfChangedNumbers(
       Invocation invocation, Key key, ConfigStore store, Optional<Version> base, JsonObject content)
@@ -120,9 +119,7 @@ public final class PublishCommands {
     }
   }
 
-  /**
-   * Fails if the user omitted the key, so that the file name took its place.
-   */
+  /** Fails if the user omitted the key, so that the file name took its place. */
   private static void requireKey(String product, String key) {
     if (key.contains(".") && Files.isRegularFile(Path.of(key))) {
       throw new FailedException(
@@ -136,9 +133,7 @@ public final class PublishCommands {
     return bytes(file, Update.MAX_FILE_BYTES, invocation);
   }
 
-  /**
-   * Reads at most {@code max + 1} bytes from a file, or from standard input for {@code -}.
-   */
+  /** Reads at most {@code max + 1} bytes from a file, or from standard input for {@code -}. */
   public static byte[] bytes(String file, int max, Invocation invocation) {
     boolean isStandardInput = file.equals(STANDARD_INPUT);
     String name = isStandardInput ? "standard input" : SafeText.escape(file);

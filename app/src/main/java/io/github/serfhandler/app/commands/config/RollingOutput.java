@@ -5,8 +5,8 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.rollout.Rollout;
-import io.github.serfhandler.cluster.rollout.Rollout.FailedBatch;
 import io.github.serfhandler.cluster.rollout.Rollout.Batch;
+import io.github.serfhandler.cluster.rollout.Rollout.FailedBatch;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -18,13 +18,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/**
- * Prints the progress of a rolling update. Not thread-safe.
- */
+/** Prints the progress of a rolling update. Not thread-safe. */
 final class RollingOutput implements RolloutCoordinator.Observer {
-  /**
-   * Estimated time that a batch needs in addition to the soak time.
-   */
+  /** Estimated time that a batch needs in addition to the soak time. */
   private static final Duration BATCH_OVERHEAD = Duration.ofSeconds(8);
 
   private final Invocation invocation;
@@ -32,14 +28,10 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   private final Duration soak;
   private final Optional<Version> before;
 
-  /**
-   * Number of batches printed so far.
-   */
+  /** Number of batches printed so far. */
   private int turns;
 
-  /**
-   * Number of rolled-back nodes printed so far.
-   */
+  /** Number of rolled-back nodes printed so far. */
   private int returned;
 
   private boolean isAnnounced;
@@ -47,6 +39,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
 
   /**
    * Creates the output for one rolling update.
+   *
    * @param soak how long each batch must stay healthy, used for the time estimate
    * @param before the version that the nodes have; empty if they do not have the key
    */
@@ -167,7 +160,8 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   }
 
   /**
-   * Prints the final JSON line, if JSON was requested, and returns the error with which the command fails.
+   * Prints the final JSON line, if JSON was requested, and returns the error with which the command
+   * fails.
    */
   FailedException notPublished(Update update, Rollout rollout) {
     String reason = rollout.failure().orElse("");
@@ -178,7 +172,9 @@ final class RollingOutput implements RolloutCoordinator.Observer {
         "%s was not published: %s"
             .formatted(
                 update,
-                hasFailed ? rollout.failedBatch().map(RollingOutput::failureLocation).orElse("") : reason));
+                hasFailed
+                    ? rollout.failedBatch().map(RollingOutput::failureLocation).orElse("")
+                    : reason));
   }
 
   private static String failureLocation(FailedBatch turn) {

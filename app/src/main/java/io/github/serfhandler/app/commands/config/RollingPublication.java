@@ -10,9 +10,9 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
+import io.github.serfhandler.cluster.rollout.RollbackMarker;
 import io.github.serfhandler.cluster.rollout.Rollout;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator;
-import io.github.serfhandler.cluster.rollout.RolloutEnd;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
@@ -32,7 +32,8 @@ import java.util.SortedSet;
 import java.util.function.ToLongFunction;
 
 /**
- * Runs or aborts a rolling update for a command. A signal rolls the update back. {@link RollingOutput} prints the progress. Not thread-safe.
+ * Runs or aborts a rolling update for a command. A signal rolls the update back. {@link
+ * RollingOutput} prints the progress. Not thread-safe.
  */
 final class RollingPublication {
   static final Setting<Boolean> ROLLING =
@@ -53,7 +54,8 @@ final class RollingPublication {
   private final RollingOutput output;
 
   /**
-   * The highest plausible version number. Higher ones are ignored, because any member can claim any number, and a rolled-back number cannot be reused.
+   * The highest plausible version number. Higher ones are ignored, because any member can claim any
+   * number, and a rolled-back number cannot be reused.
    */
   private final long maxNumber;
 
@@ -80,6 +82,7 @@ final class RollingPublication {
 
   /**
    * Publishes an update as a rolling update.
+   *
    * @param update the update, numbered after the newest published version
    * @param timeout how long a node may take to become healthy; empty for the default
    * @return the exit status
@@ -97,12 +100,14 @@ final class RollingPublication {
     // If a node has already staged the same content, resume that rolling update.
     long number = Math.max(update.version().number(), publication.highest(KeyStatus::trying));
     return publication.publish(
-        RolloutEnd.above(new LocalCopy(invocation).store(), update.withNumber(number)));
+        RollbackMarker.above(new LocalCopy(invocation).store(), update.withNumber(number)));
   }
 
   /**
    * Aborts the rolling update of a key, regardless of which process coordinates it.
-   * @return whether one was in progress or was rolled back recently; in both cases the user does not want a version older than the published one
+   *
+   * @return whether one was in progress or was rolled back recently; in both cases the user does
+   *     not want a version older than the published one
    * @throws FailedException if there was none, and this node has missed the version to roll back to
    */
   static boolean end(Invocation invocation, Key key) throws InterruptedException {
@@ -141,7 +146,10 @@ final class RollingPublication {
   }
 
   /**
-   * Returns the version number of a rolling update that the responding nodes have heard of; -1 if there is none. A silent node may be the only one that has staged it. In that case the rollback target is the published version, not its predecessor.
+   * Returns the version number of a rolling update that the responding nodes have heard of; -1 if
+   * there is none. A silent node may be the only one that has staged it. In that case the rollback
+   * target is the published version, not its predecessor.
+   *
    * @throws FailedException if nodes are silent and no other node can report on rolling updates
    */
   private long reportedRollout(Key key) {
@@ -186,9 +194,7 @@ final class RollingPublication {
     }
   }
 
-  /**
-   * Returns the highest plausible number that any node reports; -1 if there is none.
-   */
+  /** Returns the highest plausible number that any node reports; -1 if there is none. */
   private long highest(ToLongFunction<KeyStatus> number) {
     return answers.statuses().values().stream()
         .flatMap(status -> status.key().stream())
@@ -216,7 +222,8 @@ final class RollingPublication {
   }
 
   /**
-   * Publishes the update to all nodes, retrying while the Serf agent restarts. The nodes keep the staged version meanwhile.
+   * Publishes the update to all nodes, retrying while the Serf agent restarts. The nodes keep the
+   * staged version meanwhile.
    */
   private void send(Update signed, StopSignal stop) throws InterruptedException {
     long begin = System.nanoTime();
@@ -234,9 +241,7 @@ final class RollingPublication {
     }
   }
 
-  /**
-   * Runs the coordinator until the rolling update ends.
-   */
+  /** Runs the coordinator until the rolling update ends. */
   private void lead(RolloutCoordinator lead, StopSignal stop) throws InterruptedException {
     try {
       for (Optional<Duration> pause = lead.step(); pause.isPresent(); pause = lead.step()) {
@@ -244,7 +249,8 @@ final class RollingPublication {
           int having = lead.rollout().stagedNodes().size();
           if (stop.isUrgent()) {
             Duration all =
-                RolloutParticipant.PUBLISHER_TIMEOUT.plus(RolloutParticipant.ROLLBACK_INTERVAL.multipliedBy(having));
+                RolloutParticipant.PUBLISHER_TIMEOUT.plus(
+                    RolloutParticipant.ROLLBACK_INTERVAL.multipliedBy(having));
             throw new FailedException(
                 "%s was not published; the nodes go back to the old version by themselves within %d min"
                     .formatted(lead.update(), all.toMinutes() + 1));

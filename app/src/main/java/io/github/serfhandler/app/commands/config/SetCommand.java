@@ -16,17 +16,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * {@code config set}: applies {@link FieldEdit}s to the newest content of a key, or to a new key, and publishes the result. Stateless.
- * <p>If another publisher changes the key concurrently, the edits are reapplied to the new version, so that both changes survive. The command fails only if the other publisher changed the same fields.
+ * {@code config set}: applies {@link FieldEdit}s to the newest content of a key, or to a new key,
+ * and publishes the result. Stateless.
+ *
+ * <p>If another publisher changes the key concurrently, the edits are reapplied to the new version,
+ * so that both changes survive. The command fails only if the other publisher changed the same
+ * fields.
  */
 final class SetCommand {
   private static final Setting<List<String>> REMOVE =
       Setting.option(
           "--remove", ValueTypes.texts("NAME", "\n"), null, "remove a member; may be repeated");
 
-  /**
-   * Maximum number of attempts. In each round, one of the concurrent publishers succeeds.
-   */
+  /** Maximum number of attempts. In each round, one of the concurrent publishers succeeds. */
   private static final int MAX_ATTEMPTS = 20;
 
   private SetCommand() {}
@@ -64,7 +66,8 @@ final class SetCommand {
         }
         List<String> lines = new ArrayList<>();
         if (base.isDeletion()) {
-          lines.add(key + " is a new key" + (base.version().number() == 0 ? local.keyHint(key) : ""));
+          lines.add(
+              key + " is a new key" + (base.version().number() == 0 ? local.keyHint(key) : ""));
         }
         results.forEach(result -> lines.add(result.line()));
         return Publication.run(
@@ -101,9 +104,7 @@ final class SetCommand {
     return changes;
   }
 
-  /**
-   * Applies the edits in order.
-   */
+  /** Applies the edits in order. */
   private static List<FieldEdit.Result> apply(List<FieldEdit> changes, JsonObject base) {
     List<FieldEdit.Result> results = new ArrayList<>();
     JsonObject content = base;
@@ -115,9 +116,7 @@ final class SetCommand {
     return results;
   }
 
-  /**
-   * Fails if a concurrent publisher has set one of the edited fields to a different value.
-   */
+  /** Fails if a concurrent publisher has set one of the edited fields to a different value. */
   private static void requireNoConflict(
       List<FieldEdit.Result> first, List<FieldEdit.Result> now, Update base) {
     for (int i = 0; i < first.size(); i++) {

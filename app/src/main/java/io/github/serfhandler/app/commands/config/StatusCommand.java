@@ -42,25 +42,23 @@ final class StatusCommand {
 
   private static final String SILENT = "silent";
 
-  /**
-   * State of a node that runs only the Serf agent and therefore has no configuration.
-   */
+  /** State of a node that runs only the Serf agent and therefore has no configuration. */
   private static final String ABSENT = "absent";
 
-  /**
-   * State of a node whose handler must finish other work before it can respond.
-   */
+  /** State of a node whose handler must finish other work before it can respond. */
   private static final String BUSY = "busy";
 
   private static final String UNREADABLE = "unreadable";
 
   /**
-   * State of a node that has the newest version but rejects a newer one, or has not updated all of its files.
+   * State of a node that has the newest version but rejects a newer one, or has not updated all of
+   * its files.
    */
   private static final String NOT_APPLIED = "not applied";
 
   /**
-   * State of a node that has the newest version and is waiting for its slot to run a staggered command. It needs no intervention.
+   * State of a node that has the newest version and is waiting for its slot to run a staggered
+   * command. It needs no intervention.
    */
   private static final String WAITING = "waiting";
 
@@ -71,9 +69,7 @@ final class StatusCommand {
   private final Invocation invocation;
   private final ProductNodes fleet;
 
-  /**
-   * The worst state of each node, for the summary line; empty for a node that is in sync.
-   */
+  /** The worst state of each node, for the summary line; empty for a node that is in sync. */
   private final SortedMap<String, String> states = new TreeMap<>(NaturalOrder.INSTANCE);
 
   private StatusCommand(Invocation invocation, ProductNodes fleet) {
@@ -119,7 +115,8 @@ final class StatusCommand {
   }
 
   /**
-   * Classifies a node that has the newest version by the reason why that version has not taken effect.
+   * Classifies a node that has the newest version by the reason why that version has not taken
+   * effect.
    */
   private static String unapplied(String reason) {
     return LegacyReasons.readPending(reason).code() == Code.WAITING ? WAITING : NOT_APPLIED;
@@ -136,9 +133,7 @@ final class StatusCommand {
     return nodes;
   }
 
-  /**
-   * Returns the summary line; empty if all nodes are in sync.
-   */
+  /** Returns the summary line; empty if all nodes are in sync. */
   private String summary(String subject, String hint) {
     if (states.isEmpty()) {
       return "no alive node belongs to " + subject + " by its tags; see: serf-handler nodes";
@@ -232,9 +227,7 @@ final class StatusCommand {
         : summary(key.product(), hint(key));
   }
 
-  /**
-   * Returns the remedy for nodes that do not have the newest version of a key.
-   */
+  /** Returns the remedy for nodes that do not have the newest version of a key. */
   private String hint(Key key) {
     String hint =
         states.values().stream().anyMatch(state -> state.startsWith(REJECTED))
@@ -249,9 +242,7 @@ final class StatusCommand {
     return hint.isEmpty() ? "; publish it again, or see the log of the node" : hint;
   }
 
-  /**
-   * Returns the state of a node that did not report its status.
-   */
+  /** Returns the state of a node that did not report its status. */
   private String withoutAnswer(String node, ProductNodes.Answers answers) {
     String error = answers.errors().get(node);
     return error != null
@@ -261,9 +252,7 @@ final class StatusCommand {
             : !answers.statuses().isEmpty() && fleet.isSerfOnly(node) ? ABSENT : SILENT;
   }
 
-  /**
-   * Prints the rows, omitting the last column (the reason) if it is empty in all of them.
-   */
+  /** Prints the rows, omitting the last column (the reason) if it is empty in all of them. */
   private void print(List<@Nullable Object[]> cells, String... names) {
     int last = names.length - 1;
     int columns = cells.stream().anyMatch(row -> row[last] != null) ? names.length : last;
@@ -341,7 +330,8 @@ final class StatusCommand {
   }
 
   /**
-   * Adds a row for each node of a product, including nodes without the tag, and returns whether all are in sync.
+   * Adds a row for each node of a product, including nodes without the tag, and returns whether all
+   * are in sync.
    */
   private boolean showProduct(
       String product, ProductNodes.Answers answers, List<@Nullable Object[]> rows) {
@@ -394,7 +384,9 @@ final class StatusCommand {
   }
 
   /**
-   * Returns the reference digest: that of the nodes with the newest versions. If those differ, the most common digest wins, and a tie goes to this node. Legacy nodes do not report how new their versions are, and are treated as having the newest.
+   * Returns the reference digest: that of the nodes with the newest versions. If those differ, the
+   * most common digest wins, and a tie goes to this node. Legacy nodes do not report how new their
+   * versions are, and are treated as having the newest.
    */
   private String newestDigest(Map<String, ProductStatus> statuses) {
     long newest = statuses.values().stream().mapToLong(ProductStatus::versions).max().orElse(0);

@@ -15,13 +15,9 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import java.util.Optional;
 
-/**
- * {@code checks}: prints the services of this node and their health. Stateless.
- */
+/** {@code checks}: prints the services of this node and their health. Stateless. */
 public final class ChecksCommand {
-  /**
-   * Maximum length of a reason in the table, in characters.
-   */
+  /** Maximum length of a reason in the table, in characters. */
   private static final int MAX_REASON = 100;
 
   private ChecksCommand() {}

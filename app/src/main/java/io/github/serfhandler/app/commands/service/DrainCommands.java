@@ -26,9 +26,19 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code drain} and {@code undrain}: take services of this node out of rotation, and put them back. Confined to one thread.
- * <p>Applications' systemd units run these commands, and systemd stops an application when its {@code ExecStartPost} fails. Discovery must never decide whether an application runs, so {@code undrain --wait} exits as follows: <table> <caption>Exit status</caption> <tr><td>the service is back in rotation on all nodes <td>0 <tr><td>it is healthy but out of rotation: the Serf agent is unavailable, the whole node is drained, the service has been flapping, or a node has not applied the change <td>0 and a warning <tr><td>it is a standby of an active/standby service <td>0 and a note <tr><td>its checks have had no result since it started <td>0 and a warning <tr><td>no daemon is running that could announce it <td>0 and a warning, after five seconds <tr><td>the application has exited, which systemd reports itself <td>0 immediately <tr><td>its check still fails at the timeout, so a deployment must stop <td>1 and the reason <tr><td>no consumer can reach it by the timeout, so the next node would fail too <td>1 and the reason <tr><td>no consumer can reach it, but the command runs in a unit and the service does not listen on loopback only: it may still be starting, and reports from other nodes must not stop it <td>0 and a warning <tr><td>systemd started the application automatically, at boot or after a crash: nobody is waiting for the result, which could only stop the application again <td>0 immediately </table>
- * <p>{@code drain --wait} fails if a node still has the service in rotation. In a unit, this and all other errors, such as a full disk, are only warnings: see {@link UnitCommand}.
+ * {@code drain} and {@code undrain}: take services of this node out of rotation, and put them back.
+ * Confined to one thread.
+ *
+ * <p>Applications' systemd units run these commands, and systemd stops an application when its
+ * {@code ExecStartPost} fails. Discovery must never decide whether an application runs, so {@code
+ * undrain --wait} exits as follows:
+ *
+ * <table>
+ *  <caption>Exit status</caption> <tr><td>the service is back in rotation on all nodes <td>0 <tr><td>it is healthy but out of rotation: the Serf agent is unavailable, the whole node is drained, the service has been flapping, or a node has not applied the change <td>0 and a warning <tr><td>it is a standby of an active/standby service <td>0 and a note <tr><td>its checks have had no result since it started <td>0 and a warning <tr><td>no daemon is running that could announce it <td>0 and a warning, after five seconds <tr><td>the application has exited, which systemd reports itself <td>0 immediately <tr><td>its check still fails at the timeout, so a deployment must stop <td>1 and the reason <tr><td>no consumer can reach it by the timeout, so the next node would fail too <td>1 and the reason <tr><td>no consumer can reach it, but the command runs in a unit and the service does not listen on loopback only: it may still be starting, and reports from other nodes must not stop it <td>0 and a warning <tr><td>systemd started the application automatically, at boot or after a crash: nobody is waiting for the result, which could only stop the application again <td>0 immediately
+ * </table>
+ *
+ * <p>{@code drain --wait} fails if a node still has the service in rotation. In a unit, this and
+ * all other errors, such as a full disk, are only warnings: see {@link UnitCommand}.
  */
 public final class DrainCommands {
   private static final Setting<Boolean> WAIT =
@@ -132,7 +142,8 @@ public final class DrainCommands {
   }
 
   /**
-   * Applies the request directly to the state files, which an unresponsive daemon reads soon. If no daemon is running, this also sets the Serf tags.
+   * Applies the request directly to the state files, which an unresponsive daemon reads soon. If no
+   * daemon is running, this also sets the Serf tags.
    */
   private Outcome applyToFiles(DrainRequest order, boolean hasSerf, boolean hasDaemon)
       throws IOException, InterruptedException {
@@ -167,9 +178,7 @@ public final class DrainCommands {
     return ExitStatus.DONE;
   }
 
-  /**
-   * Returns who is draining the service, for the recorded reason.
-   */
+  /** Returns who is draining the service, for the recorded reason. */
   private static String user() {
     return UnitCommand.isInUnit(System.getenv())
         ? "the systemd unit of the service"
@@ -177,7 +186,8 @@ public final class DrainCommands {
   }
 
   /**
-   * Connects to the Serf agent, and returns the error or an empty string. Only {@code undrain} continues without the Serf agent, because its change takes effect as soon as that is back.
+   * Connects to the Serf agent, and returns the error or an empty string. Only {@code undrain}
+   * continues without the Serf agent, because its change takes effect as soon as that is back.
    */
   private String connect() throws InterruptedException {
     while (true) {
@@ -197,6 +207,7 @@ public final class DrainCommands {
 
   /**
    * Fails if the daemon has used the configuration directory for another node.
+   *
    * @param node the name of the node at the RPC address
    */
   private void requireNode(String node) {

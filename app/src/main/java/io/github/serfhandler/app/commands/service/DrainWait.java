@@ -27,7 +27,7 @@ import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Backoff;
-import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.util.ConnectProbe;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -48,7 +48,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Implements {@code --wait} for {@link DrainCommands}, which documents the exit statuses. It polls the nodes until all have applied the change. The timeout starts on construction. Confined to one thread.
+ * Implements {@code --wait} for {@link DrainCommands}, which documents the exit statuses. It polls
+ * the nodes until all have applied the change. The timeout starts on construction. Confined to one
+ * thread.
  */
 public final class DrainWait {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
@@ -60,12 +62,14 @@ public final class DrainWait {
   private static final Duration STARTUP_GRACE = Duration.ofSeconds(5);
 
   /**
-   * How long to wait while nodes fail open. All instances may appear to be down only briefly, while another instance's tag is still propagating.
+   * How long to wait while nodes fail open. All instances may appear to be down only briefly, while
+   * another instance's tag is still propagating.
    */
   private static final Duration FAIL_OPEN_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * Maximum total length of the service names in a query. Omitting the rest is safe, because all services of a node change in the same message.
+   * Maximum total length of the service names in a query. Omitting the rest is safe, because all
+   * services of a node change in the same message.
    */
   private static final int MAX_NAMES_LENGTH = 600;
 
@@ -82,23 +86,18 @@ public final class DrainWait {
   private final Backoff pauses = new Backoff(FIRST_PAUSE, MAX_PAUSE);
 
   /**
-   * The last {@link DrainAckQuery} response of each queried node. Later silence does not clear it. The value is empty for a node that has never responded, which may not run serf-handler.
+   * The last {@link DrainAckQuery} response of each queried node. Later silence does not clear it.
+   * The value is empty for a node that has never responded, which may not run serf-handler.
    */
   private final Map<String, String> answers = new HashMap<>();
 
-  /**
-   * The name of this node; empty before the first query.
-   */
+  /** The name of this node; empty before the first query. */
   private String self = "";
 
-  /**
-   * The instances that the last query covered.
-   */
+  /** The instances that the last query covered. */
   private List<Instance> instances = List.of();
 
-  /**
-   * The products of the awaited services.
-   */
+  /** The products of the awaited services. */
   private final Set<String> products = new HashSet<>();
 
   /** The services that the last query left out because they are standbys. */
@@ -121,9 +120,7 @@ public final class DrainWait {
     return hasPassed(timeout);
   }
 
-  /**
-   * Returns whether the Serf agent or the daemon has had enough time to start.
-   */
+  /** Returns whether the Serf agent or the daemon has had enough time to start. */
   boolean isStartOverdue() {
     return hasPassed(STARTUP_GRACE);
   }
@@ -132,15 +129,14 @@ public final class DrainWait {
     return System.nanoTime() - begin >= time.toNanos();
   }
 
-  /**
-   * Sleeps until the next attempt, with backoff.
-   */
+  /** Sleeps until the next attempt, with backoff. */
   void pause() throws InterruptedException {
     TimeUnit.NANOSECONDS.sleep(pauses.next().toNanos());
   }
 
   /**
    * Waits until the services are out of rotation on all nodes.
+   *
    * @param name how messages refer to the services
    * @param hasDaemon whether the daemon runs on this node and must therefore respond too
    * @throws FailedException at the timeout; the message names the nodes
@@ -160,9 +156,7 @@ public final class DrainWait {
     warnOfFailedNodes(name);
   }
 
-  /**
-   * Warns about failed nodes, which may still be running and do not learn of the drain.
-   */
+  /** Warns about failed nodes, which may still be running and do not learn of the drain. */
   private void warnOfFailedNodes(String name) {
     SortedSet<String> failed =
         products.isEmpty()
@@ -175,10 +169,9 @@ public final class DrainWait {
     }
   }
 
-  /**
-   * Waits until the services are in rotation on all nodes, and returns the exit status.
-   */
-  int awaitInRotation(String name, List<String> awaited, boolean hasDaemon) throws InterruptedException {
+  /** Waits until the services are in rotation on all nodes, and returns the exit status. */
+  int awaitInRotation(String name, List<String> awaited, boolean hasDaemon)
+      throws InterruptedException {
     while (true) {
       SortedMap<String, Reason> open = new TreeMap<>();
       String fault = "";
@@ -218,7 +211,8 @@ public final class DrainWait {
   }
 
   /**
-   * Describes the first service whose check fails; empty if there is none. Results from before this command are ignored, since the service may have been restarted.
+   * Describes the first service whose check fails; empty if there is none. Results from before this
+   * command are ignored, since the service may have been restarted.
    */
   private String failure(List<String> awaited) {
     for (LocalInstance service : LocalInstance.all(agent)) {
@@ -293,7 +287,8 @@ public final class DrainWait {
   }
 
   /**
-   * Returns whether a local instance accepts connections on the loopback address but not on its announced address.
+   * Returns whether a local instance accepts connections on the loopback address but not on its
+   * announced address.
    */
   public static boolean listensOnLoopbackOnly(Instance instance) {
     Map<InetAddress, InetSocketAddress> places = new HashMap<>();
@@ -301,16 +296,14 @@ public final class DrainWait {
       places.put(address, new InetSocketAddress(address, instance.port()));
     }
     return places.size() > 1
-        && Connections.failures(places, MAX_PAUSE).keySet().equals(Set.of(instance.addr()));
+        && ConnectProbe.failures(places, MAX_PAUSE).keySet().equals(Set.of(instance.addr()));
   }
 
   void warnNotInRotation(String name, String reason) {
     invocation.warn("not all nodes use %s yet: %s".formatted(name, reason));
   }
 
-  /**
-   * Returns the services of this node that are in its service record but not in its tags.
-   */
+  /** Returns the services of this node that are in its service record but not in its tags. */
   private static List<ServiceRegistration> untagged(Optional<Node> own, ServiceTags tags) {
     Set<String> named = new HashSet<>();
     tags.node().services().forEach(one -> named.add(one.toString()));
@@ -319,9 +312,7 @@ public final class DrainWait {
         .toList();
   }
 
-  /**
-   * Returns the nodes that have not yet applied the change, each with the reason.
-   */
+  /** Returns the nodes that have not yet applied the change, each with the reason. */
   private SortedMap<String, Reason> ask(List<String> awaited, boolean hasDaemon) {
     SortedMap<String, Reason> open = new TreeMap<>(NaturalOrder.INSTANCE);
     ServiceTags tags = new ServiceTags(client.stats().tags());

@@ -20,12 +20,14 @@ import java.util.Map;
 record LocalInstance(String endpoint, String source, String state, List<Failure> failures) {
   /**
    * A failing check. Immutable.
+   *
    * @param since when it started to fail, in whole seconds
    */
   record Failure(Instant since, String output) {}
 
   /**
-   * Returns the daemon's current services; none if the daemon is not running or its status is unavailable.
+   * Returns the daemon's current services; none if the daemon is not running or its status is
+   * unavailable.
    */
   static List<LocalInstance> all(AgentClient agent) {
     return !agent.isRunning()
@@ -39,16 +41,16 @@ record LocalInstance(String endpoint, String source, String state, List<Failure>
                     .toList());
   }
 
-  /**
-   * Returns the services that the daemon itself adds to the tags.
-   */
+  /** Returns the services that the daemon itself adds to the tags. */
   static List<LocalInstance> announced(AgentClient agent) {
     return all(agent).stream().filter(one -> !one.source.equals("tags")).toList();
   }
 
   /**
    * Returns why the daemon does not announce a service; empty if it does not know the service.
-   * @param service the service in the notation of the {@code svc} tag; without a port, it matches any port
+   *
+   * @param service the service in the notation of the {@code svc} tag; without a port, it matches
+   *     any port
    */
   static String reason(AgentClient agent, String service) {
     return all(agent).stream()
@@ -76,7 +78,8 @@ record LocalInstance(String endpoint, String source, String state, List<Failure>
   }
 
   /**
-   * Returns whether this instance matches a name in the notation of the {@code svc} tag. A name without a port matches any port.
+   * Returns whether this instance matches a name in the notation of the {@code svc} tag. A name
+   * without a port matches any port.
    */
   boolean is(String named) {
     return !new ServiceTags(Map.of(ServiceTags.SVC, endpoint)).services(named).isEmpty();

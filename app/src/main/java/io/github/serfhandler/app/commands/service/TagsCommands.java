@@ -19,16 +19,14 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
 
-/**
- * The commands that show and change the services in the local Serf agent's tags. Stateless.
- */
+/** The commands that show and change the services in the local Serf agent's tags. Stateless. */
 public final class TagsCommands {
   private TagsCommands() {}
 
@@ -95,9 +93,7 @@ public final class TagsCommands {
         });
   }
 
-  /**
-   * Fails if the daemon would announce the service again after its removal.
-   */
+  /** Fails if the daemon would announce the service again after its removal. */
   private static void requireRemovable(String entry, AgentClient agent) {
     for (LocalInstance own : LocalInstance.announced(agent)) {
       if (own.is(entry)) {
@@ -133,7 +129,7 @@ public final class TagsCommands {
       if (entry.indexOf(':') < 0) {
         names = names.stream().map(ServiceTags::withoutPort).toList();
       }
-      String hint = Nearest.hint(entry, names);
+      String hint = NameSuggestions.hint(entry, names);
       throw new FailedException(
           "cannot remove %s: this node has no such service%s"
               .formatted(
@@ -159,9 +155,7 @@ public final class TagsCommands {
     return tags;
   }
 
-  /**
-   * Prints notes about side effects of the change, and about how to make it persistent.
-   */
+  /** Prints notes about side effects of the change, and about how to make it persistent. */
   private static void explain(
       Invocation invocation, AgentClient agent, ServiceTags before, ServiceTags after) {
     for (String added : after.entriesWithout(before)) {

@@ -20,7 +20,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Support for commands that run in an application's systemd unit, for example in {@code ExecStartPost} and {@code ExecStop}. Discovery errors are only warnings there, because systemd would otherwise stop the application, or treat its exit as a failure and restart it. Stateless.
+ * Support for commands that run in an application's systemd unit, for example in {@code
+ * ExecStartPost} and {@code ExecStop}. Discovery errors are only warnings there, because systemd
+ * would otherwise stop the application, or treat its exit as a failure and restart it. Stateless.
  */
 public final class UnitCommand {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -29,15 +31,14 @@ public final class UnitCommand {
 
   private UnitCommand() {}
 
-  /**
-   * The action of a command, which returns its exit status.
-   */
+  /** The action of a command, which returns its exit status. */
   interface Work {
     int run() throws IOException, InterruptedException;
   }
 
   /**
-   * Runs the action and returns its exit status. In a unit, an error becomes a warning and status 0.
+   * Runs the action and returns its exit status. In a unit, an error becomes a warning and status
+   * 0.
    */
   static int run(Invocation invocation, Work work) throws IOException, InterruptedException {
     if (!isInUnit(System.getenv())) {
@@ -54,7 +55,8 @@ public final class UnitCommand {
   }
 
   /**
-   * Returns whether systemd runs this process as a control command of a service, such as {@code ExecStartPost}.
+   * Returns whether systemd runs this process as a control command of a service, such as {@code
+   * ExecStartPost}.
    */
   public static boolean isInUnit(Map<String, String> environment) {
     return environment.containsKey("INVOCATION_ID")
@@ -62,7 +64,8 @@ public final class UnitCommand {
   }
 
   /**
-   * Returns whether systemd started the service automatically, at boot or after a crash, so that nobody is waiting for the result.
+   * Returns whether systemd started the service automatically, at boot or after a crash, so that
+   * nobody is waiting for the result.
    */
   static boolean isStartedBySystemd() throws InterruptedException {
     if (!isInUnit(System.getenv())) {
@@ -75,7 +78,8 @@ public final class UnitCommand {
   }
 
   /**
-   * Returns whether the application has exited. Its main process may have been replaced, so this also asks systemd.
+   * Returns whether the application has exited. Its main process may have been replaced, so this
+   * also asks systemd.
    */
   static boolean hasEnded(Map<String, String> environment) throws InterruptedException {
     String pid = environment.getOrDefault("MAINPID", "");

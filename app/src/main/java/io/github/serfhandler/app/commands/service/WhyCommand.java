@@ -36,7 +36,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
-import io.github.serfhandler.util.Connections;
+import io.github.serfhandler.util.ConnectProbe;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,7 +55,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * {@code why}: explains whether the instances of a service are in rotation on this node, and if not, why. Read-only. Confined to one thread.
+ * {@code why}: explains whether the instances of a service are in rotation on this node, and if
+ * not, why. Read-only. Confined to one thread.
  */
 public final class WhyCommand {
   private static final int MAX_CONNECTIONS = 20;
@@ -106,7 +107,8 @@ public final class WhyCommand {
   }
 
   /**
-   * Qualifies a service name with a product: the only product that has such a service, or else the default product.
+   * Qualifies a service name with a product: the only product that has such a service, or else the
+   * default product.
    */
   private String service(String typed) {
     if (typed.indexOf('/') >= 0) {
@@ -249,12 +251,10 @@ public final class WhyCommand {
                     .isPresent())
         .limit(MAX_CONNECTIONS)
         .forEach(one -> places.put(one, new InetSocketAddress(one.addr(), one.port())));
-    return Connections.failures(places, CONNECT_TIMEOUT);
+    return ConnectProbe.failures(places, CONNECT_TIMEOUT);
   }
 
-  /**
-   * Prints the other consumers that cannot reach a service, or its instances on one node.
-   */
+  /** Prints the other consumers that cannot reach a service, or its instances on one node. */
   private void printOtherConsumers(String service, Optional<String> node) {
     String name = ServiceTags.withoutPort(service);
     List<ConsumerReport> users =
@@ -263,7 +263,8 @@ public final class WhyCommand {
         users.stream()
             .filter(use -> !use.node().equals(snapshot.self()))
             .filter(
-                use -> node.isPresent() ? use.unreached().containsKey(node.get()) : !use.reachesAll())
+                use ->
+                    node.isPresent() ? use.unreached().containsKey(node.get()) : !use.reachesAll())
             .map(use -> use.problem(users))
             .toList();
     List<String> lines = CatalogCommands.lines(problems);
@@ -311,9 +312,7 @@ public final class WhyCommand {
     return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
   }
 
-  /**
-   * Prints the verdict, the steps and the remedy for instances that have the same faults.
-   */
+  /** Prints the verdict, the steps and the remedy for instances that have the same faults. */
   private void explain(String names, List<WhyInstance> same) {
     WhyInstance one = same.get(0);
     print(one.answer(names + (same.size() == 1 ? " is" : " are")));

@@ -28,15 +28,20 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * How a generated file on this node, and the running program that reads it, treat the instances of a service. Immutable.
+ * How a generated file on this node, and the running program that reads it, treat the instances of
+ * a service. Immutable.
+ *
  * @param name the path of the file, or only its name for a default file
  * @param isNamed whether the file is configured in the settings rather than a default file
  * @param hasService whether the file includes the service at all
  * @param isCurrent whether the file reflects the current state of the cluster
  * @param shown the instances that are in rotation in the file on disk
- * @param isCertain whether {@code shown} is reliable, since an outdated file is only searched for addresses
- * @param problem why the file is outdated or its program has not loaded it; empty if neither is the case
- * @param unused what the running program reports about the instances that it has out of rotation; empty if it cannot be queried
+ * @param isCertain whether {@code shown} is reliable, since an outdated file is only searched for
+ *     addresses
+ * @param problem why the file is outdated or its program has not loaded it; empty if neither is the
+ *     case
+ * @param unused what the running program reports about the instances that it has out of rotation;
+ *     empty if it cannot be queried
  */
 record WhyFile(
     String name,
@@ -52,6 +57,7 @@ record WhyFile(
 
   /**
    * Compares a file with what it should contain. Writes nothing.
+   *
    * @param instances all instances of the service, in any state
    * @param problem the problem that the daemon reports for the file; may be empty
    * @throws StoreException if this user may not read the file
@@ -118,7 +124,8 @@ record WhyFile(
   }
 
   /**
-   * Returns the daemon's problems with updating files or reloading their programs, by absolute file path.
+   * Returns the daemon's problems with updating files or reloading their programs, by absolute file
+   * path.
    */
   static Map<String, String> problems(AgentClient agent) {
     return agent.status(ManagedFiles.STATUS_FILE, Map.of(), WhyFile::problemsIn);
@@ -140,7 +147,8 @@ record WhyFile(
   }
 
   /**
-   * Returns the one-line cause, falling back to the full text, which is all that an older release writes.
+   * Returns the one-line cause, falling back to the full text, which is all that an older release
+   * writes.
    */
   private static String cause(JsonValue state, String whole) {
     return state.member("cause").orElseGet(() -> state.required(whole)).asText();
@@ -150,9 +158,7 @@ record WhyFile(
     return FilePreview.of(spec, snapshot, store).after();
   }
 
-  /**
-   * Returns a snapshot in which exactly these instances of a service are in rotation.
-   */
+  /** Returns a snapshot in which exactly these instances of a service are in rotation. */
   private static Snapshot with(
       Snapshot snapshot, ServiceRegistration service, List<Instance> instances) {
     SortedMap<String, SortedMap<String, List<Instance>>> products =
@@ -170,9 +176,7 @@ record WhyFile(
         snapshot.subscription());
   }
 
-  /**
-   * Returns the addresses in a file, except those of disabled servers.
-   */
+  /** Returns the addresses in a file, except those of disabled servers. */
   private static Set<String> endpoints(byte[] file) {
     Set<String> endpoints = new HashSet<>();
     for (String line : new String(file, StandardCharsets.ISO_8859_1).split("\n", -1)) {

@@ -25,32 +25,34 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traces an instance from its node's tags to this node's files, servers and load balancers, and shows where it drops out. Immutable.
- * <p>The first steps are the conditions for putting the instance in rotation: it is announced, Serf can reach its node, it is not down, and this node subscribes to its product. The remaining steps show whether each output reflects that decision. For example, a file whose check command rejects it may lack a new instance, or still contain a drained one.
+ * Traces an instance from its node's tags to this node's files, servers and load balancers, and
+ * shows where it drops out. Immutable.
+ *
+ * <p>The first steps are the conditions for putting the instance in rotation: it is announced, Serf
+ * can reach its node, it is not down, and this node subscribes to its product. The remaining steps
+ * show whether each output reflects that decision. For example, a file whose check command rejects
+ * it may lack a new instance, or still contain a drained one.
+ *
  * @param name the service and its node: {@code shop/web:8080 on web3}
  */
 public record WhyInstance(String name, List<Step> steps) {
   /**
-   * Suffix for the reason of an instance that is in rotation only because the service fails open, see {@link RotationCount#failsOpen}.
+   * Suffix for the reason of an instance that is in rotation only because the service fails open,
+   * see {@link RotationCount#failsOpen}.
    */
-  public static final String FAIL_OPEN_SUFFIX = "; it stays in use, as all others are out of service, too";
+  public static final String FAIL_OPEN_SUFFIX =
+      "; it stays in use, as all others are out of service, too";
 
   private static final String HAPROXY = "HAProxy";
   private static final String START_REMEDY = "start it: systemctl start serf-handler";
   private static final Set<Result> USED = Set.of(Result.OK, Result.WARN);
 
-  /**
-   * The result of a step, ordered from best to worst.
-   */
+  /** The result of a step, ordered from best to worst. */
   enum Result {
     OK,
-    /**
-     * The step does not apply to the instance.
-     */
+    /** The step does not apply to the instance. */
     SKIP,
-    /**
-     * The instance is in rotation, but something is wrong.
-     */
+    /** The instance is in rotation, but something is wrong. */
     WARN,
     FAIL;
 
@@ -74,9 +76,7 @@ public record WhyInstance(String name, List<Step> steps) {
       String finding,
       String remedy,
       boolean namesSubject) {
-    /**
-     * Returns the finding as a complete sentence.
-     */
+    /** Returns the finding as a complete sentence. */
     String text() {
       return isOutput && !namesSubject ? subject + " " + finding : finding;
     }
@@ -84,6 +84,7 @@ public record WhyInstance(String name, List<Step> steps) {
 
   /**
    * The facts that this node has gathered for a trace.
+   *
    * @param reasons why instances are down
    * @param silent the nodes on which serf-handler has run before but does not respond
    * @param files the generated files that list services
@@ -104,16 +105,12 @@ public record WhyInstance(String name, List<Step> steps) {
     steps = List.copyOf(steps);
   }
 
-  /**
-   * Returns the trace of an instance that its node does not announce.
-   */
+  /** Returns the trace of an instance that its node does not announce. */
   static WhyInstance unannounced(String name, String finding, String remedy) {
     return new WhyInstance(name, List.of(condition(Result.FAIL, "tag", finding, remedy)));
   }
 
-  /**
-   * Traces an instance that a node announces.
-   */
+  /** Traces an instance that a node announces. */
   static WhyInstance of(Node node, ServiceRegistration service, Knowledge known) {
     Instance instance = node.instance(service);
     List<Step> steps = new ArrayList<>();
@@ -306,9 +303,7 @@ public record WhyInstance(String name, List<Step> steps) {
     return instance.node() + ": ss -ltn 'sport = :%d'".formatted(instance.port());
   }
 
-  /**
-   * Returns the step for one file; null if the file correctly omits the instance.
-   */
+  /** Returns the step for one file; null if the file correctly omits the instance. */
   private static @Nullable Step ofFile(
       WhyFile file, Instance instance, boolean isWanted, String daemonProblem) {
     if (!file.hasService()) {
@@ -357,9 +352,7 @@ public record WhyInstance(String name, List<Step> steps) {
     return place(Result.FAIL, file.name(), verb + because, remedy);
   }
 
-  /**
-   * Returns whether the instance is in rotation in every output of this node.
-   */
+  /** Returns whether the instance is in rotation in every output of this node. */
   boolean isUsed() {
     return worst() != Result.FAIL;
   }
@@ -374,9 +367,7 @@ public record WhyInstance(String name, List<Step> steps) {
         .findFirst();
   }
 
-  /**
-   * Returns the step that determines the verdict; empty if there is no problem.
-   */
+  /** Returns the step that determines the verdict; empty if there is no problem. */
   private Optional<Step> decisive() {
     return first(Result.FAIL, true)
         .or(() -> first(Result.FAIL, false))
@@ -384,22 +375,19 @@ public record WhyInstance(String name, List<Step> steps) {
         .or(() -> first(Result.WARN, true));
   }
 
-  /**
-   * Returns the steps with a warning or failure. Several instances may share them.
-   */
+  /** Returns the steps with a warning or failure. Several instances may share them. */
   List<Step> faults() {
     return steps.stream().filter(step -> step.result.compareTo(Result.WARN) >= 0).toList();
   }
 
-  /**
-   * Returns the verdict as one sentence without a full stop.
-   */
+  /** Returns the verdict as one sentence without a full stop. */
   String answer() {
     return answer(name + " is");
   }
 
   /**
-   * Returns the verdict for several instances with the same faults, starting with a subject and verb such as {@code A, B are}.
+   * Returns the verdict for several instances with the same faults, starting with a subject and
+   * verb such as {@code A, B are}.
    */
   String answer(String they) {
     Optional<Step> end = first(Result.FAIL, false);
@@ -417,9 +405,7 @@ public record WhyInstance(String name, List<Step> steps) {
     return they + " used" + decisive().map(step -> ", but " + step.text()).orElse("");
   }
 
-  /**
-   * Returns the remedy for the deciding step; may be empty.
-   */
+  /** Returns the remedy for the deciding step; may be empty. */
   String remedy() {
     return decisive().map(Step::remedy).orElse("");
   }

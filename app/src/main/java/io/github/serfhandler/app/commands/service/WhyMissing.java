@@ -9,7 +9,7 @@ import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Names;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,10 +20,14 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Explains why no node, or a particular node, announces a service: the node cannot announce it yet, a tag is invalid, or a name is misspelt. A node that does not respond may still have the service. Immutable.
+ * Explains why no node, or a particular node, announces a service: the node cannot announce it yet,
+ * a tag is invalid, or a name is misspelt. A node that does not respond may still have the service.
+ * Immutable.
+ *
  * @param known the nodes known to run serf-handler, from which a response is expected
  * @param ask queries other nodes for their reasons
- * @param ownReason returns why this node does not announce a service; empty if it does not have the service
+ * @param ownReason returns why this node does not announce a service; empty if it does not have the
+ *     service
  */
 record WhyMissing(
     Snapshot snapshot,
@@ -33,6 +37,7 @@ record WhyMissing(
 
   /**
    * Explains why the wanted service is missing.
+   *
    * @param typed the node name that the user typed; empty for any node
    */
   WhyInstance explain(ServiceRegistration wanted, Optional<String> typed) {
@@ -71,7 +76,8 @@ record WhyMissing(
       List<String> names = snapshot.nodes().stream().map(Node::name).toList();
       return WhyInstance.unannounced(
           service + " on " + typed.get(),
-          "the Serf agent of this node knows no such node" + Nearest.hint(typed.get(), names),
+          "the Serf agent of this node knows no such node"
+              + NameSuggestions.hint(typed.get(), names),
           "see all nodes: serf-handler nodes");
     }
     String name = node.name();
@@ -86,9 +92,7 @@ record WhyMissing(
     return on(name, service, reason.isEmpty() ? finding : reason);
   }
 
-  /**
-   * Returns whether a node that may run serf-handler has not responded.
-   */
+  /** Returns whether a node that may run serf-handler has not responded. */
   private boolean isSilent(DownReasons answers, String node) {
     return !node.equals(snapshot.self())
         && !answers.byNode().containsKey(node)
@@ -101,7 +105,8 @@ record WhyMissing(
   }
 
   /**
-   * Returns the reason that a node reported for not announcing a service; empty if it reported none.
+   * Returns the reason that a node reported for not announcing a service; empty if it reported
+   * none.
    */
   private static String reason(DownReasons answers, String node, String service) {
     return answers.byNode().getOrDefault(node, Map.of()).entrySet().stream()
@@ -118,9 +123,7 @@ record WhyMissing(
     return node.services().stream().map(Object::toString).collect(Collectors.toSet());
   }
 
-  /**
-   * Returns a hint: the same service on another port, an invalid tag, or a similar name.
-   */
+  /** Returns a hint: the same service on another port, an invalid tag, or a similar name. */
   private static String hint(String service, Set<String> names, List<TagProblem> problems) {
     String name = ServiceTags.withoutPort(service);
     List<String> others =
@@ -130,6 +133,7 @@ record WhyMissing(
     } else if (!problems.isEmpty()) {
       return "; invalid tag: " + problems.get(0).message();
     }
-    return Nearest.hint(name, names.stream().map(ServiceTags::withoutPort).distinct().toList());
+    return NameSuggestions.hint(
+        name, names.stream().map(ServiceTags::withoutPort).distinct().toList());
   }
 }

@@ -15,15 +15,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deprecated names that settings had in older releases. They are still accepted, and only this class knows them. Stateless.
- * <p>Some environment variables were renamed; if both names are set, the current one takes precedence. Two settings were removed: {@code etcd.prefixes}, which became the prefix of {@code watch.keys}, and {@code etcd.lock}, which kept several watchers from publishing the same change and is unnecessary because duplicates are harmless.
+ * The deprecated names that settings had in older releases. They are still accepted, and only this
+ * class knows them. Stateless.
+ *
+ * <p>Some environment variables were renamed; if both names are set, the current one takes
+ * precedence. Two settings were removed: {@code etcd.prefixes}, which became the prefix of {@code
+ * watch.keys}, and {@code etcd.lock}, which kept several watchers from publishing the same change
+ * and is unnecessary because duplicates are harmless.
  */
 public final class FormerNames {
   private static final String PREFIX = "SERF_HANDLER_";
 
-  /**
-   * The deprecated variable names, without their prefix, by setting key.
-   */
+  /** The deprecated variable names, without their prefix, by setting key. */
   private static final Map<String, String> VARIABLES =
       Map.ofEntries(
           Map.entry("config.trusted", "TRUSTED"),
@@ -57,20 +60,17 @@ public final class FormerNames {
           null,
           "no longer needed");
 
-  /**
-   * The removed settings. Each summary says what replaces it.
-   */
+  /** The removed settings. Each summary says what replaces it. */
   public static final List<Setting<?>> SETTINGS = List.of(ETCD_PREFIXES, ETCD_LOCK);
 
-  /**
-   * The commands that accept the flags of the removed settings.
-   */
+  /** The commands that accept the flags of the removed settings. */
   private static final Set<String> COMMANDS = Set.of("agent", "etcd", "watch etcd", "doctor");
 
   private FormerNames() {}
 
   /**
    * A deprecated name that is still accepted.
+   *
    * @param name a variable, a flag with {@code --}, or a key of the settings file
    * @param replacement what replaces it
    */
@@ -100,7 +100,8 @@ public final class FormerNames {
   }
 
   /**
-   * Returns the deprecated variable of a setting if it applies, that is, if it is set and the current variable is not.
+   * Returns the deprecated variable of a setting if it applies, that is, if it is set and the
+   * current variable is not.
    */
   public static Optional<FormerName> variable(Setting<?> setting, Map<String, String> environment) {
     return variable(setting)
@@ -108,16 +109,12 @@ public final class FormerNames {
         .filter(former -> !environment.getOrDefault(former.name(), "").isEmpty());
   }
 
-  /**
-   * Returns the deprecated flags that a command accepts.
-   */
+  /** Returns the deprecated flags that a command accepts. */
   public static List<Setting<?>> flags(String command) {
     return COMMANDS.contains(command) ? SETTINGS : List.of();
   }
 
-  /**
-   * Returns the removed setting with this YAML key; null if there is none.
-   */
+  /** Returns the removed setting with this YAML key; null if there is none. */
   public static @Nullable Setting<?> setting(String key) {
     for (Setting<?> setting : SETTINGS) { // A stream would add a millisecond to every startup.
       if (setting.key().equals(key)) {
@@ -129,6 +126,7 @@ public final class FormerNames {
 
   /**
    * Translates the values of removed settings into their current equivalents.
+   *
    * @param values the values behind {@code settings}, which are updated in place
    * @param used receives the deprecated names that are in use
    */
@@ -139,7 +137,8 @@ public final class FormerNames {
       Setting<List<KeyLayout>> keys = SettingsTable.WATCH_KEYS;
       List<KeyLayout> patterns =
           prefixes.get().stream()
-              .flatMap(prefix -> settings.value(keys).stream().map(each -> withPrefix(prefix, each)))
+              .flatMap(
+                  prefix -> settings.value(keys).stream().map(each -> withPrefix(prefix, each)))
               .toList();
       Origin origin = settings.origin(ETCD_PREFIXES);
       String text = keys.type().format(patterns);
@@ -156,9 +155,7 @@ public final class FormerNames {
     return origin.source() == Origin.Source.FILE ? setting.key() : origin.location();
   }
 
-  /**
-   * Prepends a prefix to a key pattern, collapsing a double slash between them.
-   */
+  /** Prepends a prefix to a key pattern, collapsing a double slash between them. */
   private static KeyLayout withPrefix(String prefix, KeyLayout layout) {
     if (layout.head().startsWith(prefix)) {
       return layout; // The pattern already includes the prefix.

@@ -19,16 +19,12 @@ import java.util.Optional;
  * Diagnoses listen addresses that cannot be bound for reasons other than being in use. Stateless.
  */
 public final class ListenAddress {
-  /**
-   * The bit of CAP_NET_BIND_SERVICE in the capability mask in {@code /proc/self/status}.
-   */
+  /** The bit of CAP_NET_BIND_SERVICE in the capability mask in {@code /proc/self/status}. */
   private static final long MAY_BIND = 1 << 10;
 
   private static final String CAPABILITIES = "CapEff:";
 
-  /**
-   * The address settings, in the order in which the daemon opens them.
-   */
+  /** The address settings, in the order in which the daemon opens them. */
   private static final List<Setting<InetSocketAddress>> ADDRESS_SETTINGS =
       List.of(
           SettingsTable.RPC_ADDR,
@@ -39,7 +35,8 @@ public final class ListenAddress {
   private ListenAddress() {}
 
   /**
-   * Returns one line for each pair of settings with the same port, of which the second could never be bound.
+   * Returns one line for each pair of settings with the same port, of which the second could never
+   * be bound.
    */
   static List<String> conflicts(Settings settings) {
     List<String> found = new ArrayList<>();
@@ -61,7 +58,8 @@ public final class ListenAddress {
   /** Returns one line for each address that nothing can listen at as things are now. */
   static List<String> unusable(Settings settings) {
     List<String> found = new ArrayList<>();
-    for (Setting<InetSocketAddress> setting : ADDRESS_SETTINGS.subList(1, ADDRESS_SETTINGS.size())) {
+    for (Setting<InetSocketAddress> setting :
+        ADDRESS_SETTINGS.subList(1, ADDRESS_SETTINGS.size())) {
       settings
           .get(setting)
           .flatMap(ListenAddress::problem)
@@ -102,7 +100,8 @@ public final class ListenAddress {
   }
 
   /**
-   * Returns why an address cannot be bound, with the remedy; empty if it can be, or is merely in use.
+   * Returns why an address cannot be bound, with the remedy; empty if it can be, or is merely in
+   * use.
    */
   public static Optional<String> problem(InetSocketAddress listen) {
     InetAddress host = resolved(listen);
@@ -122,9 +121,7 @@ public final class ListenAddress {
     }
   }
 
-  /**
-   * Returns whether this process may bind a port; true if that is unknown.
-   */
+  /** Returns whether this process may bind a port; true if that is unknown. */
   private static boolean mayOpen(int port) {
     try {
       Path first = Path.of("/proc/sys/net/ipv4/ip_unprivileged_port_start");

@@ -19,71 +19,55 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Finds settings whose files and directories conflict. {@link Conflict} lists all harmful combinations; any other is allowed. Symbolic links and {@code ..} are resolved.
- * <p>For example, if {@code conf_dir} is inside a Git checkout that is used as {@code watch.dir}, the files that serf-handler writes are published as configuration.
+ * Finds settings whose files and directories conflict. {@link Conflict} lists all harmful
+ * combinations; any other is allowed. Symbolic links and {@code ..} are resolved.
+ *
+ * <p>For example, if {@code conf_dir} is inside a Git checkout that is used as {@code watch.dir},
+ * the files that serf-handler writes are published as configuration.
+ *
  * @param faults conflicts that would destroy a file; they prevent startup
  * @param warnings conflicts that cause unexpected behaviour
  */
 public record PathOverlaps(List<String> faults, List<String> warnings) {
-  /**
-   * How serf-handler uses a path.
-   */
+  /** How serf-handler uses a path. */
   private enum Use {
     /** A file of {@code files.render}. */
     RENDERED,
-    /**
-     * Any other configured file or socket that serf-handler writes.
-     */
+    /** Any other configured file or socket that serf-handler writes. */
     WRITTEN,
-    /**
-     * A default file, such as {@code services.json}.
-     */
+    /** A default file, such as {@code services.json}. */
     USUAL,
     /**
-     * A file that serf-handler reads. An entry of {@code files.render} may generate it for another setting.
+     * A file that serf-handler reads. An entry of {@code files.render} may generate it for another
+     * setting.
      */
     READ,
-    /**
-     * A template that its own output would overwrite.
-     */
+    /** A template that its own output would overwrite. */
     REPLACED,
     /** {@code conf_dir}, with {@code PRODUCT/KEY.json} for each key. */
     KEPT,
-    /**
-     * serf-handler's state directory.
-     */
+    /** serf-handler's state directory. */
     STATE,
-    /**
-     * {@code watch.dir}, from which each {@code PRODUCT/KEY.json} or {@code .yml} is published.
-     */
+    /** {@code watch.dir}, from which each {@code PRODUCT/KEY.json} or {@code .yml} is published. */
     FOLLOWED,
-    /**
-     * {@code services_dir}, from which each {@code .json} file is read.
-     */
+    /** {@code services_dir}, from which each {@code .json} file is read. */
     DEFINITIONS
   }
 
-  /**
-   * How one path is positioned relative to another.
-   */
+  /** How one path is positioned relative to another. */
   private enum Relation {
     SAME,
     WITHIN,
-    /**
-     * The path is where a product's directory would be in the other path.
-     */
+    /** The path is where a product's directory would be in the other path. */
     PRODUCT,
-    /**
-     * The path is where a key's file would be in the other path.
-     */
+    /** The path is where a key's file would be in the other path. */
     KEY,
-    /**
-     * The path is a JSON file directly in the other path.
-     */
+    /** The path is a JSON file directly in the other path. */
     JSON;
 
     /**
-     * Tests this relation. Returns the product or key name, or an empty string for the other relations; an empty Optional if the relation does not hold.
+     * Tests this relation. Returns the product or key name, or an empty string for the other
+     * relations; an empty Optional if the relation does not hold.
      */
     Optional<String> of(Path path, Path other) {
       Path parent = path.getParent();
@@ -108,7 +92,8 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
   }
 
   /**
-   * The harmful combinations. In a message, the first {@code %s} is the other setting and the second is the key or product name.
+   * The harmful combinations. In a message, the first {@code %s} is the other setting and the
+   * second is the key or product name.
    */
   // The sets are created by Set.of, so they are immutable.
   @SuppressWarnings("ImmutableEnumChecker")
@@ -199,9 +184,7 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
     }
   }
 
-  /**
-   * A setting's path with links resolved. {@code typed} is the original form, for messages.
-   */
+  /** A setting's path with links resolved. {@code typed} is the original form, for messages. */
   private record Used(Setting<?> setting, String typed, Path path, Use use) {}
 
   public PathOverlaps {
@@ -211,10 +194,12 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
 
   /**
    * Compares all paths in the settings.
+   *
    * @param files the files to write
    * @param watchedDir the watched directory; empty for none
    */
-  public static PathOverlaps of(Settings settings, List<FileSpec> files, Optional<Path> watchedDir) {
+  public static PathOverlaps of(
+      Settings settings, List<FileSpec> files, Optional<Path> watchedDir) {
     List<Used> all = new ArrayList<>();
     watchedDir.ifPresent(path -> add(all, SettingsTable.WATCH_DIR, path, Use.FOLLOWED));
     for (FileSpec file : files) {
@@ -286,14 +271,13 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
     return new PathOverlaps(faults, warnings);
   }
 
-  private static String message(Settings settings, Conflict harm, Used one, Used other, String name) {
+  private static String message(
+      Settings settings, Conflict harm, Used one, Used other, String name) {
     String text = harm.text.formatted(other.setting, name);
     return "%s: %s: %s %s".formatted(settings.origin(one.setting), one.setting, one.typed, text);
   }
 
-  /**
-   * Resolves the links in a path, even if its last components do not exist.
-   */
+  /** Resolves the links in a path, even if its last components do not exist. */
   static Path real(Path path) {
     Path absolute = path.toAbsolutePath();
     Path real = absolute.getRoot();

@@ -1,7 +1,7 @@
 package io.github.serfhandler.app.settings.validation;
 
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.FileRights;
+import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
@@ -18,15 +18,19 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /**
- * Checks individually valid settings of {@code agent} against each other and against this machine. {@code agent --check}, startup, a reload and {@code doctor} all report the same findings: <table> <caption>Consequences</caption> <tr><th></th><th>{@code --check}, reload</th><th>startup</th></tr> <tr><td>a file would be lost</td><td>rejected</td><td>rejected</td></tr> <tr><td>a component cannot run</td><td>rejected</td><td>a warning, because discovery must continue</td></tr> <tr><td>anything else</td><td>a warning</td><td>a warning</td></tr> </table>
+ * Checks individually valid settings of {@code agent} against each other and against this machine.
+ * {@code agent --check}, startup, a reload and {@code doctor} all report the same findings:
+ *
+ * <table>
+ *  <caption>Consequences</caption> <tr><th></th><th>{@code --check}, reload</th><th>startup</th></tr> <tr><td>a file would be lost</td><td>rejected</td><td>rejected</td></tr> <tr><td>a component cannot run</td><td>rejected</td><td>a warning, because discovery must continue</td></tr> <tr><td>anything else</td><td>a warning</td><td>a warning</td></tr>
+ * </table>
+ *
  * @param faults the findings that would destroy a file
  * @param failures the findings that keep a component from running
  * @param warnings the findings that may surprise the user
  */
 public record SettingsReview(List<String> faults, List<String> failures, List<String> warnings) {
-  /**
-   * Reviews the settings of a daemon that writes the given files.
-   */
+  /** Reviews the settings of a daemon that writes the given files. */
   public static SettingsReview of(Settings settings, List<FileSpec> files) {
     PathOverlaps paths = PathOverlaps.of(settings, files, settings.get(SettingsTable.WATCH_DIR));
     List<String> failures = new ArrayList<>(ListenAddress.conflicts(settings));
@@ -46,6 +50,7 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
 
   /**
    * Checks that no file would be lost.
+   *
    * @param watchedDir the watched directory; empty for none
    * @throws SettingsException if a file would be lost
    */
@@ -59,6 +64,7 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
 
   /**
    * Checks that there are no faults or failures.
+   *
    * @throws SettingsException if there are any
    */
   public void requireNoFailures() {
@@ -103,9 +109,7 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
     }
   }
 
-  /**
-   * Finds configured files that root can read but the service's user cannot.
-   */
+  /** Finds configured files that root can read but the service's user cannot. */
   private static void unreadable(Settings settings, List<String> warnings) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
     for (Setting<?> setting : SettingsTable.ALL) {
@@ -114,7 +118,7 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
           // The signing key may be meant only for users who publish.
           && !setting.equals(SettingsTable.SIGNING_KEY_FILE)
           && settings.get(setting).orElse(null) instanceof Path file
-          && FileRights.isHiddenFromOwner(file, confDir)) {
+          && FilePermissions.isHiddenFromOwner(file, confDir)) {
         warnings.add(
             "%s: %s: the user of the service, who owns %s, cannot read %s; run: chgrp --reference=%3$s %4$s; chmod g+r %4$s"
                 .formatted(settings.origin(setting), setting, confDir, file));

@@ -5,7 +5,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.legacy.FormerNames;
 import io.github.serfhandler.app.settings.legacy.FormerNames.FormerName;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.util.advice.Nearest;
+import io.github.serfhandler.util.advice.NameSuggestions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,29 +16,28 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Finds environment variables that look like settings but match none. Stateless.
- */
+/** Finds environment variables that look like settings but match none. Stateless. */
 public final class UnknownVariables {
   private static final String PREFIX = "SERF_HANDLER_";
 
   /**
-   * Valid variables that are not settings. The launcher reads the first two, and the others are passed to scripts.
+   * Valid variables that are not settings. The launcher reads the first two, and the others are
+   * passed to scripts.
    */
   private static final List<String> NON_SETTING_VARIABLES =
       List.of("JAVA_HOME", "HEAP", "PAYLOAD", "PAYLOAD_BASE64", "MEMBERS");
 
   private UnknownVariables() {}
 
-  /**
-   * Returns one line for each unknown variable.
-   */
+  /** Returns one line for each unknown variable. */
   public static List<String> all(Map<String, String> environment) {
     return find(environment, false);
   }
 
   /**
-   * Returns one line for each variable that is probably a misspelt setting. Other unknown variables are ignored, because Kubernetes sets some, such as {@code SERF_HANDLER_SERVICE_HOST}, for a service named {@code serf-handler}.
+   * Returns one line for each variable that is probably a misspelt setting. Other unknown variables
+   * are ignored, because Kubernetes sets some, such as {@code SERF_HANDLER_SERVICE_HOST}, for a
+   * service named {@code serf-handler}.
    */
   public static List<String> misspelt(Map<String, String> environment) {
     return find(environment, true);
@@ -54,7 +53,8 @@ public final class UnknownVariables {
     if (found.isEmpty()) {
       return List.of(); // This is the common case.
     }
-    // Index the variables by the part after the prefix, including those like SERF_RPC_ADDR that have a different prefix.
+    // Index the variables by the part after the prefix, including those like SERF_RPC_ADDR that
+    // have a different prefix.
     Map<String, String> known = new HashMap<>();
     NON_SETTING_VARIABLES.forEach(name -> known.put(name, PREFIX + name));
     for (Setting<?> setting : SettingsTable.ALL) {
@@ -66,11 +66,13 @@ public final class UnknownVariables {
     List<String> lines = new ArrayList<>();
     List<String> words = List.copyOf(new TreeSet<>(known.keySet()));
     for (String name : found) {
-      Optional<String> meant = Nearest.to(name.substring(PREFIX.length()), words).map(known::get);
+      Optional<String> meant =
+          NameSuggestions.to(name.substring(PREFIX.length()), words).map(known::get);
       if (meant.isPresent() || !onlyMisspelt) {
         lines.add(
             "the variable %s has no effect%s"
-                .formatted(SafeText.escape(name), meant.map(Nearest::suggestion).orElse("")));
+                .formatted(
+                    SafeText.escape(name), meant.map(NameSuggestions::suggestion).orElse("")));
       }
     }
     return lines;

@@ -9,17 +9,20 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Finds settings of {@code agent} that have no effect because another setting is missing. Stateless.
+ * Finds settings of {@code agent} that have no effect because another setting is missing.
+ * Stateless.
  */
 public final class UnusedSettings {
   /**
    * A group of settings that require at least one of {@code others}.
+   *
    * @param without describes what is missing if none of those is set
    */
   private record Need(List<Setting<?>> settings, List<Setting<?>> others, String without) {}
 
   /**
-   * The dependencies between settings. Switches that are off are not included, because the user may turn them on again. Nor is {@code peer.secret}, which nodes that only fetch need too.
+   * The dependencies between settings. Switches that are off are not included, because the user may
+   * turn them on again. Nor is {@code peer.secret}, which nodes that only fetch need too.
    */
   private static final List<Need> NEEDS =
       List.of(

@@ -1,6 +1,4 @@
-/**
- * Finds settings that are individually valid but overlap, are misspelled or have no effect.
- */
+/** Finds settings that are individually valid but overlap, are misspelled or have no effect. */
 @NullMarked
 package io.github.serfhandler.app.settings.validation;
 

@@ -33,9 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the HTTP API with certificates created by {@code openssl}.
- */
+/** Tests the HTTP API with certificates created by {@code openssl}. */
 class ApiTlsIT {
   private static final ClusterMonitor FLEET =
       new ClusterMonitor(
@@ -91,9 +89,7 @@ class ApiTlsIT {
     return settings;
   }
 
-  /**
-   * Returns whether a client that trusts only this certificate authority gets a response.
-   */
+  /** Returns whether a client that trusts only this certificate authority gets a response. */
   private boolean answers(Certificates trusted) throws Exception {
     URI uri = URI.create("https://127.0.0.1:" + port + "/health/live");
     try {

@@ -15,15 +15,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests {@code status} with a scripted Serf agent.
- */
+/** Tests {@code status} with a scripted Serf agent. */
 class ClusterStatusCommandTest {
   @TempDir Path conf;
 
-  /**
-   * Serf alone does not know whether services are healthy.
-   */
+  /** Serf alone does not know whether services are healthy. */
   @Test
   void aClusterWithoutSerfHandlerIsNotWell() {
     FakeFleet fleet = new FakeFleet();
@@ -61,7 +57,8 @@ class ClusterStatusCommandTest {
   }
 
   /**
-   * An operator who investigates an outage needs the read-only commands even if the settings are invalid.
+   * An operator who investigates an outage needs the read-only commands even if the settings are
+   * invalid.
    */
   @Test
   void commandsThatOnlyLookWorkWithWrongSettings() throws IOException {

@@ -23,7 +23,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 
 /**
- * A fake Serf agent whose nodes respond to queries as scripted. The nodes {@code node1} (the local node), {@code node2} and {@code node10} have the product shop, and {@code other} has no product. Thread-safe.
+ * A fake Serf agent whose nodes respond to queries as scripted. The nodes {@code node1} (the local
+ * node), {@code node2} and {@code node10} have the product shop, and {@code other} has no product.
+ * Thread-safe.
  */
 public final class FakeFleet implements AutoCloseable {
   private static final FakeMember NODE1 = FakeMember.named("node1").withTag("products", "shop");
@@ -69,9 +71,7 @@ public final class FakeFleet implements AutoCloseable {
         FakeMember.named("other"));
   }
 
-  /**
-   * Replaces the nodes with {@code count} nodes of the product shop that never respond.
-   */
+  /** Replaces the nodes with {@code count} nodes of the product shop that never respond. */
   FakeFleet silentNodes(int count) {
     agent.members(
         IntStream.range(0, count)
@@ -80,17 +80,13 @@ public final class FakeFleet implements AutoCloseable {
     return this;
   }
 
-  /**
-   * Makes the local node advertise a peer port.
-   */
+  /** Makes the local node advertise a peer port. */
   public FakeFleet servingPeers() {
     members(NODE1.withTag("config_peer", "7947"));
     return this;
   }
 
-  /**
-   * Makes all nodes ignore the next query.
-   */
+  /** Makes all nodes ignore the next query. */
   public FakeFleet ignoresOneQuery() {
     agent.once(
         "query",
@@ -101,17 +97,13 @@ public final class FakeFleet implements AutoCloseable {
     return this;
   }
 
-  /**
-   * Makes a node miss one query. Each call adds one more.
-   */
+  /** Makes a node miss one query. Each call adds one more. */
   FakeFleet missesOneQuery(String node) {
     missing.add(node);
     return this;
   }
 
-  /**
-   * Makes a node respond only to queries that use Serf's default timeout.
-   */
+  /** Makes a node respond only to queries that use Serf's default timeout. */
   FakeFleet isSlow(String node) {
     slow.add(node);
     return this;
@@ -121,9 +113,7 @@ public final class FakeFleet implements AutoCloseable {
     return "--rpc-addr=" + agent.rpcAddr();
   }
 
-  /**
-   * Sets the response of a node to a query.
-   */
+  /** Sets the response of a node to a query. */
   FakeFleet answer(String query, String node, String text) {
     return answer(query, node, text.getBytes(StandardCharsets.UTF_8));
   }
@@ -133,9 +123,7 @@ public final class FakeFleet implements AutoCloseable {
     return this;
   }
 
-  /**
-   * Makes a node report this version of the key.
-   */
+  /** Makes a node report this version of the key. */
   public FakeFleet holds(String node, long version) {
     return key(node, status(version, "0123456789abcdef", "", Optional.empty()));
   }
@@ -190,9 +178,7 @@ public final class FakeFleet implements AutoCloseable {
     return answer("config_status", node, answer(List.of(), Optional.empty()));
   }
 
-  /**
-   * Makes a node report these rolling updates as in progress.
-   */
+  /** Makes a node report these rolling updates as in progress. */
   FakeFleet hasHeard(String node, RolloutProgress... rollouts) {
     FailedMembers none = new FailedMembers(List.of(), false);
     return answer(

@@ -161,9 +161,7 @@ class LocalCommandsTest {
         .isEqualTo("{\n    \"_version\": 3,\n    \"a\": 1\n}\n");
   }
 
-  /**
-   * All messages and settings write a key as PRODUCT/KEY.
-   */
+  /** All messages and settings write a key as PRODUCT/KEY. */
   @Test
   void aKeyCanBeOneArgument() {
     assertThat(run("get", "shop/db").assertDone().out()).contains("5433");
@@ -272,7 +270,9 @@ class LocalCommandsTest {
   }
 
   /**
-   * Creates the status of a key with the numbers of a rolled-back version and of the previous version. After a failed rolling update, all nodes have the good version again, so {@code rollback} must not choose the one before it.
+   * Creates the status of a key with the numbers of a rolled-back version and of the previous
+   * version. After a failed rolling update, all nodes have the good version again, so {@code
+   * rollback} must not choose the one before it.
    */
   private static ConfigStatus.KeyStatus status(
       Version version, Optional<Long> takenBack, Optional<Long> previous) {
@@ -303,9 +303,7 @@ class LocalCommandsTest {
         .contains(json("{'port': 5432, 'user': 'me'}"));
   }
 
-  /**
-   * Node2 may be the only node with version 14, in which case version 13 is the good one.
-   */
+  /** Node2 may be the only node with version 14, in which case version 13 is the good one. */
   @Test
   @Tag("slow")
   void rollbackNeverTakesSilenceForAnAnswer() {
@@ -367,9 +365,7 @@ class LocalCommandsTest {
     assertThat(FakeFleet.message(fleet.event()).update().version().number()).isEqualTo(16);
   }
 
-  /**
-   * This node was down when version 14 was published, so it would roll back to version 13.
-   */
+  /** This node was down when version 14 was published, so it would roll back to version 13. */
   @Test
   void doesNotRollBackFurtherThanOthers() throws InterruptedException {
     Update newest = Update.of(new Key("shop", "db"), 15, json("{'port': 1}"));

@@ -93,9 +93,7 @@ class PublishCommandTest {
             "published shop/db version 13 (event, %d of 462 bytes)\n".formatted(58 + AUTHOR_BYTES));
   }
 
-  /**
-   * Serf does not keep the message, so the update would be lost.
-   */
+  /** Serf does not keep the message, so the update would be lost. */
   @Test
   void failsIfNoNodeCanStoreIt() throws IOException {
     ConfigStatus.KeyStatus full =
@@ -132,9 +130,7 @@ class PublishCommandTest {
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 13 (");
   }
 
-  /**
-   * Makes all nodes report that they have this signed version.
-   */
+  /** Makes all nodes report that they have this signed version. */
   private void allHave(Update held, Optional<String> identity) {
     ConfigStatus.KeyStatus status =
         FakeFleet.status(
@@ -149,9 +145,7 @@ class PublishCommandTest {
     }
   }
 
-  /**
-   * Otherwise new nodes, which do not trust the old key, would reject the value.
-   */
+  /** Otherwise new nodes, which do not trust the old key, would reject the value. */
   @Test
   void publishesTheSameContentOnceMoreWithANewKey() throws IOException {
     Update held = Update.of(new Key("shop", "db"), 12, CONTENT);
@@ -169,7 +163,8 @@ class PublishCommandTest {
   }
 
   /**
-   * Otherwise new nodes would reject the value, because its signature names another cluster or none.
+   * Otherwise new nodes would reject the value, because its signature names another cluster or
+   * none.
    */
   @Test
   void publishesTheSameContentOnceMoreAfterAChangeOfTheFleet() throws IOException {
@@ -221,9 +216,7 @@ class PublishCommandTest {
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 15 (");
   }
 
-  /**
-   * Otherwise the version of the rolling update in progress would replace the published one.
-   */
+  /** Otherwise the version of the rolling update in progress would replace the published one. */
   @Test
   void publishesAboveAVersionOnItsWay() throws IOException {
     fleet.key("node1", FakeFleet.status(12, "0123456789abcdef", "trying 14", Optional.empty()));
@@ -485,7 +478,8 @@ class PublishCommandTest {
   }
 
   /**
-   * Waiting for such nodes would never end. {@code serf-handler status} does not report them as missing either.
+   * Waiting for such nodes would never end. {@code serf-handler status} does not report them as
+   * missing either.
    */
   @Test
   @Tag("slow")
@@ -517,7 +511,8 @@ class PublishCommandTest {
   }
 
   /**
-   * A node with an earlier release appears to run only Serf, and may need more than a second to respond.
+   * A node with an earlier release appears to run only Serf, and may need more than a second to
+   * respond.
    */
   @Test
   void waitsForASlowNodeThatSeemsToHaveOnlySerf() throws IOException {
@@ -541,9 +536,7 @@ class PublishCommandTest {
     assertThat(NodeResults.limit(Duration.ofMillis(100), timeout)).hasMillis(100);
   }
 
-  /**
-   * Records that node10 runs only Serf, and returns the file with that entry.
-   */
+  /** Records that node10 runs only Serf, and returns the file with that entry. */
   private Path knowNoHandlerOnNode10() throws IOException {
     Path own = Files.createDirectories(folder.resolve("conf/.serf-handler"));
     String known =
@@ -571,9 +564,7 @@ class PublishCommandTest {
     assertThat(publish("--wait", "--format=json").out().split("user is missing", -1)).hasSize(3);
   }
 
-  /**
-   * A node may need longer than the query timeout to validate the update.
-   */
+  /** A node may need longer than the query timeout to validate the update. */
   @Test
   @Tag("slow")
   void asksASilentNodeForTheReason() throws IOException {
@@ -604,9 +595,7 @@ class PublishCommandTest {
     assertThat(run.out()).endsWith("node2   applied   -\n");
   }
 
-  /**
-   * A restart takes time, and nodes that restart in sequence have to wait for each other.
-   */
+  /** A restart takes time, and nodes that restart in sequence have to wait for each other. */
   @Test
   @Tag("slow")
   void whatGoesAsPlannedIsNoFailure() throws IOException {
@@ -782,9 +771,7 @@ class PublishCommandTest {
     }
   }
 
-  /**
-   * The nodes of a new product do not know the cluster identity yet.
-   */
+  /** The nodes of a new product do not know the cluster identity yet. */
   @Test
   void signsForTheFleetThatNodesOfOtherProductsName() throws IOException {
     Path key = Files.writeString(folder.resolve("ops.key"), SigningKey.generate("ops").text());

@@ -20,9 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests {@code config publish --rolling} with scripted responses from three nodes.
- */
+/** Tests {@code config publish --rolling} with scripted responses from three nodes. */
 class RollingPublicationIT {
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path folder;

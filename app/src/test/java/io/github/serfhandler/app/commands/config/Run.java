@@ -28,9 +28,7 @@ public record Run(int status, String out, String err) {
         status, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
   }
 
-  /**
-   * Asserts that the command succeeded and printed nothing to standard error.
-   */
+  /** Asserts that the command succeeded and printed nothing to standard error. */
   public Run assertDone() {
     assertThat(status).as(toString()).isZero();
     assertThat(err).isEmpty();

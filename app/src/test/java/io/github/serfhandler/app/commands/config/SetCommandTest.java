@@ -26,9 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests {@code config set} during concurrent publications, with a fake Serf agent.
- */
+/** Tests {@code config set} during concurrent publications, with a fake Serf agent. */
 class SetCommandTest {
   private static final Update FIRST = update(12, "{\"port\": 5432, \"user\": \"me\"}");
 
@@ -51,9 +49,7 @@ class SetCommandTest {
     fleet.close();
   }
 
-  /**
-   * Applies an update on the local node.
-   */
+  /** Applies an update on the local node. */
   private void store(Update update) throws InterruptedException {
     FileStore files = new FileStore(Clock.systemUTC(), line -> {});
     ConfigStore store = new ConfigStore(folder, files, Clock.systemUTC(), 2, line -> {});
@@ -61,9 +57,7 @@ class SetCommandTest {
         new Replica(store, Trust.of(List.of()), UpdateValidator.ACCEPT_ALL).apply(update, "event");
   }
 
-  /**
-   * Makes node2 report that it has this update.
-   */
+  /** Makes node2 report that it has this update. */
   private void report(Update update) {
     String hash = update.version().sha256();
     var unused =
@@ -78,7 +72,8 @@ class SetCommandTest {
   }
 
   /**
-   * Runs {@code config set} on a node that receives a concurrent update slightly later than the other nodes.
+   * Runs {@code config set} on a node that receives a concurrent update slightly later than the
+   * other nodes.
    */
   private Run setDuring(Update other) throws InterruptedException {
     report(other);

@@ -78,9 +78,7 @@ class StatusCommandTest {
         .isEqualTo(List.of("silent0", "silent1", "silent2"));
   }
 
-  /**
-   * Each product that does not fit into a response needs a separate query.
-   */
+  /** Each product that does not fit into a response needs a separate query. */
   @Test
   void waitsOnlyOnceForASilentNode() {
     ConfigStatus full =
@@ -192,9 +190,7 @@ class StatusCommandTest {
                 + " serf-handler config restore shop db\n");
   }
 
-  /**
-   * A file that lacks {@code _version} or is not valid JSON is also treated as edited.
-   */
+  /** A file that lacks {@code _version} or is not valid JSON is also treated as edited. */
   @Test
   void saysHowToRestoreABrokenFile() {
     fleet.key("node1", key(12, ONE));

@@ -6,7 +6,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a command detects its systemd unit. {@code scripts/check-units} runs the commands in a real unit.
+ * Tests how a command detects its systemd unit. {@code scripts/check-units} runs the commands in a
+ * real unit.
  */
 class UnitCommandTest {
   @Test
@@ -15,7 +16,8 @@ class UnitCommandTest {
     Map<String, String> stop = Map.of("INVOCATION_ID", "1", "SERVICE_RESULT", "success");
     assertThat(start).matches(UnitCommand::isInUnit);
     assertThat(stop).matches(UnitCommand::isInUnit);
-    // The environment of a shell in a desktop session, or of a deployment that runs as its own service.
+    // The environment of a shell in a desktop session, or of a deployment that runs as its own
+    // service.
     assertThat(UnitCommand.isInUnit(Map.of("INVOCATION_ID", "1"))).isFalse();
     assertThat(UnitCommand.isInUnit(Map.of())).isFalse();
   }

@@ -42,9 +42,7 @@ class WhyCommandTest {
     answer("fake", "web1", "web2", "bad");
   }
 
-  /**
-   * Makes these nodes respond that none of their services is out of rotation.
-   */
+  /** Makes these nodes respond that none of their services is out of rotation. */
   private void answer(String... nodes) {
     agent.on(
         "query",
@@ -73,7 +71,8 @@ class WhyCommandTest {
   }
 
   /**
-   * Replaces port 80 in the text with the port of the test's listening socket, so that clients can connect.
+   * Replaces port 80 in the text with the port of the test's listening socket, so that clients can
+   * connect.
    */
   private String port(String text) {
     return text.replace(":80", ":" + web.getLocalPort());
@@ -126,9 +125,7 @@ class WhyCommandTest {
     }
   }
 
-  /**
-   * Without a running daemon, the files keep the old port.
-   */
+  /** Without a running daemon, the files keep the old port. */
   @Test
   void findsFilesThatDoNotFollow() throws IOException {
     assertThat(run("members").status()).isZero();
@@ -144,9 +141,7 @@ class WhyCommandTest {
         .startsWith("shop/web: 0 of 2 in use on this node\n\nshop/web:80 on web1 ");
   }
 
-  /**
-   * Simulates a full disk, on which the status file keeps its last content.
-   */
+  /** Simulates a full disk, on which the status file keeps its last content. */
   @Test
   void tellsWhatTheAgentKnowsNowAndNotWhatItsFileSays() throws Exception {
     assertThat(run("members").status()).isZero();

@@ -49,9 +49,7 @@ class WhyInstanceTest {
     return new Member(name, InetAddress.getLoopbackAddress(), 7946, tags, status);
   }
 
-  /**
-   * Returns the diagnosis of the instance on web1. A second instance runs on web2.
-   */
+  /** Returns the diagnosis of the instance on web1. A second instance runs on web2. */
   private WhyInstance why(WhyFile... files) {
     Catalog catalog =
         Catalog.of(
@@ -88,9 +86,7 @@ class WhyInstanceTest {
     return node.instance(node.services().get(0));
   }
 
-  /**
-   * Returns a generated file, which lists web1 if {@code isShown} is true.
-   */
+  /** Returns a generated file, which lists web1 if {@code isShown} is true. */
   private static WhyFile file(boolean isCurrent, boolean isShown, String problem) {
     Set<Instance> shown = isShown ? Set.of(web1()) : Set.of();
     return new WhyFile("lb.cfg", true, true, isCurrent, shown, true, problem, Optional.empty());
@@ -121,9 +117,7 @@ class WhyInstanceTest {
     assertThat(why.remedy()).endsWith("on web1: ss -ltn 'sport = :80'");
   }
 
-  /**
-   * Each row has the reason that the instance's node reports, and the suggested remedy.
-   */
+  /** Each row has the reason that the instance's node reports, and the suggested remedy. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -22,9 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FormerNamesTest {
   private static final String KEY = "ops:7JS4ll4vyLQcJbHXky4_cmQLoNFRw46iD_KoJRuT6BQ";
 
-  /**
-   * Variables that the first reference page of the settings documented, with sample values.
-   */
+  /** Variables that the first reference page of the settings documented, with sample values. */
   private static final Map<String, String> VALUES =
       Map.ofEntries(
           Map.entry("SERF_HANDLER_DEFAULT_FILES", "off"),

@@ -28,7 +28,8 @@ class PathOverlapsTest {
   }
 
   /**
-   * Finds overlaps among the paths in these flags, which are written without dashes. {@code /} stands for the test's folder.
+   * Finds overlaps among the paths in these flags, which are written without dashes. {@code /}
+   * stands for the test's folder.
    */
   private PathOverlaps overlaps(String flags) {
     Map<String, String> values = new HashMap<>(Map.of("--conf-dir", folder + "/conf"));

@@ -43,9 +43,7 @@ public final class MsgpackReader {
     this.maxEntries = maxEntries;
   }
 
-  /**
-   * Waits for more data without consuming any, so that the stream stays usable after a timeout.
-   */
+  /** Waits for more data without consuming any, so that the stream stays usable after a timeout. */
   public void await() throws IOException {
     if (position == end) {
       fill(1);
@@ -70,9 +68,7 @@ public final class MsgpackReader {
     return Arrays.copyOfRange(buffer, from, Math.min(end, from + 40));
   }
 
-  /**
-   * Reads a map header and returns the number of entries that follow; 0 for nil.
-   */
+  /** Reads a map header and returns the number of entries that follow; 0 for nil. */
   public int map(String what) throws IOException {
     int first = next();
     if (first >= FIXMAP && first < FIXARRAY) {
@@ -86,9 +82,7 @@ public final class MsgpackReader {
     };
   }
 
-  /**
-   * Reads an array header and returns the number of values that follow; 0 for nil.
-   */
+  /** Reads an array header and returns the number of values that follow; 0 for nil. */
   public int array(String what) throws IOException {
     int first = next();
     if (first >= FIXARRAY && first < FIXSTR) {
@@ -107,9 +101,7 @@ public final class MsgpackReader {
     return text(length("a string", what));
   }
 
-  /**
-   * Reads a string that is likely to recur, using a cache so that equal strings share memory.
-   */
+  /** Reads a string that is likely to recur, using a cache so that equal strings share memory. */
   public String symbol(String what) throws IOException {
     return symbol(length("a string", what));
   }
@@ -155,7 +147,8 @@ public final class MsgpackReader {
       case FLOAT64 -> Double.longBitsToDouble(readBigEndian(8));
       default -> {
         long value = number(first, what);
-        // Only a large uint64 does not fit into a long. Losing its lowest bit is harmless in a double.
+        // Only a large uint64 does not fit into a long. Losing its lowest bit is harmless in a
+        // double.
         yield first == UINT64 && value < 0 ? (value >>> 1) * 2.0 : value;
       }
     };
@@ -297,9 +290,7 @@ public final class MsgpackReader {
     return text;
   }
 
-  /**
-   * Reads a string of the given length through the cache.
-   */
+  /** Reads a string of the given length through the cache. */
   private String symbol(int length) throws IOException {
     if (length > StringCache.MAX_LENGTH) {
       return text(length);

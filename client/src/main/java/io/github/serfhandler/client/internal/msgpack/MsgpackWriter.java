@@ -10,7 +10,9 @@ import java.util.Collection;
 import java.util.Map;
 
 /**
- * Builds a MessagePack request in memory, to be sent in one write. Not thread-safe. Uses the shortest encoding of each value. A request longer than {@link #MAX_BYTES} causes an {@link IllegalArgumentException}.
+ * Builds a MessagePack request in memory, to be sent in one write. Not thread-safe. Uses the
+ * shortest encoding of each value. A request longer than {@link #MAX_BYTES} causes an {@link
+ * IllegalArgumentException}.
  */
 public final class MsgpackWriter {
   /** The maximum size of a request. */
@@ -50,16 +52,12 @@ public final class MsgpackWriter {
     return writeByte(value ? TRUE : FALSE);
   }
 
-  /**
-   * Writes a map header with this number of entries.
-   */
+  /** Writes a map header with this number of entries. */
   public MsgpackWriter map(int entries) {
     return head(entries, FIXMAP, 16, MAP16);
   }
 
-  /**
-   * Writes an array header with this number of values.
-   */
+  /** Writes an array header with this number of values. */
   public MsgpackWriter array(int entries) {
     return head(entries, FIXARRAY, 16, ARRAY16);
   }
@@ -101,7 +99,8 @@ public final class MsgpackWriter {
   /** Writes bytes in the old format of MessagePack, which has neither "str 8" nor binary types. */
   public MsgpackWriter oldRaw(byte[] bytes) {
     int length = bytes.length;
-    return (length < 1 << 16 ? head(length, FIXSTR, 32, STR16) : writeBigEndian(STR32, length, 4)).raw(bytes);
+    return (length < 1 << 16 ? head(length, FIXSTR, 32, STR16) : writeBigEndian(STR32, length, 4))
+        .raw(bytes);
   }
 
   /** Writes an unsigned integer in nine bytes, so that the size does not depend on the value. */
@@ -124,7 +123,8 @@ public final class MsgpackWriter {
   }
 
   /**
-   * Writes a header with a length. Two bytes suffice, because a greater length would exceed the request size limit.
+   * Writes a header with a length. Two bytes suffice, because a greater length would exceed the
+   * request size limit.
    */
   private MsgpackWriter head(int count, int fix, int fixEnd, int two) {
     return count < fixEnd ? writeByte(fix | count) : writeBigEndian(two, count, 2);

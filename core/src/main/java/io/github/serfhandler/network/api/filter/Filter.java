@@ -11,7 +11,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
 /**
- * Parses Consul's filter language, for example {@code Service.Meta.env == prod and not (Node.Meta["x y"] is empty or v1 in Service.Tags)}. An instance parses one expression.
+ * Parses Consul's filter language, for example {@code Service.Meta.env == prod and not
+ * (Node.Meta["x y"] is empty or v1 in Service.Tags)}. An instance parses one expression.
+ *
  * <pre>
  * or    = and { "or" and }                 and   = not { "and" not }
  * not   = "not" not | "(" or ")" | match
@@ -22,18 +24,19 @@ import java.util.function.Predicate;
  * value = text or letters, digits and _ / - . :
  * text  = "…" with escapes as in Go | `…`
  * </pre>
+ *
  * <p>Unlike Consul, this parser accepts hyphens in names, and unquoted host names and addresses.
+ *
  * @param <T> the type of the filtered elements
  */
 public final class Filter<T> {
   /**
-   * The maximum length of an expression. The HTTP server rejects requests with longer headers anyway.
+   * The maximum length of an expression. The HTTP server rejects requests with longer headers
+   * anyway.
    */
   static final int MAX_LENGTH = 4096;
 
-  /**
-   * The maximum nesting depth of parentheses and {@code not}.
-   */
+  /** The maximum nesting depth of parentheses and {@code not}. */
   static final int MAX_DEPTH = 50;
 
   private static final int END = -1;
@@ -47,6 +50,7 @@ public final class Filter<T> {
 
   /**
    * An unquoted word or a quoted string in an expression.
+   *
    * @param start its position in the expression
    * @param path its components if it can be a field selector; otherwise empty
    * @param value its content when it is used as a value
@@ -60,25 +64,24 @@ public final class Filter<T> {
   }
 
   /**
-   * Parses the {@code filter} parameter of a request. Without one, everything matches. The result must be used by one thread only.
-   * @throws HttpException if the filter is invalid; the message gives the position and what was expected there
+   * Parses the {@code filter} parameter of a request. Without one, everything matches. The result
+   * must be used by one thread only.
+   *
+   * @throws HttpException if the filter is invalid; the message gives the position and what was
+   *     expected there
    */
   public static <T> Predicate<T> of(ServerRequest request, FilterFields<T> fields) {
     return of(request, fields, "");
   }
 
-  /**
-   * Parses the {@code filter} parameter of a request for the elements of the given datacenter.
-   */
+  /** Parses the {@code filter} parameter of a request for the elements of the given datacenter. */
   public static <T> Predicate<T> of(
       ServerRequest request, FilterFields<T> fields, String datacenter) {
     String text = request.parameter("filter").orElse("");
     return text.isBlank() ? element -> true : parse(text, fields, datacenter);
   }
 
-  /**
-   * Parses a filter expression for the elements of the given datacenter.
-   */
+  /** Parses a filter expression for the elements of the given datacenter. */
   static <T> Predicate<T> parse(String text, FilterFields<T> fields, String datacenter) {
     if (text.length() > MAX_LENGTH) {
       throw new HttpException(

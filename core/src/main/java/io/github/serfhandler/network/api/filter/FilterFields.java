@@ -15,13 +15,18 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the fields of an object that a {@link Filter} can select by name, and how each is compared. Thread-safe once it is built and no longer modified.
- * <p>A list of objects matches if any element does: {@code Checks.Status != passing} means that at least one check is not passing. A missing map entry is empty and is not equal to any value.
+ * Defines the fields of an object that a {@link Filter} can select by name, and how each is
+ * compared. Thread-safe once it is built and no longer modified.
+ *
+ * <p>A list of objects matches if any element does: {@code Checks.Status != passing} means that at
+ * least one check is not passing. A missing map entry is empty and is not equal to any value.
+ *
  * @param <T> the type of the object
  */
 public final class FilterFields<T> {
   /**
-   * The number of characters that the regular expressions of one filter may read in total, which takes about 0.1 s. Pathological patterns would otherwise never finish.
+   * The number of characters that the regular expressions of one filter may read in total, which
+   * takes about 0.1 s. Pathological patterns would otherwise never finish.
    */
   private static final int MAX_PATTERN_STEPS = 10_000_000;
 
@@ -41,6 +46,7 @@ public final class FilterFields<T> {
 
   /**
    * A comparison with a value.
+   *
    * @param value the value; {@code ""} if the operator takes none
    * @param steps counts the characters that all regular expressions of the filter have read
    * @param datacenter the datacenter that contains the filtered elements
@@ -58,9 +64,7 @@ public final class FilterFields<T> {
     }
   }
 
-  /**
-   * Builds the predicate for a field, or for the nested field that {@code rest} selects in it.
-   */
+  /** Builds the predicate for a field, or for the nested field that {@code rest} selects in it. */
   private interface Selectable<T> {
     Predicate<T> test(List<String> rest, Comparison test);
   }
@@ -74,6 +78,7 @@ public final class FilterFields<T> {
 
   /**
    * Returns a predicate that applies a comparison to the field at the given path.
+   *
    * @throws IllegalArgumentException if the field does not exist or does not support the comparison
    */
   Predicate<T> test(List<String> path, Comparison test) {
@@ -98,9 +103,7 @@ public final class FilterFields<T> {
     }
   }
 
-  /**
-   * Adds a string field, for which {@code in} tests for a substring.
-   */
+  /** Adds a string field, for which {@code in} tests for a substring. */
   public FilterFields<T> text(String name, Function<T, String> getter) {
     return add(
         name,
@@ -111,9 +114,7 @@ public final class FilterFields<T> {
         });
   }
 
-  /**
-   * Adds the field {@code Datacenter}.
-   */
+  /** Adds the field {@code Datacenter}. */
   public FilterFields<T> datacenter() {
     return add(
         "Datacenter",
@@ -124,9 +125,7 @@ public final class FilterFields<T> {
         });
   }
 
-  /**
-   * Adds a boolean field.
-   */
+  /** Adds a boolean field. */
   public FilterFields<T> flag(String name, Predicate<T> getter) {
     return add(
         name,
@@ -144,9 +143,7 @@ public final class FilterFields<T> {
         });
   }
 
-  /**
-   * Adds an integer field.
-   */
+  /** Adds an integer field. */
   public FilterFields<T> number(String name, ToLongFunction<T> getter) {
     return add(
         name,
@@ -166,9 +163,7 @@ public final class FilterFields<T> {
         });
   }
 
-  /**
-   * Adds a field with a list of strings, for which {@code in} tests for an element.
-   */
+  /** Adds a field with a list of strings, for which {@code in} tests for an element. */
   public FilterFields<T> texts(String name, Function<T, ? extends Collection<String>> getter) {
     return add(
         name,
@@ -182,9 +177,7 @@ public final class FilterFields<T> {
         });
   }
 
-  /**
-   * Adds a field with a map of strings, for which {@code in} tests for a key.
-   */
+  /** Adds a field with a map of strings, for which {@code in} tests for a key. */
   public FilterFields<T> map(String name, Function<T, Map<String, String>> getter) {
     return add(
         name,
@@ -199,9 +192,7 @@ public final class FilterFields<T> {
         });
   }
 
-  /**
-   * Adds a field with a map of objects, for which {@code in} tests for a key.
-   */
+  /** Adds a field with a map of objects, for which {@code in} tests for a key. */
   public <U> FilterFields<T> objects(
       String name, Function<T, ? extends Map<String, U>> getter, FilterFields<U> parts) {
     return add(
@@ -229,9 +220,7 @@ public final class FilterFields<T> {
     };
   }
 
-  /**
-   * Adds a nested object with its own fields.
-   */
+  /** Adds a nested object with its own fields. */
   public <U> FilterFields<T> object(String name, Function<T, U> getter, FilterFields<U> parts) {
     return add(
         name,
@@ -242,7 +231,8 @@ public final class FilterFields<T> {
   }
 
   /**
-   * Adds a nested object that has its own fields and can also be compared as a whole, as the string that {@code text} returns.
+   * Adds a nested object that has its own fields and can also be compared as a whole, as the string
+   * that {@code text} returns.
    */
   public <U> FilterFields<T> object(
       String name, Function<T, U> getter, FilterFields<U> parts, Function<U, String> text) {
@@ -259,9 +249,7 @@ public final class FilterFields<T> {
     return element -> matches.test(text.apply(element));
   }
 
-  /**
-   * Adds a list of objects, which matches if any element does.
-   */
+  /** Adds a list of objects, which matches if any element does. */
   public <U> FilterFields<T> anyOf(
       String name, Function<T, List<U>> getter, FilterFields<U> parts) {
     return add(
@@ -275,9 +263,7 @@ public final class FilterFields<T> {
         });
   }
 
-  /**
-   * Returns the predicate for a string, in which null represents a missing value.
-   */
+  /** Returns the predicate for a string, in which null represents a missing value. */
   private static Predicate<@Nullable String> text(Comparison test) {
     String value = test.value();
     return switch (test.operator()) {
@@ -299,7 +285,7 @@ public final class FilterFields<T> {
     return text -> {
       try {
         return text != null && pattern.matcher(new CountedText(text, steps)).find();
-      // Java's regular expressions use stack space for each repetition of a group.
+        // Java's regular expressions use stack space for each repetition of a group.
       } catch (StackOverflowError e) {
         throw tooSlow();
       }

@@ -62,17 +62,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves this node's published configuration through Consul's key-value API. Each key appears as {@code PRODUCT/KEY} and as {@code config/PRODUCT/KEY}. The {@link PlainPair}s of the node's own products are served too. Thread-safe.
- * <p>A background thread scans for changes every five seconds, and immediately after {@link #changed}. Names and versions are kept in memory; values are read on request.
- * <p>Requests without a token see only the products that this node belongs to, because every user of the machine can send them. The names of these products are saved in a file, so that applications get their configuration even if the Serf agent is down when the next process starts.
+ * Serves this node's published configuration through Consul's key-value API. Each key appears as
+ * {@code PRODUCT/KEY} and as {@code config/PRODUCT/KEY}. The {@link PlainPair}s of the node's own
+ * products are served too. Thread-safe.
+ *
+ * <p>A background thread scans for changes every five seconds, and immediately after {@link
+ * #changed}. Names and versions are kept in memory; values are read on request.
+ *
+ * <p>Requests without a token see only the products that this node belongs to, because every user
+ * of the machine can send them. The names of these products are saved in a file, so that
+ * applications get their configuration even if the Serf agent is down when the next process starts.
  */
 public final class KeyValues implements AutoCloseable {
   private static final long REFRESH_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int MAX_RESPONSE_BYTES = 8 * 1024 * 1024;
 
-  /**
-   * The longest time that a write waits to become visible to reads.
-   */
+  /** The longest time that a write waits to become visible to reads. */
   private static final Duration MAX_DELAY = Duration.ofSeconds(5);
 
   private static final String PATH = "/v1/kv/";
@@ -80,21 +85,18 @@ public final class KeyValues implements AutoCloseable {
   private static final String OWN_PRODUCTS_FILE = "own-products.json";
   private static final String OWN_PRODUCTS = "products";
 
-  /**
-   * The prefix of each key's alias.
-   */
+  /** The prefix of each key's alias. */
   private static final String PREFIX = KvMapping.ALIAS_FOLDER;
 
   /**
-   * The name of the {@link IndexedData} part that covers all keys. {@link #OWN} names the part with the keys of this node's products.
+   * The name of the {@link IndexedData} part that covers all keys. {@link #OWN} names the part with
+   * the keys of this node's products.
    */
   private static final String ALL = "/";
 
   private static final String OWN = "//";
 
-  /**
-   * A key and its newest version, which is empty if the key's history file is unreadable.
-   */
+  /** A key and its newest version, which is empty if the key's history file is unreadable. */
   private record Pair(Key key, Optional<Version> version) {}
 
   private final ConfigStore store;
@@ -103,13 +105,12 @@ public final class KeyValues implements AutoCloseable {
   private final IndexedData<SortedMap<String, Pair>> pairs;
   private final KeyWriter writer = new KeyWriter(this);
 
-  /**
-   * Reads values one at a time, because a few large values at once would exhaust the heap.
-   */
+  /** Reads values one at a time, because a few large values at once would exhaust the heap. */
   private final ExecutorService reader = WorkerThread.executor("api-values", Integer.MAX_VALUE);
 
   /**
-   * Reads values one at a time for requests with {@code recurse} or {@code keys}, so that they do not delay single-key requests.
+   * Reads values one at a time for requests with {@code recurse} or {@code keys}, so that they do
+   * not delay single-key requests.
    */
   private final ExecutorService bulkReader = WorkerThread.executor("api-all", Integer.MAX_VALUE);
 
@@ -117,49 +118,36 @@ public final class KeyValues implements AutoCloseable {
   private final WorkerThread worker = new WorkerThread();
   private volatile BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener = (keys, news) -> {};
 
-  /**
-   * The products whose keys are served; null until the Serf agent responds.
-   */
+  /** The products whose keys are served; null until the Serf agent responds. */
   private volatile @Nullable Set<String> products;
 
-  /**
-   * The products that this node belongs to; null if no Serf agent has ever reported them.
-   */
+  /** The products that this node belongs to; null if no Serf agent has ever reported them. */
   private volatile @Nullable Set<String> ownProducts;
 
-  /**
-   * All products of the cluster. New plain pairs are stored in {@link #defaultProduct}.
-   */
+  /** All products of the cluster. New plain pairs are stored in {@link #defaultProduct}. */
   private volatile Set<String> clusterProducts = Set.of();
 
   private volatile String defaultProduct = "";
 
-  /**
-   * Writes by this process that are not yet visible to reads.
-   */
+  /** Writes by this process that are not yet visible to reads. */
   private final Set<Written> written = ConcurrentHashMap.newKeySet();
 
-  /**
-   * A write, with a future that completes when it becomes visible to reads.
-   */
+  /** A write, with a future that completes when it becomes visible to reads. */
   private record Written(Key key, Version version, CompletableFuture<Void> shown) {}
 
   // Confined to the worker thread.
   private final StateFile ownProductsFile;
   private List<String> problems = List.of();
 
-  /**
-   * The API name of each key that holds a plain pair.
-   */
+  /** The API name of each key that holds a plain pair. */
   private Map<Key, String> plainNames = Map.of();
 
-  /**
-   * Whether the initial scan of the files has finished.
-   */
+  /** Whether the initial scan of the files has finished. */
   private volatile boolean isLoaded;
 
   /**
    * Creates the API and starts the thread that scans for changes.
+   *
    * @param index the index of the configuration store; closed with this object
    * @param isEnabled false to disable the key-value API
    */
@@ -179,16 +167,15 @@ public final class KeyValues implements AutoCloseable {
     worker.start("api-configuration", this::refresh, log);
   }
 
-  /**
-   * Sets a listener that receives the configuration index after each refresh.
-   */
+  /** Sets a listener that receives the configuration index after each refresh. */
   public void listener(BiConsumer<ConfigIndex, ConfigIndex.Refreshed> next) {
     listener = next;
     worker.signal();
   }
 
   /**
-   * Sets the supplier of the publisher for write requests. The supplier returns null while publishing is unavailable.
+   * Sets the supplier of the publisher for write requests. The supplier returns null while
+   * publishing is unavailable.
    */
   public void publisher(Supplier<@Nullable LocalPublisher> publisher) {
     writer.publisher(publisher);
@@ -202,7 +189,9 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Sets the products whose keys are served. Until the first call, all products that have files are served.
+   * Sets the products whose keys are served. Until the first call, all products that have files are
+   * served.
+   *
    * @param own the products in this node's tags; empty while the tags are lost
    * @param subscribed the fallback for {@code own} on a node whose tags have never named a product
    */
@@ -223,6 +212,7 @@ public final class KeyValues implements AutoCloseable {
 
   /**
    * Sets the products of the cluster, which determine which API names refer to configuration keys.
+   *
    * @param first the default product of this node; empty if it has none
    */
   public void cluster(Set<String> all, String first) {
@@ -246,6 +236,7 @@ public final class KeyValues implements AutoCloseable {
 
   /**
    * Returns the key and content under which a pair is stored.
+   *
    * @throws RejectedException in the same cases as {@link KvMapping#of}
    */
   KvMapping mapping(PlainPair pair) {
@@ -268,9 +259,7 @@ public final class KeyValues implements AutoCloseable {
         || index.products().contains(name);
   }
 
-  /**
-   * Returns the configuration key in which a plain pair is or will be stored.
-   */
+  /** Returns the configuration key in which a plain pair is or will be stored. */
   Key plainKey(String name) {
     Pair known = pairs.read(ALL).data().get(name);
     if (known != null && PlainPair.isKey(known.key())) {
@@ -285,9 +274,7 @@ public final class KeyValues implements AutoCloseable {
     return PlainPair.key(product, name);
   }
 
-  /**
-   * Returns whether a client may read the keys of a product.
-   */
+  /** Returns whether a client may read the keys of a product. */
   public boolean isReadable(String product, Sender sender) {
     return sender.allowed() || isOwn(product);
   }
@@ -297,9 +284,7 @@ public final class KeyValues implements AutoCloseable {
     return own == null || own.contains(product);
   }
 
-  /**
-   * Fails with status 403 if the key-value API is disabled.
-   */
+  /** Fails with status 403 if the key-value API is disabled. */
   void requireEnabled() {
     if (!isEnabled) {
       throw new HttpException(403, "the API has no key-value pairs; set api.kv: on");
@@ -315,7 +300,8 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Returns a check-and-set condition on a key's newest version: it must still be the version that had the given {@code ModifyIndex}. For index 0, the key must not exist.
+   * Returns a check-and-set condition on a key's newest version: it must still be the version that
+   * had the given {@code ModifyIndex}. For index 0, the key must not exist.
    */
   Predicate<Optional<Version>> unchangedSince(String name, long modifyIndex) {
     if (modifyIndex == 0) {
@@ -329,7 +315,8 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when the current version of a key is visible to reads, or after a few seconds.
+   * Returns a future that completes when the current version of a key is visible to reads, or after
+   * a few seconds.
    */
   CompletableFuture<Void> shown(Key key) throws InterruptedException {
     CompletableFuture<Void> shown = new CompletableFuture<>();
@@ -357,16 +344,12 @@ public final class KeyValues implements AutoCloseable {
     }
   }
 
-  /**
-   * Triggers an immediate scan for changes.
-   */
+  /** Triggers an immediate scan for changes. */
   public void changed() {
     worker.signal();
   }
 
-  /**
-   * Saves the names of this node's products for the next process.
-   */
+  /** Saves the names of this node's products for the next process. */
   private void saveOwnProducts() {
     Set<String> own = ownProducts;
     if (own != null) {
@@ -425,7 +408,9 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Returns whether a key is served: it is published, or it might be because its history file is unreadable. Per-instance metadata is omitted, because applications do not expect it among their configuration.
+   * Returns whether a key is served: it is published, or it might be because its history file is
+   * unreadable. Per-instance metadata is omitted, because applications do not expect it among their
+   * configuration.
    */
   private boolean isServed(Key key, KeyState state) {
     if (NodeMetadata.isKey(key.name())) {
@@ -490,16 +475,12 @@ public final class KeyValues implements AutoCloseable {
     return own;
   }
 
-  /**
-   * Returns the key name in the request path.
-   */
+  /** Returns the key name in the request path. */
   static String name(ServerRequest request) {
     return request.path().substring(PATH.length());
   }
 
-  /**
-   * Handles {@code GET /v1/kv/KEY}.
-   */
+  /** Handles {@code GET /v1/kv/KEY}. */
   private CompletionStage<ServerResponse> get(ServerRequest request) {
     BlockingQuery wait = BlockingQuery.of(request);
     if (isEnabled && !isLoaded) {
@@ -564,7 +545,8 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Fails if a key would be missing from the response because its history file or its product is unreadable. Clients would assume that the key was deleted.
+   * Fails if a key would be missing from the response because its history file or its product is
+   * unreadable. Clients would assume that the key was deleted.
    */
   private void requireReadable(
       Sender sender, String key, boolean many, SortedMap<String, Pair> shown) {
@@ -628,7 +610,8 @@ public final class KeyValues implements AutoCloseable {
   }
 
   /**
-   * Reads a value: a plain pair, or a configuration value formatted as in its file. Fails if the value is currently unreadable.
+   * Reads a value: a plain pair, or a configuration value formatted as in its file. Fails if the
+   * value is currently unreadable.
    */
   private PlainPair content(String name, Pair pair) {
     try {
@@ -653,9 +636,7 @@ public final class KeyValues implements AutoCloseable {
     }
   }
 
-  /**
-   * Stops the threads and wakes all blocking queries.
-   */
+  /** Stops the threads and wakes all blocking queries. */
   @Override
   public void close() {
     writer.close();

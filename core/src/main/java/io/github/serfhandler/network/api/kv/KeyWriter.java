@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes and deletes configuration in response to Consul key-value write requests. Thread-safe.
- * <p>The rules for a key may run programs, so a separate thread does the work. The response is sent only when {@link KeyValues} serves the change, because clients read the key back immediately.
+ *
+ * <p>The rules for a key may run programs, so a separate thread does the work. The response is sent
+ * only when {@link KeyValues} serves the change, because clients read the key back immediately.
  */
 final class KeyWriter implements AutoCloseable {
   private static final int MAX_WRITES = 100;
@@ -50,9 +52,7 @@ final class KeyWriter implements AutoCloseable {
     publisher = next;
   }
 
-  /**
-   * Handles {@code PUT /v1/kv/KEY}.
-   */
+  /** Handles {@code PUT /v1/kv/KEY}. */
   CompletionStage<ServerResponse> put(ServerRequest request) {
     requireSupported(request);
     String name = KeyValues.name(request);
@@ -81,7 +81,8 @@ final class KeyWriter implements AutoCloseable {
   }
 
   /**
-   * Rejects a value whose {@code _version} field is older than the newest version, because it was edited from a stale copy.
+   * Rejects a value whose {@code _version} field is older than the newest version, because it was
+   * edited from a stale copy.
    */
   private static void requireCurrentBase(JsonObject value, Optional<Version> newest) {
     if (newest.isPresent()
@@ -93,9 +94,7 @@ final class KeyWriter implements AutoCloseable {
     }
   }
 
-  /**
-   * Handles {@code DELETE /v1/kv/KEY}.
-   */
+  /** Handles {@code DELETE /v1/kv/KEY}. */
   CompletionStage<ServerResponse> delete(ServerRequest request) {
     requireSupported(request);
     String name = KeyValues.name(request);
@@ -143,9 +142,7 @@ final class KeyWriter implements AutoCloseable {
     return keys.plainKey(name);
   }
 
-  /**
-   * Returns the condition on the key's newest version that the {@code cas} parameter specifies.
-   */
+  /** Returns the condition on the key's newest version that the {@code cas} parameter specifies. */
   private Predicate<Optional<Version>> condition(ServerRequest request, String name) {
     Optional<String> index = request.parameter("cas");
     if (index.isEmpty()) {
@@ -176,7 +173,8 @@ final class KeyWriter implements AutoCloseable {
   }
 
   /**
-   * Publishes or deletes the keys, and returns a response that completes when the change is visible to reads.
+   * Publishes or deletes the keys, and returns a response that completes when the change is visible
+   * to reads.
    */
   private CompletableFuture<ServerResponse> publish(
       LocalPublisher publisher,

@@ -41,9 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests writes to the KV API, in the request sequences that Consul's clients use.
- */
+/** Tests writes to the KV API, in the request sequences that Consul's clients use. */
 class KeyWriterTest {
   private static final String TOKEN = UUID.randomUUID().toString();
 
@@ -84,9 +82,7 @@ class KeyWriterTest {
         .isTrue(); // Until the keys have been read, requests for a key get status 500.
   }
 
-  /**
-   * A broadcaster that sends nothing to other nodes.
-   */
+  /** A broadcaster that sends nothing to other nodes. */
   private static final class Nobody implements Broadcaster {
     @Override
     public void requireSendable(Update update) {}
@@ -149,7 +145,8 @@ class KeyWriterTest {
   }
 
   /**
-   * Publishing affects all nodes, so it requires the token, as sending events, joining and leaving do.
+   * Publishing affects all nodes, so it requires the token, as sending events, joining and leaving
+   * do.
    */
   @Test
   void nobodyPublishesWithoutTheToken() throws Exception {

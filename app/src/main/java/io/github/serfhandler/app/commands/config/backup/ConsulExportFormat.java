@@ -46,7 +46,8 @@ final class ConsulExportFormat {
   }
 
   /**
-   * Decodes a Base64 value. Like Consul, this allows null and line breaks, and requires the padding.
+   * Decodes a Base64 value. Like Consul, this allows null and line breaks, and requires the
+   * padding.
    */
   private static byte[] bytes(JsonValue value) {
     if (value.isNull()) {

@@ -125,7 +125,8 @@ public final class ExportCommand {
   }
 
   /**
-   * Writes to standard output. Unlike other commands, an export also fails if the reader of a pipe has closed it.
+   * Writes to standard output. Unlike other commands, an export also fails if the reader of a pipe
+   * has closed it.
    */
   private void write(String text) {
     invocation.out().print(text);

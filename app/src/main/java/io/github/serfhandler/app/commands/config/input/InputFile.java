@@ -9,7 +9,7 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.source.ValueFormat;
-import io.github.serfhandler.util.WrittenText;
+import io.github.serfhandler.util.TextDecoder;
 import io.github.serfhandler.util.advice.ForeignFile;
 import io.github.serfhandler.util.advice.SuspectText;
 import java.util.Optional;
@@ -25,7 +25,8 @@ public final class InputFile {
   private static final Pattern PROPERTIES = Pattern.compile("(?is).*\\.properties");
 
   /**
-   * Matches names such as {@code .env}, {@code app.env}, {@code .env.production} and {@code .env-test}.
+   * Matches names such as {@code .env}, {@code app.env}, {@code .env.production} and {@code
+   * .env-test}.
    */
   private static final Pattern DOTENV = Pattern.compile("(?is).*\\.env(?:[._-].*)?");
 
@@ -46,7 +47,7 @@ public final class InputFile {
    */
   public static JsonObject parse(String path, byte[] bytes, Consumer<String> warn) {
     String name = path.substring(path.lastIndexOf('/') + 1);
-    String text = new String(WrittenText.withoutUtf16(bytes), UTF_8).replaceFirst("^\ufeff", "");
+    String text = new String(TextDecoder.withoutUtf16(bytes), UTF_8).replaceFirst("^\ufeff", "");
     ValueFormat format =
         ValueFormat.ENDINGS.get(name.substring(Math.max(0, name.lastIndexOf('.'))));
     boolean isProperties = PROPERTIES.matcher(name).matches();
@@ -99,8 +100,8 @@ public final class InputFile {
 
   private static String decode(byte[] bytes, boolean allowsLatin1, Consumer<String> warn) {
     try {
-      return WrittenText.decode(bytes);
-    } catch (WrittenText.EncodingException e) {
+      return TextDecoder.decode(bytes);
+    } catch (TextDecoder.EncodingException e) {
       String text = new String(bytes, ISO_8859_1);
       if (!allowsLatin1 || NOT_LATIN_1.matcher(text).find()) {
         throw Assignments.invalid(e.line(), e.reason());

@@ -1,0 +1,59 @@
+package io.github.serfhandler.cluster.rollout;
+
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Update;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.json.JsonObject;
+
+/**
+ * A replicated marker which records that a version was rolled back, to protect against replayed
+ * messages. Stateless.
+ *
+ * <p>Every message that stages a version is signed, but the signature has no timestamp, and the
+ * clocks of nodes differ. Any member could therefore replay an old message and stage the version on
+ * a node that joined later. To prevent this, the coordinator of a rollback publishes the version
+ * number, signed, as the version of a separate key. That key replicates like any other
+ * configuration, also to nodes that join later, and they never stage this number or a lower one.
+ *
+ * <p>The marker is not a tombstone, because a member can make nodes archive tombstones, and
+ * archived tombstones are not sent to new nodes.
+ *
+ * <p>Without a signing key there is no marker, since members can then publish anything anyway.
+ */
+public final class RollbackMarker {
+  private RollbackMarker() {}
+
+  /**
+   * Returns the key under which the marker for a key is stored. A multi-key change set has a marker
+   * per content hash, because its number says nothing about other keys. Earlier releases treat the
+   * key as instance metadata, which rules and key listings ignore. It cannot collide with real
+   * metadata, because no node has an empty name.
+   */
+  private static Key key(Key key, Version version) {
+    String subject = ChangeSet.isMultiKey(key) ? version.sha256() : key.name();
+    return NodeMetadata.key(key.product(), "", subject);
+  }
+
+  /** Returns the marker to sign and publish when a version is rolled back. */
+  static Update of(Key key, Version version) {
+    // The content is only informational.
+    JsonObject content = JsonObject.builder().put("ended", key.name()).build();
+    return Update.of(key(key, version), version.number(), content);
+  }
+
+  /**
+   * Returns the update, renumbered if necessary so that its number exceeds every rolled-back
+   * number.
+   */
+  public static Update above(ConfigStore store, Update update) throws InterruptedException {
+    long last = last(store, update.key(), update.version());
+    return update.version().number() > last ? update : update.withNumber(last + 1);
+  }
+
+  /** Returns the highest rolled-back version number of a key; -1 if there is none. */
+  static long last(ConfigStore store, Key key, Version version) throws InterruptedException {
+    return store.newest(key(key, version)).map(Version::number).orElse(-1L);
+  }
+}

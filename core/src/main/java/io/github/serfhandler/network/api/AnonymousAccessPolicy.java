@@ -1,0 +1,86 @@
+package io.github.serfhandler.network.api;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.http.HttpException;
+import java.net.InetAddress;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restricts what requests without a token may change, since any local user can send them.
+ * Thread-safe.
+ *
+ * <p>An application may register itself: an instance on this machine or in one of its containers,
+ * in a product to which the node already belongs. It may take only such instances out of rotation.
+ * Otherwise a user without the Serf agent's key could redirect the traffic of the whole cluster to
+ * any address, or remove other users' services. Any other request is rejected with status 403 and a
+ * remedy.
+ *
+ * <p>{@link Owner} determines who may change a registration later.
+ */
+final class AnonymousAccessPolicy {
+  private static final String TOKEN = "; set api.token, and send it in the header X-Consul-Token";
+
+  private final LocalServices services;
+  private final Supplier<@Nullable Snapshot> snapshot;
+  private final NodeAddresses addresses;
+
+  AnonymousAccessPolicy(
+      LocalServices services, Supplier<@Nullable Snapshot> snapshot, NodeAddresses addresses) {
+    this.services = services;
+    this.snapshot = snapshot;
+    this.addresses = addresses;
+  }
+
+  private static HttpException forbidden(String reason, String remedy) {
+    return new HttpException(403, "without api.token, " + reason + TOKEN + remedy);
+  }
+
+  /**
+   * Rejects a service unless its address is on this machine and its product is one of this node's.
+   */
+  void requireOwn(LocalService service) {
+    InetAddress address = service.addr();
+    Snapshot newest = snapshot.get();
+    InetAddress self =
+        newest == null ? null : newest.node(newest.self()).map(Node::addr).orElse(null);
+    if (address != null && !addresses.isLocal(address, self)) {
+      throw forbidden(
+          "applications can only register addresses of this machine and its containers, not "
+              + Addresses.text(address),
+          "");
+    }
+    Optional<Set<String>> products = services.registrar().ownProducts();
+    if (!service.product().isEmpty()
+        && products.isPresent()
+        && !products.get().contains(service.product())) {
+      throw forbidden(
+          "applications can only register services of this node's products (%s), not of %s"
+              .formatted(
+                  products.get().isEmpty() ? "none" : String.join(", ", products.get()),
+                  SafeText.quote(service.product())),
+          ", or add it to the tag products of the Serf agent");
+    }
+  }
+
+  /**
+   * Rejects a request to drain or undrain the node unless this user registered all of its services
+   * through the API and the node as a whole is not drained.
+   */
+  void requireOnlyApplications(Owner by) {
+    if (services.drainer().isNodeDrained()
+        || !services.drainer().mayChange(LocalServices.ALL, by)) {
+      throw forbidden(
+          "requests cannot drain this node or bring it back, since not all of its services have registered over the API as this user",
+          ", or run serf-handler drain or undrain");
+    }
+  }
+}

@@ -1,0 +1,285 @@
+package io.github.serfhandler.service.replication;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's service record, the secret that its next change will reveal, and the readers: the
+ * nodes that have subscribed to its changes. Thread-safe.
+ */
+final class LocalRecord {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.record");
+
+  /**
+   * One version of the service record. Immutable.
+   *
+   * @param services the services that were passed to {@link #update}
+   */
+  private record State(
+      NodeRecord record, String secret, SortedMap<String, RecordedService> services) {
+    State {
+      services = new TreeMap<>(services); // Copy the map, because the caller may modify it.
+    }
+  }
+
+  private static final int MIN_READERS = 1000;
+
+  private final RandomGenerator random;
+
+  /** The current version; null while this node has no service record. */
+  @GuardedBy("this")
+  private @Nullable State present;
+
+  /** The version that the readers have unless a message was lost; null for none. */
+  @GuardedBy("this")
+  private @Nullable State sent;
+
+  @GuardedBy("this")
+  private final Set<String> readers = new TreeSet<>();
+
+  /** Whether the tags and metadata of the services exceed the size that other nodes accept. */
+  @GuardedBy("this")
+  private boolean isTooLong;
+
+  /** Whether reasons were left out to keep the record within its size limit. */
+  @GuardedBy("this")
+  private boolean lacksReasons;
+
+  /** The number of services beyond the limit. */
+  @GuardedBy("this")
+  private int surplusServices;
+
+  /**
+   * Restores the state that a previous process saved with {@link #text}.
+   *
+   * @param random the source of secrets
+   */
+  LocalRecord(JsonObject saved, RandomGenerator random) {
+    this.random = random;
+    saved
+        .member("record")
+        .ifPresent(
+            json -> {
+              NodeRecord record = NodeRecord.parse(json.asObject());
+              SortedMap<String, RecordedService> services = new TreeMap<>();
+              record
+                  .services()
+                  .forEach((place, text) -> services.put(place, RecordedService.parse(text)));
+              present = new State(record, saved.required("secret").asText(), services);
+              sent = present;
+            });
+    saved
+        .member("readers")
+        .ifPresent(names -> names.asArray().forEach(name -> readers.add(name.asText())));
+  }
+
+  /** Returns a random 128-bit secret in Base64. */
+  static String secret(RandomGenerator random) {
+    byte[] bytes = new byte[16];
+    random.nextBytes(bytes);
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+  }
+
+  /**
+   * Updates the record with these services and returns it. Returns empty if there are no services
+   * and no record exists.
+   */
+  synchronized Optional<NodeRecord> update(String node, SortedMap<String, RecordedService> all) {
+    SortedMap<String, RecordedService> services = RecordLimits.limited(all);
+    surplusServices = all.size() - services.size();
+    State last = present;
+    if (last == null && services.isEmpty()) {
+      return Optional.empty();
+    }
+    if (last == null || !last.record.node().equals(node) || !isLike(last.services, services)) {
+      if (last != null && !last.record.node().equals(node)) {
+        end(); // The saved state belongs to another node, whose files were copied here.
+        readers.clear();
+      }
+      String secret = secret(random);
+      last =
+          new State(
+              new NodeRecord(node, NodeRecord.secretHash(secret), texts(services)),
+              secret,
+              services);
+      present = last;
+    }
+    return Optional.of(last.record);
+  }
+
+  /** Returns what the record leaves out. */
+  synchronized RecordLimits.Omitted omitted() {
+    return present == null
+        ? RecordLimits.Omitted.NOTHING
+        : new RecordLimits.Omitted(surplusServices, lacksReasons, isTooLong);
+  }
+
+  /**
+   * Serializes the services within the size limit. If they are too large, reasons are dropped
+   * first. If that is not enough, tags and metadata are dropped, starting with the largest entries
+   * of the local user who uses the most space.
+   */
+  @GuardedBy("this")
+  private SortedMap<String, String> texts(SortedMap<String, RecordedService> services) {
+    SortedMap<String, String> texts = new TreeMap<>();
+    // The previous texts are reused only if they include the reasons.
+    State last = lacksReasons ? null : present;
+    services.forEach(
+        (place, service) -> {
+          String known =
+              last != null && service.equals(last.services.get(place))
+                  ? last.record.services().get(place)
+                  : null;
+          texts.put(place, known == null ? service.text() : known);
+        });
+    int size = size(texts);
+    SortedMap<String, RecordedService> terse = new TreeMap<>();
+    lacksReasons = size > NodeRecord.MAX_SIZE;
+    if (lacksReasons) {
+      services.forEach((place, service) -> terse.put(place, RecordLimits.withoutReasons(service)));
+      terse.forEach((place, service) -> texts.put(place, service.text()));
+      size = size(texts);
+    }
+    boolean wasTooLong = isTooLong;
+    isTooLong = size > NodeRecord.MAX_SIZE;
+    if (isTooLong && !wasTooLong) {
+      LOG.log(
+          Level.WARNING,
+          "the services of this node have %d bytes with their tags and metadata, and other nodes take %d: they do not get the longest ones; use shorter ones"
+              .formatted(size, NodeRecord.MAX_SIZE));
+    }
+    if (isTooLong) {
+      shorten(terse, texts, size - NodeRecord.MAX_SIZE);
+    }
+    return texts;
+  }
+
+  private static int size(SortedMap<String, String> texts) {
+    return texts.entrySet().stream()
+        .mapToInt(one -> bytes(one.getKey()) + bytes(one.getValue()))
+        .sum();
+  }
+
+  private static void shorten(
+      SortedMap<String, RecordedService> services, SortedMap<String, String> texts, int surplus) {
+    record Cut(String place, String share, String text, int bytes) {}
+    List<Cut> cuts = new ArrayList<>();
+    services.forEach(
+        (place, service) -> {
+          String text = service.with(InstanceMetadata.NONE).text();
+          int saved = bytes(texts.getOrDefault(place, "")) - bytes(text);
+          cuts.add(new Cut(place, service.share(), text, saved));
+        });
+    cuts.sort(Comparator.comparing(Cut::bytes));
+    Map<String, Integer> shares = new HashMap<>();
+    // For each service, the cumulative bytes of its user's services up to that size.
+    Map<String, Integer> withShorter = new HashMap<>();
+    cuts.forEach(
+        cut -> withShorter.put(cut.place, shares.merge(cut.share, cut.bytes, Integer::sum)));
+    cuts.sort(
+        Comparator.comparing((Cut cut) -> cut.share.isEmpty())
+            .thenComparing(cut -> -withShorter.getOrDefault(cut.place, 0)));
+    int left = surplus;
+    for (int i = 0; i < cuts.size() && left > 0; i++) {
+      texts.put(cuts.get(i).place, cuts.get(i).text);
+      left -= cuts.get(i).bytes;
+    }
+  }
+
+  private static int bytes(String text) {
+    return text.getBytes(UTF_8).length;
+  }
+
+  private static boolean isLike(
+      SortedMap<String, RecordedService> some, SortedMap<String, RecordedService> others) {
+    return some.size() == others.size()
+        && some.entrySet().stream()
+            .allMatch(
+                one -> {
+                  RecordedService other = others.get(one.getKey());
+                  return other != null && one.getValue().equalsIgnoringReason(other);
+                });
+  }
+
+  /** Discards the service record. */
+  synchronized void end() {
+    present = null;
+    sent = null;
+  }
+
+  /** Returns whether a service is new to the record or is recorded as starting. */
+  synchronized boolean isStarting(String place) {
+    RecordedService service = present == null ? null : present.services.get(place);
+    return service == null || service.state() == RecordedService.State.STARTING;
+  }
+
+  /** Returns the change that has not been sent to the readers yet, and marks it as sent. */
+  synchronized Optional<JsonObject> takeUnsentChange() {
+    State from = sent;
+    State to = present;
+    sent = to;
+    return from == null || to == null || from.record.equals(to.record)
+        ? Optional.empty()
+        : Optional.of(from.record.changeTo(to.record, from.secret));
+  }
+
+  /** Subscribes a node to changes. Returns false if it is already a reader. */
+  synchronized boolean addReader(String node) {
+    return readers.add(node);
+  }
+
+  /**
+   * Unsubscribes a node that was downgraded to an older release. Returns whether it was a reader.
+   */
+  synchronized boolean removeReader(String node) {
+    return readers.remove(node);
+  }
+
+  /**
+   * Removes readers that have left the cluster, once the list is large and more than twice the size
+   * of the cluster.
+   */
+  synchronized void pruneReaders(Set<String> present) {
+    if (readers.size() > MIN_READERS && readers.size() > 2 * present.size()) {
+      readers.retainAll(present);
+    }
+  }
+
+  /** Returns the current service record; empty while this node has none. */
+  synchronized Optional<NodeRecord> record() {
+    return Optional.ofNullable(present).map(State::record);
+  }
+
+  /** Returns the nodes that receive changes, sorted by name. */
+  synchronized Set<String> readers() {
+    return new TreeSet<>(readers);
+  }
+
+  /** Serializes the state from which the next process resumes. */
+  synchronized String text() {
+    String names = JsonArray.ofTexts(List.copyOf(readers)).compact();
+    return present == null
+        ? "{\"readers\":%s}\n".formatted(names)
+        : "{\"readers\":%s,\"secret\":%s,\"record\":%s}\n"
+            .formatted(names, JsonValue.of(present.secret).compact(), present.record.jsonText());
+  }
+}
