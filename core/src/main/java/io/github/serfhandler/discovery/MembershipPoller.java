@@ -37,7 +37,10 @@ public final class MembershipPoller {
   private static final int PAUSE_FACTOR = 3;
   private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
 
-  /** How much pause time may accumulate before steps are actually delayed. */
+  /**
+   * Consecutive polls that find changes accumulate a throttling delay. Polling waits only when that
+   * delay exceeds this allowance.
+   */
   private static final long BURST_ALLOWANCE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Supplier<AgentStats> stats;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 record Scope(@Nullable String product) {
   static final Scope ALL = new Scope(null);
 
-  /** A service that the file shows. Immutable. */
+  /** A service and its instances, as listed in a generated file. Immutable. */
   record Service(String product, String service, List<Instance> instances) {
     /** Returns {@code PRODUCT/SERVICE}. */
     String path() {

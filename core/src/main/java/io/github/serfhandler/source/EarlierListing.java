@@ -21,7 +21,7 @@ public interface EarlierListing {
   /** Reports a key whose value cannot be used. */
   void unusable(String product, String key, String reason);
 
-  /** Ends a complete listing. */
+  /** Reports that the source has listed all keys as of {@code revision}. */
   void end(long revision) throws InterruptedException;
 
   /** Ends an incomplete listing. */

@@ -108,7 +108,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     return found;
   }
 
-  /** Returns only the warnings about names in the settings. */
+  /** Returns only the warnings about products, services, roles and keys that the settings name. */
   public List<String> ofSettings(Snapshot snapshot) {
     warnings = new LinkedHashSet<>();
     last = null;

@@ -19,12 +19,11 @@ class ManualTest {
   private static final Path INDEX = DOCS.resolve("README.md");
 
   @Test
-  void namesOnlyClassesThatExistInTheThreeWays() throws IOException {
+  void architecturePageNamesOnlyClassesThatExist() throws IOException {
     String page = Files.readString(DOCS.resolve("architecture.md"));
-    String ways = page.substring(page.indexOf("## Three ways"), page.indexOf("## Threads"));
     List<String> named =
-        Pattern.compile("`([A-Z]\\w+)`")
-            .matcher(ways)
+        Pattern.compile("`([A-Z][a-z]\\w+)[`.]")
+            .matcher(page)
             .results()
             .map(m -> m.group(1) + ".java")
             .toList();

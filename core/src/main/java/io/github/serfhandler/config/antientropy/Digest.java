@@ -58,7 +58,10 @@ record Digest(
   /** Maximum number of items, and of the entries of all lists together. */
   static final int MAX_ITEMS = 64;
 
-  /** Maximum length of {@code o} in a payload. */
+  /**
+   * Maximum length of the JSON field {@code o}, which holds the field-order checksum and the key
+   * count.
+   */
   static final int ORDERS_LENGTH = ",\"o\":[\"6FJmZ3Y1mhs\",2147483647]".length();
 
   /** Length of {@code s} in a payload. */

@@ -59,7 +59,7 @@ final class ExecScript {
   /**
    * Creates the script.
    *
-   * @param hasGnuEnv the result of {@link #hasGnuEnv}
+   * @param hasGnuEnv whether {@code env} supports {@code -S} and {@code --default-signal}
    */
   ExecScript(List<String> argv, Map<String, String> environment, boolean hasGnuEnv) {
     this.argv = List.copyOf(argv);

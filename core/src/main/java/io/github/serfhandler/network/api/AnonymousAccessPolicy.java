@@ -72,8 +72,8 @@ final class AnonymousAccessPolicy {
   }
 
   /**
-   * Rejects a request to drain or undrain the node unless this user registered all of its services
-   * through the API and the node as a whole is not drained.
+   * Rejects a request to drain or undrain the node in two cases: the whole node is drained, or this
+   * user did not register all of the node's services through the API.
    */
   void requireOnlyApplications(Owner by) {
     if (services.drainer().isNodeDrained()

@@ -102,8 +102,8 @@ public final class ServiceDefinitions {
   private final Map<String, LocalService> services = new LinkedHashMap<>();
 
   /**
-   * The services defined in the settings, in the format of the tag {@code svc}, because they have
-   * no explicit IDs.
+   * The services from the settings, as entries of the tag {@code svc}. They have no explicit IDs,
+   * so duplicates are detected by this text.
    */
   private final Set<String> inSettings = new HashSet<>();
 

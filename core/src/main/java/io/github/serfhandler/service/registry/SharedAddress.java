@@ -38,10 +38,10 @@ record SharedAddress(
     List<Registration> described) {
 
   /**
-   * Groups registrations by their entry in the tag {@code svc}.
+   * Groups registrations by service name, address and port.
    *
-   * @param guests registrations that must not affect the instance of another owner; only workers
-   *     without a port are kept
+   * @param guests registrations that must not affect the instance of another owner; they are
+   *     omitted unless they have no port
    */
   static Map<String, SharedAddress> byEndpoint(
       Map<Registration, TagPlan.State> states,

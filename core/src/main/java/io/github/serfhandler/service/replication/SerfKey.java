@@ -64,7 +64,7 @@ public final class SerfKey {
   @GuardedBy("this")
   private @Nullable Long confirmedAt;
 
-  /** A key file that could not be deleted. */
+  /** The key file of an earlier release, if it could not be deleted; otherwise null. */
   private volatile @Nullable Path leftover;
 
   /** Creates an instance that knows no key yet. */
