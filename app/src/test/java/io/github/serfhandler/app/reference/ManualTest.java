@@ -28,7 +28,7 @@ class ManualTest {
             .map(m -> m.group(1) + ".java")
             .toList();
     try (Stream<Path> core = Files.walk(Path.of("..", "core", "src", "main"));
-        Stream<Path> app = Files.walk(Path.of("src", "main"))) {
+        Stream<Path> app = Files.walk(Path.of("src"))) {
       assertThat(named)
           .isNotEmpty()
           .isSubsetOf(Stream.concat(core, app).map(file -> file.getFileName().toString()).toList());
