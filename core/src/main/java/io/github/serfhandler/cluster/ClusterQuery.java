@@ -4,12 +4,13 @@ import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
-import io.github.serfhandler.config.publish.ConfigMessage;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -153,10 +154,9 @@ public final class ClusterQuery {
                   if (!accepted.contains(node) || answer.size() > MAX_ANSWER_BYTES) {
                     return false;
                   }
-                  String text = answer.text();
-                  if (text.startsWith(ConfigMessage.BUSY)) {
-                    busy.put(
-                        node, text.substring(ConfigMessage.BUSY.length()).replaceFirst("^: ", ""));
+                  Optional<String> delay = ResponseToken.BUSY.read(answer.text());
+                  if (delay.isPresent()) {
+                    busy.put(node, delay.get());
                     return false; // A busy node is queried again.
                   }
                   listener.accept(node, answer);

@@ -1,9 +1,13 @@
 package io.github.serfhandler.cluster;
 
+import static io.github.serfhandler.cluster.QueryType.of;
+import static io.github.serfhandler.cluster.QueryType.ofText;
+
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.rollout.BatchQuery;
 import io.github.serfhandler.cluster.rollout.BatchResponse;
 import io.github.serfhandler.cluster.status.NodeStatus;
@@ -11,50 +15,55 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Preview;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.discovery.FailedMembers;
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 
 /**
  * Declares the queries between nodes. To add a query, declare it here with {@code reserve} and
- * register its responder in {@code AgentHandlers.answerQueries}. Names and encodings never change,
- * because released versions use them. Each responder keeps its response within Serf's size limit.
+ * register its responder in {@code QueryModule}. Names and encodings never change, because released
+ * versions use them. Each responder keeps its response within Serf's size limit.
  */
 public final class Queries {
   private static final Set<String> RESERVED = new HashSet<>();
 
   public static final QueryType<String, NodeStatus> STATUS =
-      reserve(NodeStatus.QUERY, NodeStatus::parse);
-  public static final QueryType<String, Payload> DOWN_REASONS =
-      reserve(DownReasons.QUERY, Payload::of);
+      reserve(ofText(NodeStatus.QUERY, NodeStatus::parse));
+  public static final QueryType<String, Map<String, Reason>> DOWN_REASONS =
+      reserve(ofText(DownReasons.QUERY, DownReasons::parse));
   public static final QueryType<String, Payload> FAILED_MEMBERS =
-      reserve(FailedMembers.QUERY, Payload::of);
+      reserve(ofText(FailedMembers.QUERY, Payload::of));
   public static final QueryType<String, List<String>> HANDLER_NODES =
-      reserve(SerfOnlyNodes.QUERY, SerfOnlyNodes::parse);
+      reserve(ofText(SerfOnlyNodes.QUERY, SerfOnlyNodes::parse));
   public static final QueryType<DrainAckQuery, Payload> DRAIN_ACK =
-      reserve(DrainAckQuery.NAME, DrainAckQuery::payload, DrainAckQuery::parse, Payload::of);
-  public static final QueryType<DependencyQuery, Payload> DEPENDENCIES =
-      reserve(ConsumerReports.QUERY, DependencyQuery::payload, DependencyQuery::parse, Payload::of);
-  public static final QueryType<ReachabilityQuery, List<ReachabilityQuery.UnconfirmedTarget>>
-      REACHABILITY =
-          reserve(
+      reserve(of(DrainAckQuery.NAME, DrainAckQuery::payload, DrainAckQuery::parse, Payload::of));
+  public static final QueryType<DependencyQuery, ConsumerReports> DEPENDENCIES =
+      reserve(
+          new QueryType<>(
+              ConsumerReports.QUERY,
+              DependencyQuery::payload,
+              DependencyQuery::parse,
+              ConsumerReports::decode));
+  public static final QueryType<ReachabilityQuery, List<UnconfirmedTarget>> REACHABILITY =
+      reserve(
+          of(
               ReachabilityQuery.NAME,
               ReachabilityQuery::payload,
               ReachabilityQuery::parse,
-              ReachabilityQuery::doubts);
+              ReachabilityQuery::doubts));
 
   /** The queries that {@code ConfigHandler} serves from its queue. They are loaded separately. */
   public static final class Config {
     public static final QueryType<String, ConfigStatus> STATUS =
-        QueryType.ofText(ConfigEvent.STATUS.wireName(), ConfigStatus::parse);
+        ofText(ConfigEvent.STATUS.wireName(), ConfigStatus::parse);
     public static final QueryType<Payload, Preview> PREVIEW =
-        new QueryType<>(
-            ConfigEvent.PREVIEW.wireName(), Payload::bytes, Payload::of, Preview::parse);
+        of(ConfigEvent.PREVIEW.wireName(), Payload::bytes, Payload::of, Preview::parse);
     public static final QueryType<Payload, BatchResponse> BATCH =
-        new QueryType<>(BatchQuery.NAME, Payload::bytes, Payload::of, BatchResponse::parse);
+        of(BatchQuery.NAME, Payload::bytes, Payload::of, BatchResponse::parse);
 
     private Config() {}
   }
@@ -66,17 +75,8 @@ public final class Queries {
     return RESERVED.contains(name);
   }
 
-  private static <R> QueryType<String, R> reserve(String name, Function<byte[], R> response) {
-    RESERVED.add(name);
-    return QueryType.ofText(name, response);
-  }
-
-  private static <Q, R> QueryType<Q, R> reserve(
-      String name,
-      Function<Q, byte[]> encoder,
-      Function<byte[], Q> decoder,
-      Function<byte[], R> response) {
-    RESERVED.add(name);
-    return new QueryType<>(name, encoder, decoder, response);
+  private static <Q, R> QueryType<Q, R> reserve(QueryType<Q, R> type) {
+    RESERVED.add(type.name());
+    return type;
   }
 }

@@ -8,6 +8,7 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.json.JsonException;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -18,12 +19,20 @@ public record QueryType<Q, R>(
     String name,
     Function<Q, byte[]> requestEncoder,
     Function<byte[], Q> requestDecoder,
-    Function<byte[], R> responseDecoder) {
+    BiFunction<String, byte[], R> responseDecoder) {
+
+  /** Declares a query whose responses are decoded without the name of their node. */
+  static <Q, R> QueryType<Q, R> of(
+      String name,
+      Function<Q, byte[]> encoder,
+      Function<byte[], Q> decoder,
+      Function<byte[], R> response) {
+    return new QueryType<>(name, encoder, decoder, (node, bytes) -> response.apply(bytes));
+  }
 
   /** Declares a query whose request is text, which is empty if the query has no parameters. */
-  static <R> QueryType<String, R> ofText(String name, Function<byte[], R> responseDecoder) {
-    return new QueryType<>(
-        name, text -> text.getBytes(UTF_8), bytes -> new String(bytes, UTF_8), responseDecoder);
+  static <R> QueryType<String, R> ofText(String name, Function<byte[], R> response) {
+    return of(name, text -> text.getBytes(UTF_8), bytes -> new String(bytes, UTF_8), response);
   }
 
   /** Starts a query for {@link ClusterQuery}. */
@@ -34,7 +43,7 @@ public record QueryType<Q, R>(
   /** Decodes a node's response. Returns empty if it is invalid, as from another program. */
   public Optional<R> response(String node, Payload payload) {
     try {
-      return Optional.of(responseDecoder.apply(payload.bytes()));
+      return Optional.of(responseDecoder.apply(node, payload.bytes()));
     } catch (JsonException | RejectedException e) {
       System.getLogger("io.github.serfhandler.cluster")
           .log(Level.DEBUG, "ignoring the answer of " + node + ": " + e.getMessage());

@@ -190,6 +190,11 @@ public record ConfigStatus(
     }
   }
 
+  /** Writes a drift as in {@code trying 13}, a frozen wire format; see {@link KeyStatus#trying}. */
+  static String word(Optional<Drift> drift, Optional<Version> staged) {
+    return word(drift) + staged.map(version -> " " + version.number()).orElse("");
+  }
+
   /** Returns the name of a drift in lower case; empty if there is no drift. */
   public static String word(Optional<Drift> drift) {
     return drift.isPresent() ? drift.get().name().toLowerCase(Locale.ROOT) : "";

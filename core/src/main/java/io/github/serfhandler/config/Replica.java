@@ -751,10 +751,7 @@ public final class Replica {
     return Optional.of(
         new KeyStatus(
             version,
-            isMissing
-                ? ConfigStatus.MISSING
-                : ConfigStatus.word(state.drift())
-                    + state.lent().map(lent -> " " + lent.number()).orElse(""),
+            isMissing ? ConfigStatus.MISSING : ConfigStatus.word(state.drift(), state.lent()),
             rejection == null || !rejection.isFinal
                 ? Optional.empty()
                 : Optional.of(rejection.number),

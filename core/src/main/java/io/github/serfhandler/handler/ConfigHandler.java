@@ -15,6 +15,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashSet;
@@ -43,8 +44,8 @@ public class ConfigHandler extends SerfHandler {
   /** The name of the user event and the query that carry a configuration update. */
   public static final String CONFIG_UPDATED = "config_updated";
 
-  private static final Payload OK = Payload.ofText("ok");
-  private static final Payload CONFLICT = Payload.ofText(ConfigMessage.CONFLICT);
+  private static final Payload OK = Payload.ofText(ResponseToken.OK);
+  private static final Payload CONFLICT = Payload.ofText(ResponseToken.CONFLICT);
   private static final int MAX_REASON = 240;
   private static final int MAX_LOGGED = 256;
 
@@ -133,7 +134,7 @@ public class ConfigHandler extends SerfHandler {
     String reason = SafeText.shorten(e.reason(), MAX_REASON);
     String line = what + " rejected: " + reason;
     node().log(isNew(line) ? Level.WARNING : Level.DEBUG, name() + ": " + line);
-    return Payload.ofText("error: " + reason);
+    return Payload.ofText(ResponseToken.ERROR.write(reason));
   }
 
   private boolean isInterested(ConfigMessage message) {
@@ -200,7 +201,7 @@ public class ConfigHandler extends SerfHandler {
     String pending = node().replica().pending(update.key(), EFFECTS_TIMEOUT);
     return pending.isEmpty()
         ? OK
-        : Payload.ofText(ConfigMessage.PENDING + SafeText.shorten(pending, MAX_REASON));
+        : Payload.ofText(ResponseToken.PENDING.write(SafeText.shorten(pending, MAX_REASON)));
   }
 
   private @Nullable Payload status(Payload payload) throws InterruptedException {

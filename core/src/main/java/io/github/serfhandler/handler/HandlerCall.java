@@ -3,6 +3,7 @@ package io.github.serfhandler.handler;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.SerfInterruptedException;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
@@ -63,7 +64,7 @@ public record HandlerCall(
       failure = e;
       answer =
           e instanceof HandlerException known && known.isAnswer()
-              ? Payload.ofText("error: " + e.getMessage())
+              ? Payload.ofText(ResponseToken.ERROR.write(String.valueOf(e.getMessage())))
               : null;
     }
     boolean unused = Thread.interrupted();

@@ -12,6 +12,7 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.metadata.NodeMetadata;
 import io.github.serfhandler.config.publish.ConfigEvent;
 import io.github.serfhandler.config.publish.ConfigMessage;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -156,7 +157,8 @@ public final class Messages {
    * responded.
    */
   public static Payload failedAnswer(QueryEvent query, String node) {
-    return Payload.ofText("error: " + query.name() + " failed on " + node + "; its log says why");
+    return Payload.ofText(
+        ResponseToken.ERROR.write(query.name() + " failed on " + node + "; its log says why"));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.github.serfhandler.problem;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -69,7 +70,7 @@ final class ProblemLabels {
     if (!problem.remedy().isEmpty()) {
       return labels(masked(reason), masked(problem.remedy()));
     }
-    int end = reason.lastIndexOf("; "); // An error message ends with its remedy.
+    int end = LegacyReasons.remedySeparator(reason);
     return end < 0
         ? labels(masked(reason), STATUS)
         : labels(masked(reason.substring(0, end)), masked(reason.substring(end + 2)));

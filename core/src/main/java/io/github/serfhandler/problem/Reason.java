@@ -93,6 +93,11 @@ public record Reason(
 
   /** Returns the text for people; empty for {@link #NONE}. */
   public String text() {
+    return text("it");
+  }
+
+  /** Returns the text for people, with the name of the consumer that cannot reach a service. */
+  public String text(String consumer) {
     String at = address.isEmpty() ? "" : " at " + address;
     if (!verbatim.isEmpty()) {
       return verbatim + at;
@@ -104,7 +109,7 @@ public record Reason(
       case RETURNING -> "works again, announced within seconds";
       case CHECK_FAILED -> "check failed at " + since + ": " + detail;
       case FAIL_OPEN -> subject + " stays in use, because all its instances are out of service";
-      case UNREACHABLE -> "it does not reach " + subject + at + ": " + cause().text();
+      case UNREACHABLE -> consumer + " does not reach " + subject + at + ": " + cause().text();
       case CONNECTING -> "connecting";
       case REFUSED -> "connection refused" + at;
       case BAD_RESPONSE -> "it answers " + detail + at;

@@ -4,14 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -95,27 +92,17 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
     return answer;
   }
 
-  /** Parses the responses to the query, which are keyed by node name. */
-  public static DownReasons parse(Map<String, Payload> answers) {
-    Map<String, Map<String, Reason>> reasons = new HashMap<>();
-    answers.forEach((node, answer) -> reasons.put(node, parse(answer)));
-    return new DownReasons(reasons);
-  }
-
-  private static Map<String, Reason> parse(Payload answer) {
+  /** Parses a node's response, and returns its reasons by {@link #key}. */
+  public static Map<String, Reason> parse(byte[] answer) {
     Map<String, Reason> reasons = new TreeMap<>();
-    try {
-      JsonValue.parseMessage(answer.bytes())
-          .asObject()
-          .members()
-          .forEach(
-              (service, reason) -> {
-                String text = SafeText.replace(reason.asText(), ' ');
-                reasons.put(service, LegacyReasons.readDown(SafeText.shorten(text, MAX_REASON)));
-              });
-    } catch (JsonException e) {
-      return Map.of(); // The response comes from another program.
-    }
+    JsonValue.parseMessage(answer)
+        .asObject()
+        .members()
+        .forEach(
+            (service, reason) -> {
+              String text = SafeText.replace(reason.asText(), ' ');
+              reasons.put(service, LegacyReasons.readDown(SafeText.shorten(text, MAX_REASON)));
+            });
     return reasons;
   }
 }

@@ -1,5 +1,7 @@
 package io.github.serfhandler.service;
 
+import static io.github.serfhandler.problem.legacy.ResponseToken.NOT_YET;
+import static io.github.serfhandler.problem.legacy.ResponseToken.OK;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.Node;
@@ -10,10 +12,11 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -29,22 +32,8 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   /** The name of the query. */
   public static final String NAME = "service_use";
 
-  /**
-   * Suffix of the reason given when an instance stays in rotation because its service fails open.
-   */
-  public static final String FAIL_OPEN_SUFFIX = "because all its instances are out of service";
-
-  /** The response of a node that has nothing left to apply. */
-  public static final String DONE = "ok";
-
   /** The maximum length of a response from the daemon, in characters. */
   public static final int MAX_RESPONSE = 300;
-
-  /**
-   * Prefix of every response other than {@link #DONE}. It distinguishes them from the responses of
-   * other programs.
-   */
-  private static final String NOT_YET = "not yet: ";
 
   public DrainAckQuery {
     services = List.copyOf(services);
@@ -75,7 +64,7 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   }
 
   /**
-   * Returns this node's response: {@link #DONE}, or the reason why the requested state has not been
+   * Returns this node's response: {@code ok}, or the reason why the requested state has not been
    * reached.
    *
    * @param snapshot this node's view of the cluster
@@ -86,11 +75,11 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     List<String> wanted = new ArrayList<>(services);
     wanted.removeIf(one -> !snapshot.subscription().sees(product(one), name(one)));
     if (wanted.isEmpty() && !services.isEmpty()) {
-      return DONE; // This node subscribes to none of the services.
+      return OK; // This node subscribes to none of the services.
     }
     Node found = snapshot.node(node).orElse(null);
     if (found == null) {
-      return inUse ? NOT_YET + "its Serf agent does not know " + node : DONE;
+      return inUse ? NOT_YET.write("its Serf agent does not know " + node) : OK;
     }
     boolean seen = false;
     for (ServiceRegistration service : found.services()) {
@@ -103,15 +92,15 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
                 .instances(service.product(), service.service())
                 .contains(found.instance(service));
         if (used != inUse) {
-          return NOT_YET + service + (used ? used(service, snapshot) : unused(service, found));
+          return NOT_YET.write(used ? used(service, snapshot) : service + unused(service, found));
         }
       }
     }
     if (inUse && !wanted.isEmpty()) {
-      return NOT_YET + wanted.get(0) + " is not known yet";
+      return NOT_YET.write(wanted.get(0) + " is not known yet");
     }
     String reason = seen ? pending.get() : "";
-    return reason.isEmpty() ? DONE : NOT_YET + reason;
+    return reason.isEmpty() ? OK : NOT_YET.write(reason);
   }
 
   /** Returns whether this query covers a service, which is given in the form {@code shop/web}. */
@@ -137,8 +126,10 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
                         && one.service().equals(service.service())
                         && one.product().equals(service.product()));
     return isRetained
-        ? " stays in use: the mass-loss guard keeps it, as its node is out of sight"
-        : service.down() ? " stays in use, " + FAIL_OPEN_SUFFIX : " is still in use";
+        ? service + " stays in use: the mass-loss guard keeps it, as its node is out of sight"
+        : service.down()
+            ? LegacyReasons.write(Reason.of(Reason.Code.FAIL_OPEN, service.toString(), ""))
+            : service + " is still in use";
   }
 
   private static String unused(ServiceRegistration service, Node node) {
@@ -146,15 +137,5 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
         ? " is not in use yet" + (service.down() ? ": its node still says that it is down" : "")
         : " is not in use: its Serf agent says that %s has %s; check the network between them"
             .formatted(node.name(), node.status().word());
-  }
-
-  /**
-   * Extracts from a response what the responding node is still waiting for. Returns empty for
-   * {@link #DONE} and for responses of other programs.
-   */
-  public static Optional<String> reason(String answer) {
-    return answer.startsWith(NOT_YET)
-        ? Optional.of(answer.substring(NOT_YET.length()))
-        : Optional.empty();
   }
 }

@@ -18,6 +18,7 @@ import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.HandlerCall;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testing.ShopNode;
 import java.nio.file.Path;
@@ -118,14 +119,14 @@ class FrozenConfigMessagesTest {
 
   @Test
   void knowsTheSentencesThatRespondToAnUpdate() {
-    assertThat(response("another content")).isEqualTo(ConfigMessage.CONFLICT);
-    assertThat(response("pending")).startsWith(ConfigMessage.PENDING);
+    assertThat(response("another content")).isEqualTo(ResponseToken.CONFLICT);
+    assertThat(response("pending")).startsWith(ResponseToken.PENDING.write(""));
     assertThat(
             FOURTH.all("config_status", "response").stream()
                 .map(Message::text)
                 .filter(text -> text.contains("busy")))
         .hasSizeGreaterThan(1)
-        .allMatch(text -> text.startsWith(ConfigMessage.BUSY));
+        .allMatch(text -> text.startsWith(ResponseToken.BUSY.write("")));
   }
 
   @Test

@@ -20,6 +20,7 @@ import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.HandlerCall.Outcome;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.testing.ShopNode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -89,7 +90,7 @@ class ConfigMessagesTest {
         .isEqualTo(Outcome.HANDLED);
     assertThat(ask("config_updated", ConfigMessage.of(update(4)))).isEqualTo("ok");
     assertThat(file()).as("a content wins over a deletion of its version").exists();
-    assertThat(ask("config_deleted", ConfigMessage.of(deletion))).isEqualTo(ConfigMessage.CONFLICT);
+    assertThat(ask("config_deleted", ConfigMessage.of(deletion))).isEqualTo(ResponseToken.CONFLICT);
     assertThat(file()).exists();
     Update later = Update.ofDeletion(new Key("shop", "db"), 5);
     assertThat(event("config_deleted", ConfigMessage.of(later)).outcome())
@@ -111,7 +112,7 @@ class ConfigMessagesTest {
     byte[] lost = ConfigMessage.of(isNewer ? other : one);
     assertThat(ask("config_updated", lost)).isEqualTo("ok");
     assertThat(ask("config_updated", kept)).isEqualTo("ok");
-    assertThat(ask("config_updated", lost)).isEqualTo(ConfigMessage.CONFLICT).startsWith("ok\n");
+    assertThat(ask("config_updated", lost)).isEqualTo(ResponseToken.CONFLICT).startsWith("ok\n");
     assertThat(ask("config_updated", ConfigMessage.of(update(2)))).isEqualTo("ok");
   }
 

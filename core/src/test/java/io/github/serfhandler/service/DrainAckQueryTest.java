@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,7 @@ class DrainAckQueryTest {
         new DrainAckQuery("web1", service.isEmpty() ? List.of() : List.of(service), inUse);
     assertThat(DrainAckQuery.parse(query.payload())).isEqualTo(query);
     Snapshot snapshot = new Snapshot("lb", catalog, catalog.view(subscription), Map.of());
-    return DrainAckQuery.reason(query.answer(snapshot, () -> pending)).orElse("ok");
+    return ResponseToken.NOT_YET.read(query.answer(snapshot, () -> pending)).orElse("ok");
   }
 
   @Test
@@ -64,12 +65,12 @@ class DrainAckQueryTest {
     ProductSubscription subscription = ProductSubscription.of(List.of("shop"), List.of());
     Snapshot snapshot = new Snapshot("lb", catalog, catalog.view(subscription), Map.of());
     DrainAckQuery known = new DrainAckQuery("web1", List.of("shop/web:80"), true);
-    assertThat(DrainAckQuery.reason(known.answer(snapshot, () -> "")))
+    assertThat(ResponseToken.NOT_YET.read(known.answer(snapshot, () -> "")))
         .hasValue(
             "shop/web:80 is not in use: its Serf agent says that web1 has failed; check the network"
                 + " between them");
     DrainAckQuery unknown = new DrainAckQuery("web9", List.of("shop/web:80"), true);
-    assertThat(DrainAckQuery.reason(unknown.answer(snapshot, () -> "")))
+    assertThat(ResponseToken.NOT_YET.read(unknown.answer(snapshot, () -> "")))
         .hasValue("its Serf agent does not know web9");
   }
 

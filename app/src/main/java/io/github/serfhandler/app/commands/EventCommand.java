@@ -17,9 +17,9 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.EventStream;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.UnknownEvent;
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.FailedMembers;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.exec.OutputTail;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.handler.HandlerCall;
@@ -28,8 +28,8 @@ import io.github.serfhandler.handler.HandlerProvider;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.ForkedEvent;
+import io.github.serfhandler.handler.dispatch.NodeQueries;
 import io.github.serfhandler.handler.dispatch.OneShotRun;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.replication.DirectMessages;
@@ -107,18 +107,16 @@ final class EventCommand implements Command.Work {
       log.log(Level.WARNING, note);
     }
     ForkedNode node = new ForkedNode(forked.self(), settings, log);
-    if (forked.event() instanceof QueryEvent query && query.name().equals(DrainAckQuery.NAME)) {
-      invocation.out().writeBytes(answer(query, node, log));
-      return ExitStatus.DONE;
-    }
     if (forked.event() instanceof QueryEvent query
         && (query.name().equals(DownReasons.QUERY) // Only the daemon knows why services are down.
             || query.name().equals(EventStream.END_QUERY)
             || query.name().equals(DirectMessages.NAME))) {
       return ExitStatus.DONE;
     }
-    if (forked.event() instanceof QueryEvent query && query.name().equals(FailedMembers.QUERY)) {
-      invocation.out().writeBytes(FailedMembers.of(Catalog.of(node.members())).payload());
+    // Comparing the names first keeps other events from loading the classes of all queries.
+    if (forked.event() instanceof QueryEvent query
+        && (query.name().equals(DrainAckQuery.NAME) || query.name().equals(FailedMembers.QUERY))) {
+      invocation.out().writeBytes(responders(node).answer(query, log).bytes());
       return ExitStatus.DONE;
     }
     ProgramRunner.export(settings.variables());
@@ -158,20 +156,17 @@ final class EventCommand implements Command.Work {
     return report.shouldExitWithFailure() ? ExitStatus.FAILED : ExitStatus.DONE;
   }
 
-  /**
-   * Updates the files and returns the response to a drain query, which says whether they still list
-   * the drained services.
-   */
-  private static byte[] answer(QueryEvent query, ForkedNode node, System.Logger log) {
-    DrainAckQuery use;
-    try {
-      use = DrainAckQuery.parse(query.payload().bytes());
-    } catch (JsonException e) {
-      log.log(Level.DEBUG, "ignoring an invalid " + Messages.of(query) + ": " + e.getMessage());
-      return new byte[0];
-    }
-    PassResult pass = node.refreshFiles();
-    return use.answer(pass.snapshot(), node::problems).getBytes(StandardCharsets.UTF_8);
+  private static NodeQueries responders(ForkedNode node) {
+    NodeQueries queries = new NodeQueries();
+    queries.register(
+        Queries.FAILED_MEMBERS, none -> FailedMembers.of(Catalog.of(node.members())).payload());
+    queries.register(
+        Queries.DRAIN_ACK,
+        query ->
+            query
+                .answer(node.refreshFiles().snapshot(), node::problems)
+                .getBytes(StandardCharsets.UTF_8));
+    return queries;
   }
 
   /** Captures what handlers print, because standard output is reserved for the query response. */

@@ -11,6 +11,7 @@ import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.managed.FilePreview;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.RenderException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,8 +55,7 @@ final class FileChecks {
       long free = directory.toFile().getUsableSpace() >> 20;
       if (free >= MIN_MEBIBYTES) {
         found.ok("disk space", free + " MiB free");
-        // Skip the warning if the daemon has already reported it.
-      } else if (!found.mentions(" MiB free")) {
+      } else {
         found.warn("disk space", free + " MiB free", "make room; a full disk keeps the old files");
       }
       owners(directory, found);
@@ -160,8 +160,12 @@ final class FileChecks {
       found.ok("files", file + " is removed: " + preview.obsolete().get());
     } else if (preview.isCurrent()) {
       found.ok("files", file + " is current");
-    } else if (found.mentions(file.getFileName() + " is out of date")
-        || found.mentions(file + ": ")) {
+    } else if (found.isReported(
+            file.getFileName() + " ",
+            ProblemCode.FILE_OUTDATED,
+            ProblemCode.FILE_REJECTED,
+            ProblemCode.RELOAD_FAILED)
+        || found.isReported(file + ": ")) {
       return; // The daemon has already reported why it cannot update the file.
     } else if (!preview.exists()) {
       found.warn("files", file + " does not exist yet", "run: serf-handler members");

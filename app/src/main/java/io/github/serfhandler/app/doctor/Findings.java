@@ -1,5 +1,8 @@
 package io.github.serfhandler.app.doctor;
 
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -7,6 +10,7 @@ import java.util.Locale;
 /** Collects the findings of checks in order, dropping duplicate problems. Not thread-safe. */
 public final class Findings {
   private final List<Check> list = new ArrayList<>();
+  private final List<Problem> reported = new ArrayList<>();
 
   /** The severity of a finding. */
   public enum Result {
@@ -71,9 +75,18 @@ public final class Findings {
     return list.stream().anyMatch(check -> check.finding().equals(finding));
   }
 
-  /** Returns whether a finding contains a text. */
-  boolean mentions(String text) {
-    return list.stream().anyMatch(check -> check.finding().contains(text));
+  /** Records the problems that daemons have reported. */
+  void reported(List<Problem> problems) {
+    reported.addAll(problems);
+  }
+
+  /**
+   * Returns whether a reported problem names something, and has one of the codes if any is given.
+   */
+  boolean isReported(String name, ProblemCode... codes) {
+    return reported.stream()
+        .filter(one -> codes.length == 0 || List.of(codes).contains(LegacyReasons.code(one)))
+        .anyMatch(one -> (one.text() + " " + one.reason()).contains(name));
   }
 
   List<Check> list() {

@@ -4,6 +4,7 @@ import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.problem.ProblemCode;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,9 +35,6 @@ import java.util.stream.Stream;
  */
 final class MachineChecks {
   private static final Instant OLDEST = Instant.parse("2026-01-01T00:00:00Z");
-
-  /** Start of the finding with which the daemon reports that it cannot open a port. */
-  private static final String CANNOT_LISTEN = "cannot listen at ";
 
   private static final int CONNECT_MILLIS = 2000;
   private static final int MAX_BYTES = 65_536;
@@ -109,7 +107,7 @@ final class MachineChecks {
     boolean tls = settings.get(SettingsTable.API_CERT_FILE).isPresent();
     if (tls ? isOpen(listen) : get(place, "/health/live").startsWith("live")) {
       found.ok("api", "answers at " + place);
-    } else if (!found.mentions(CANNOT_LISTEN + place)) {
+    } else if (!found.isReported(place, ProblemCode.LISTEN_FAILED)) {
       found.warn(
           "api",
           "serf-handler does not answer at " + place,
@@ -207,7 +205,7 @@ final class MachineChecks {
       return;
     }
     String place = settings.text(SettingsTable.DNS_LISTEN);
-    if (found.mentions(CANNOT_LISTEN + place)) {
+    if (found.isReported(place, ProblemCode.LISTEN_FAILED)) {
       return;
     } else if (!isOpen(listen)) {
       found.warn(

@@ -53,7 +53,7 @@ final class SourceCheck implements SourceFeed {
    * @param known the products that nodes belong to; empty if unknown
    */
   static void run(ConfigSource source, Set<String> known, Findings found) {
-    if (found.mentions(source.name() + " ")) {
+    if (found.isReported(source.name() + " ")) {
       source.close();
       return; // The daemon syncs from this source and has already reported its problem.
     }

@@ -121,6 +121,7 @@ final class StatusChecks {
     } else if (isResident && StartingAgent.pid(daemon, ProblemList.STATUS_FILE) == pid) {
       problems = read(ProblemList.STATUS_FILE).map(ProblemList::parse).orElse(List.of());
     }
+    found.reported(problems);
     problems.forEach(problem -> add(problem, self.orElse("")));
   }
 

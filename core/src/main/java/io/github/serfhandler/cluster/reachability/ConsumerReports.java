@@ -9,8 +9,9 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
@@ -157,28 +158,27 @@ public record ConsumerReports(
     return JsonArray.of(values);
   }
 
-  /** Parses responses. Any member can send one, so invalid responses are skipped. */
+  /** Decodes one node's response for {@link Queries#DEPENDENCIES}. */
+  public static ConsumerReports decode(String node, byte[] payload) {
+    JsonValue json = JsonValue.parseMessage(payload);
+    List<JsonValue> rows = json.required(USES).asArray().elements();
+    return new ConsumerReports(
+        Map.of(node, rows.stream().map(row -> use(node, row)).toList()),
+        json.member("more").isPresent() ? Set.of(node) : Set.of(),
+        json.member(CONNECTING).isPresent() ? Set.of(node) : Set.of());
+  }
+
+  /** Merges responses. Any member can send one, so invalid responses are skipped. */
   public static ConsumerReports parse(Map<String, Payload> answers) {
     Map<String, List<ConsumerReport>> uses = new HashMap<>();
     Set<String> truncated = new HashSet<>();
     Set<String> pending = new HashSet<>();
-    answers.forEach(
-        (node, answer) -> {
-          try {
-            JsonValue json = JsonValue.parseMessage(answer.bytes());
-            List<ConsumerReport> found = new ArrayList<>();
-            json.required(USES).asArray().forEach(one -> found.add(use(node, one)));
-            uses.put(node, List.copyOf(found));
-            if (json.member("more").isPresent()) {
-              truncated.add(node);
-            }
-            if (json.member(CONNECTING).isPresent()) {
-              pending.add(node);
-            }
-          } catch (JsonException | IllegalArgumentException | ArithmeticException e) {
-            return; // The response came from another program.
-          }
-        });
+    for (String node : answers.keySet()) {
+      ConsumerReports one = Queries.DEPENDENCIES.response(node, answers.get(node)).orElse(NONE);
+      uses.putAll(one.uses);
+      truncated.addAll(one.truncated);
+      pending.addAll(one.pending);
+    }
     return new ConsumerReports(uses, truncated, pending);
   }
 
@@ -186,18 +186,19 @@ public record ConsumerReports(
     List<JsonValue> values = json.asArray().elements();
     boolean isWell = values.size() == 3;
     if (!isWell && values.size() < 6) {
-      throw new IllegalArgumentException("values are missing");
+      throw new RejectedException("values are missing");
     }
     String service = values.get(0).asText();
     String[] names = service.split("/", -1);
-    int instances = Math.toIntExact(values.get(2).asLong());
-    int reached = isWell ? instances : Math.toIntExact(values.get(3).asLong());
+    long instances = values.get(2).asLong();
+    long reached = isWell ? instances : values.get(3).asLong();
     if (names.length != 2
         || !NameRules.isLegal(names[0])
         || !NameRules.isLegal(names[1])
         || reached < 0
-        || reached > instances) {
-      throw new IllegalArgumentException("not the use of a service");
+        || reached > instances
+        || instances > Integer.MAX_VALUE) {
+      throw new RejectedException("not the use of a service");
     }
     String marks = isWell ? "" : values.get(4).asText();
     SortedMap<String, Reason> unreached = new TreeMap<>();
@@ -215,8 +216,8 @@ public record ConsumerReports(
         node,
         text(values.get(1).asText()),
         service,
-        instances,
-        reached,
+        (int) instances,
+        (int) reached,
         unreached,
         marks.contains(GUESS),
         marks.contains(DOUBT));

@@ -5,6 +5,8 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Comparator;
@@ -68,9 +70,6 @@ public record BatchResponse(
           State.REJECTED);
 
   private static final int MAX_REASON = 300;
-
-  /** The prefix of the generic error response with which a node rejects any message. */
-  private static final String ERROR = "error: ";
 
   /** Shortens the reason so that the response fits Serf's size limit. */
   public BatchResponse {
@@ -142,6 +141,11 @@ public record BatchResponse(
         : new BatchResponse(state, usesKey, batch, seconds, reason + "; " + more, isFaulty, isNew);
   }
 
+  /** Returns the reason for people, whereas {@link #reason} is its form in messages. */
+  String reasonText() {
+    return LegacyReasons.readPending(reason).text();
+  }
+
   /** Returns whether the node has been healthy for at least the given number of seconds. */
   boolean isHealthyFor(long atLeast) {
     return seconds >= atLeast;
@@ -168,9 +172,10 @@ public record BatchResponse(
    * @throws RejectedException if it is invalid, for example because another program responded
    */
   public static BatchResponse parse(byte[] payload) {
-    String text = new String(payload, StandardCharsets.UTF_8);
-    if (text.startsWith(ERROR)) {
-      String reason = text.lines().findFirst().orElse("").substring(ERROR.length()).strip();
+    String error =
+        ResponseToken.ERROR.read(new String(payload, StandardCharsets.UTF_8)).orElse(null);
+    if (error != null) {
+      String reason = error.lines().findFirst().orElse("").strip();
       return new BatchResponse(State.REJECTED, false, 0, -1, reason);
     }
     try {

@@ -220,7 +220,7 @@ final class Peers {
         ? peer.name + " (failed)"
         : answer == null || answer.reason().isEmpty()
             ? peer.name
-            : "%s (%s)".formatted(peer.name, answer.reason());
+            : "%s (%s)".formatted(peer.name, answer.reasonText());
   }
 
   /**

@@ -305,7 +305,7 @@ public final class Rollout {
           if (answer.reason().isEmpty()) {
             end(how, "somebody else has ended it");
           } else {
-            failed(how, node, answer.reason(), describeFault(node, answer));
+            failed(how, node, answer.reasonText(), describeFault(node, answer));
           }
         }
         case READY -> {
@@ -333,7 +333,7 @@ public final class Rollout {
   private static String describeFault(String node, BatchResponse answer) {
     return answer.reason().isEmpty()
         ? "somebody has taken it back"
-        : "it failed on %s: %s".formatted(node, answer.reason());
+        : "it failed on %s: %s".formatted(node, answer.reasonText());
   }
 
   private void failed(FailureKind how, String node, String reason, String text) {
@@ -735,7 +735,7 @@ public final class Rollout {
   private String doubt() {
     for (Peer peer : current) {
       if (peer.answer != null && !peer.answer.reason().isEmpty()) {
-        return "on %s, %s".formatted(peer.name, peer.answer.reason());
+        return "on %s, %s".formatted(peer.name, peer.answer.reasonText());
       }
     }
     return "";

@@ -17,10 +17,10 @@ import io.github.serfhandler.cluster.rollout.Rollout.Step;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
-import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.publish.TooLongException;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -444,7 +444,7 @@ public final class RolloutCoordinator {
     Duration twice = Duration.ofNanos(2 * (host.nanoTime() - begin));
     queryTimeout =
         Collections.max(List.of(queryTimeout, Collections.min(List.of(twice, MAX_QUERY_TIMEOUT))));
-    if (answer.text().startsWith(ConfigMessage.BUSY)) {
+    if (ResponseToken.BUSY.read(answer.text()).isPresent()) {
       return; // The node is busy, and the next query asks it again.
     }
     Queries.Config.BATCH

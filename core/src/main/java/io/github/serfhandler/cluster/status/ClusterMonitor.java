@@ -7,7 +7,6 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.QueryEnd;
-import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.TagChange;
@@ -16,9 +15,7 @@ import io.github.serfhandler.cluster.SerfOnlyDetector;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
-import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityMonitor;
-import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.PassResult;
@@ -470,22 +467,8 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     statusAt = askedAt;
   }
 
-  /**
-   * Returns the response to {@link ConsumerReports#QUERY}, a {@link ReachabilityQuery} or {@link
-   * SerfOnlyNodes#QUERY}; empty for no response.
-   *
-   * @throws io.github.serfhandler.json.JsonException if the payload is invalid
-   */
-  public byte[] answerAboutOthers(QueryEvent query) {
-    byte[] payload = query.payload().bytes();
-    return switch (query.name()) {
-      case SerfOnlyNodes.QUERY -> handlers();
-      case ReachabilityQuery.NAME -> reach.answer(ReachabilityQuery.parse(payload));
-      default -> reach.answer(DependencyQuery.parse(payload));
-    };
-  }
-
-  private synchronized byte[] handlers() {
+  /** Returns the response to {@link SerfOnlyNodes#QUERY}; empty for no response. */
+  public synchronized byte[] handlerNodes() {
     return hasAnswers
         ? SerfOnlyNodes.answer(snapshot.catalog(), known, clock.millis())
         : new byte[0];

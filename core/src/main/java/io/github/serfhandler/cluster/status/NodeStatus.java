@@ -19,11 +19,11 @@ import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -61,10 +61,6 @@ public record NodeStatus(
 
   /** The remedy that points to the details which did not fit into the response. */
   static final String MORE = "see there: serf-handler status";
-
-  /** Matches a command at the end of a remedy, which users are likely to copy. */
-  private static final Pattern COMMAND =
-      Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
 
   /** The allowlist of commands that serf-handler suggests. Another member can send any text. */
   private static final Pattern KNOWN_COMMAND =
@@ -254,7 +250,7 @@ public record NodeStatus(
 
   /** Shortens an error message but keeps its remedy, which follows the last semicolon. */
   private static String shortenBeforeRemedy(String reason, int max) {
-    int start = reason.lastIndexOf("; ");
+    int start = LegacyReasons.remedySeparator(reason);
     int length = reason.length() - start;
     return start < 0 || length > max / 2
         ? SafeText.shorten(reason, max)
@@ -347,8 +343,8 @@ public record NodeStatus(
    * metacharacters.
    */
   private static String remedy(String text) {
-    Matcher command = COMMAND.matcher(text);
-    boolean isKnown = !command.find() || KNOWN_COMMAND.matcher(command.group(1)).matches();
+    int command = LegacyReasons.commandStart(text);
+    boolean isKnown = command < 0 || KNOWN_COMMAND.matcher(text.substring(command)).matches();
     return isKnown && !SHELL.matcher(text).find() ? text : MORE;
   }
 

@@ -186,21 +186,15 @@ public final class ReasonQueries implements AutoCloseable {
   /**
    * Queries nodes immediately. Nodes that do not respond are missing from the result.
    *
+   * @param serfOnly the {@link SerfOnlyNodes}, for which the query does not wait
    * @throws SerfException if the Serf agent does not respond
    */
-  public static DownReasons ask(SerfClient client, Collection<String> nodes) {
-    return ask(client, nodes, Set.of());
-  }
-
-  /**
-   * Queries nodes immediately, without waiting for the {@link SerfOnlyNodes} in {@code serfOnly}.
-   */
   public static DownReasons ask(SerfClient client, Collection<String> nodes, Set<String> serfOnly) {
-    return DownReasons.parse(
+    return new DownReasons(
         new ClusterQuery(client, nodes)
             .notWaitingFor(serfOnly)
             .only(Queries.DOWN_REASONS.request(""), nodes)
-            .answers());
+            .decode(Queries.DOWN_REASONS));
   }
 
   private long ask() throws InterruptedException {
@@ -214,7 +208,7 @@ public final class ReasonQueries implements AutoCloseable {
     }
     DownReasons answers;
     try (SerfClient client = agent.get()) {
-      answers = worker.interruptibly(() -> ask(client, nodes.keySet()));
+      answers = worker.interruptibly(() -> ask(client, nodes.keySet(), Set.of()));
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot ask why services are out of service: " + e.getMessage());
       return RETRY_NANOS;

@@ -7,6 +7,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.util.Optional;
 
 /**
@@ -47,7 +48,7 @@ public final class LegacyStatusFormat {
 
   /** Returns whether a response shows that the node supports only legacy queries. */
   public static boolean isRequested(String answer) {
-    return answer.startsWith("error: not a question for a status");
+    return answer.startsWith(ResponseToken.ERROR.write("not a question for a status"));
   }
 
   public static boolean isQuery(String query) {

@@ -33,20 +33,6 @@ import java.util.Optional;
  * whatever they contain.
  */
 public final class ConfigMessage {
-  /** The response of a node that keeps a different content with the same version number. */
-  public static final String CONFLICT = "ok\nanother content of this version is kept";
-
-  /**
-   * The prefix of the response of a node that has stored an update but has not completed its
-   * effects.
-   */
-  public static final String PENDING = "ok\npending: ";
-
-  /**
-   * The prefix of the response of a node whose handler must finish something before it can respond.
-   */
-  public static final String BUSY = "error: busy";
-
   private static final String NO_ANSWER = "q";
   private static final String WITH_EFFECTS = "e";
   private static final String FROM_STORE = "o";
@@ -78,7 +64,7 @@ public final class ConfigMessage {
     return of(update, true, false);
   }
 
-  /** Returns the payload of a query to which nodes may respond with {@link #PENDING}. */
+  /** Returns the payload of a query to which nodes may respond with {@code pending}. */
   public static byte[] withEffects(Update update) {
     JsonObject.Builder message =
         update.authorship().addTo(members(update.key(), update.version(), update.signature()));
@@ -167,7 +153,7 @@ public final class ConfigMessage {
     return members.member(NO_ANSWER).isEmpty();
   }
 
-  /** Returns whether the sender understands {@link #PENDING}; others expect only {@code ok}. */
+  /** Returns whether the sender understands {@code pending}; others expect only {@code ok}. */
   public boolean wantsEffects() {
     return members.member(WITH_EFFECTS).isPresent();
   }

@@ -15,6 +15,7 @@ import io.github.serfhandler.client.SerfInterruptedException;
 import io.github.serfhandler.client.StreamGap;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.handler.Messages;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.replication.DirectMessages;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
@@ -374,7 +375,7 @@ public final class AgentConnection implements AutoCloseable {
             throw e;
           }
           log.log(Level.WARNING, what + ": " + e.getMessage());
-          open.respond(query, Payload.ofText("error: " + Messages.tooLong(answer)));
+          open.respond(query, Payload.ofText(ResponseToken.ERROR.write(Messages.tooLong(answer))));
         }
       } catch (SerfException e) {
         // A failure is expected with an answer delay, because Serf rejects this node's second

@@ -11,11 +11,11 @@ import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.cluster.Queries;
-import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.publish.ConfigMessage;
+import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileStore;
@@ -34,7 +34,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.MetricSink;
 import java.lang.System.Logger;
@@ -51,7 +51,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,7 +130,6 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    */
   private @Nullable Long stopTime;
 
-  /** Responds to node-to-node queries; set by {@link #answerQueries}. */
   private final NodeQueries queries = new NodeQueries();
 
   /**
@@ -169,6 +167,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     this.membersFile = new MembersFile(store, confDir, log);
     this.log = log;
     this.stopLimit = limits.stop();
+    queries.register(
+        Queries.FAILED_MEMBERS, none -> FailedMembers.of(node.pass.snapshot().catalog()).payload());
     long maxBytes = Math.max(MIN_QUEUE_BYTES, MAX_BYTES / Math.max(1, proxy.handlers().size()));
     HandlerQueue.Context context = new HandlerQueue.Context(limits, maxBytes, node, log);
     Map<String, Map<String, Member>> known = membersFile.read();
@@ -214,29 +214,25 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     }
   }
 
+  /** Returns the responders to the queries of other nodes. */
+  public NodeQueries queries() {
+    return queries;
+  }
+
   /**
-   * Starts responding to node-to-node queries about services.
+   * Starts responding to drain queries.
    *
    * @param pending returns why a file or program does not yet reflect the state that a query asks
    *     about; empty if all do
-   * @param reasons returns the response to {@link DownReasons#QUERY}; empty to send none
-   * @param status returns the response to another node's {@link NodeStatus#QUERY}
-   * @param reach returns the response to a query about this node's view of other nodes
    */
-  public void answerQueries(
-      Function<DrainAckQuery, String> pending,
-      Supplier<byte[]> reasons,
-      Function<String, byte[]> status,
-      Function<QueryEvent, byte[]> reach) {
+  public void answerDrainQueries(Function<DrainAckQuery, String> pending) {
     queries.register(
         Queries.DRAIN_ACK,
-        (query, pass) -> {
+        query -> {
+          PassResult pass = node.pass;
           String response = query.answer(pass.snapshot(), () -> pending(pass, query, pending));
           return Payload.ofText(SafeText.shorten(response, DrainAckQuery.MAX_RESPONSE)).bytes();
         });
-    queries.register(Queries.DOWN_REASONS, (none, pass) -> reasons.get());
-    queries.register(Queries.STATUS, (asker, pass) -> status.apply(asker));
-    queries.forward(reach, Queries.DEPENDENCIES, Queries.REACHABILITY, Queries.HANDLER_NODES);
   }
 
   private String pending(
@@ -282,7 +278,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   /** Adds a user event or a query to the queues of the handlers that want it. */
   void deliver(SerfEvent event, Delivery.Responder responder) {
     if (event instanceof QueryEvent query && NodeQueries.contains(query)) {
-      Payload answer = queries.answer(query, node.pass, log);
+      Payload answer = queries.answer(query, log);
       if (!answer.isEmpty()) {
         responder.send(query, answer, "agent");
       }
@@ -303,8 +299,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     }
     String delay = event instanceof QueryEvent && Messages.isRoutine(event) ? delay(wanting) : "";
     if (!delay.isEmpty()) {
-      responder.send(
-          (QueryEvent) event, Payload.ofText(ConfigMessage.BUSY + ": " + delay), "agent");
+      responder.send((QueryEvent) event, Payload.ofText(ResponseToken.BUSY.write(delay)), "agent");
       return;
     }
     Delivery earlier = lastScript;

@@ -5,8 +5,8 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryEvent;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UserEvent;
-import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.handler.Messages;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 
 /**
@@ -129,7 +129,7 @@ final class Delivery {
 
   /** Records that the event was dropped because a handler's queue was full. */
   void dropped(String handler) {
-    end(handler, Payload.EMPTY, Payload.ofText(ConfigMessage.BUSY));
+    end(handler, Payload.EMPTY, Payload.ofText(ResponseToken.BUSY.write("")));
   }
 
   private void end(String handler, Payload answer, Payload itsError) {

@@ -11,6 +11,7 @@ import io.github.serfhandler.handler.HandlerException;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.handler.SerfHandlerProxy;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -177,7 +178,7 @@ public final class OneShotRun {
             problem
                 + ", so the sender gets an error; shorten it, or raise query_response_size_limit of"
                 + " all agents and handlers.answer_limit here");
-        answer = Payload.ofText("error: " + problem);
+        answer = Payload.ofText(ResponseToken.ERROR.write(problem));
       }
     }
     return new Report(event, node.self().roles(), calls, answer, warnings);

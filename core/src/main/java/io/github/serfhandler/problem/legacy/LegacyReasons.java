@@ -1,5 +1,7 @@
 package io.github.serfhandler.problem.legacy;
 
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import java.time.DateTimeException;
@@ -8,7 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The encoding of a {@link Reason} in messages between nodes. Stateless.
+ * The encoding of a {@link Reason}, and of the texts of a {@link Problem}, between nodes.
+ * Stateless.
  *
  * <p>Released versions send reasons as English sentences and decide by their wording, so <b>the
  * sentences in this class must never change</b>; see {@code compat/messages}. To reword a message
@@ -28,6 +31,8 @@ public final class LegacyReasons {
   private static final Pattern TIMED =
       Pattern.compile("(?:drained since|check failed at) (\\S+Z)(?:: ?(.*))?");
   private static final Pattern DOUBT = Pattern.compile("(?s)(\\S+)(?: at (\\S+))?: (.*)");
+  private static final Pattern COMMAND =
+      Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
 
   private LegacyReasons() {}
 
@@ -130,6 +135,31 @@ public final class LegacyReasons {
     }
     String key = text.substring(0, Math.max(0, start - 2));
     return orVerbatim(Reason.of(Code.WAITING, key, text.substring(start + WAITING.length())), text);
+  }
+
+  /** Returns a problem's code. For released nodes, it infers the codes on which callers depend. */
+  public static ProblemCode code(Problem problem) {
+    String text = problem.text();
+    if (problem.code() != ProblemCode.OTHER) {
+      return problem.code();
+    } else if (text.startsWith("serf-handler cannot listen at ")) {
+      return ProblemCode.LISTEN_FAILED;
+    } else if (text.equals("the new settings are not in effect")) {
+      return ProblemCode.SETTINGS_REJECTED;
+    }
+    boolean isOutdated = problem.kind() == Problem.Kind.FILE && text.endsWith(" out of date");
+    return isOutdated ? ProblemCode.FILE_OUTDATED : ProblemCode.OTHER;
+  }
+
+  /** Returns the index of the {@code "; "} before the remedy in an error message, or -1. */
+  public static int remedySeparator(String message) {
+    return message.lastIndexOf("; ");
+  }
+
+  /** Returns the index of the command at the end of a remedy, or -1. */
+  public static int commandStart(String remedy) {
+    Matcher command = COMMAND.matcher(remedy);
+    return command.find() ? command.start(1) : -1;
   }
 
   /** Keeps the received text if it is not exactly the reason's sentence, as after truncation. */

@@ -244,8 +244,7 @@ public final class ServiceDefinitions {
   }
 
   /**
-   * Runs a step on a definition, and adds the name of the service or check to an error message that
-   * lacks it.
+   * Runs a step on a definition, and adds the name of the service or check to an error message.
    *
    * @param fallbackLabel the label to use if the definition has no name
    */
@@ -254,7 +253,6 @@ public final class ServiceDefinitions {
     try {
       step.accept(definition.asObject());
     } catch (IllegalArgumentException | JsonException e) {
-      String message = String.valueOf(e.getMessage());
       String name = fallbackLabel;
       if (definition instanceof JsonObject object) {
         for (Map.Entry<String, JsonValue> one : object.members().entrySet()) {
@@ -263,8 +261,7 @@ public final class ServiceDefinitions {
           }
         }
       }
-      throw new IllegalArgumentException(
-          message.startsWith(kind + " ") ? message : name + ": " + message, e);
+      throw new IllegalArgumentException(name + ": " + e.getMessage(), e);
     }
   }
 

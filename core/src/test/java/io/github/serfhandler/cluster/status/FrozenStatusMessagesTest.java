@@ -27,6 +27,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.testing.FrozenMessages.Message;
@@ -55,14 +56,15 @@ class FrozenStatusMessagesTest {
   }
 
   private static Reason notYet(String part) {
-    return DrainAckQuery.reason(FOURTH.find(DrainAckQuery.NAME, "response", part).text())
+    return ResponseToken.NOT_YET
+        .read(FOURTH.find(DrainAckQuery.NAME, "response", part).text())
         .map(LegacyReasons::readDrainAck)
         .orElseThrow();
   }
 
   private static DownReasons reasons(String node, String part) {
-    return DownReasons.parse(
-        Map.of(node, FOURTH.find(DownReasons.QUERY, "response", part).payload()));
+    return new DownReasons(
+        Map.of(node, DownReasons.parse(FOURTH.find(DownReasons.QUERY, "response", part).bytes())));
   }
 
   private static Reason reason(String part) {
@@ -187,11 +189,11 @@ class FrozenStatusMessagesTest {
       assertThat(DrainAckQuery.parse(frozen.bytes()).payload()).isEqualTo(frozen.bytes());
     }
     assertThat(FOURTH.all(DrainAckQuery.NAME, "response"))
-        .anyMatch(frozen -> frozen.text().equals(DrainAckQuery.DONE))
+        .anyMatch(frozen -> frozen.text().equals(ResponseToken.OK))
         .allMatch(
             frozen ->
-                frozen.text().equals(DrainAckQuery.DONE)
-                    || DrainAckQuery.reason(frozen.text()).isPresent());
+                frozen.text().equals(ResponseToken.OK)
+                    || ResponseToken.NOT_YET.read(frozen.text()).isPresent());
 
     DrainAckQuery drain =
         DrainAckQuery.parse(FOURTH.find(DrainAckQuery.NAME, "query", "shop/pair").bytes());

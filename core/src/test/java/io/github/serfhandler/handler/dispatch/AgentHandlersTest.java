@@ -22,6 +22,9 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.cluster.reachability.DependencyQuery;
+import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.BalancedConsumerHandler;
@@ -52,6 +55,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -866,8 +870,7 @@ class AgentHandlersTest {
     passed(member("self"));
     String question = new String(new DrainAckQuery("web1", List.of(), false).payload(), UTF_8);
     query(DrainAckQuery.NAME, question);
-    queues.answerQueries(
-        query -> "", () -> new byte[] {'{', '}'}, asker -> new byte[0], query -> new byte[0]);
+    queues.answerDrainQueries(query -> "");
     query(DrainAckQuery.NAME, "no JSON");
     query(DrainAckQuery.NAME, question);
     assertThat(answers.take()).contains("ok");
@@ -890,8 +893,7 @@ class AgentHandlersTest {
             throw new HandlerException("the reload failed");
           }
         });
-    queues.answerQueries(
-        query -> "", () -> new byte[0], asker -> new byte[0], query -> new byte[0]);
+    queues.answerDrainQueries(query -> "");
     passed(member("self"), member("web1", "svc=p/web:80"));
     String question = new String(new DrainAckQuery("web1", List.of(), false).payload(), UTF_8);
     String notYet = "agent not yet: the handler balancer is running or has failed; see the log";
@@ -917,8 +919,7 @@ class AgentHandlersTest {
             restarted.await();
           }
         });
-    queues.answerQueries(
-        query -> "", () -> new byte[0], asker -> new byte[0], query -> new byte[0]);
+    queues.answerDrainQueries(query -> "");
     passed(member("self", "svc=p/web:80"));
     query(
         DrainAckQuery.NAME,
@@ -934,12 +935,17 @@ class AgentHandlersTest {
         List.of("services_down", "node_status", "service_uses", "service_reach", "node_handlers");
     names.forEach(name -> query(name, "web1"));
     assertThat(answers).as("while another process answers").isEmpty();
-    queues.answerQueries(
-        query -> "",
-        () -> "reasons".getBytes(UTF_8),
-        asker -> ("status for " + asker).getBytes(UTF_8),
-        query -> query.name().getBytes(UTF_8));
-    names.forEach(name -> query(name, "web1"));
+    NodeQueries queries = queues.queries();
+    queries.register(Queries.DOWN_REASONS, none -> "reasons".getBytes(UTF_8));
+    queries.register(Queries.STATUS, asker -> ("status for " + asker).getBytes(UTF_8));
+    queries.register(Queries.DEPENDENCIES, request -> "service_uses".getBytes(UTF_8));
+    queries.register(Queries.REACHABILITY, request -> "service_reach".getBytes(UTF_8));
+    queries.register(Queries.HANDLER_NODES, none -> "node_handlers".getBytes(UTF_8));
+    query("services_down", "");
+    query("node_status", "web1");
+    query("service_uses", new String(DependencyQuery.about(Set.of()).payload(), UTF_8));
+    query("service_reach", new String(new ReachabilityQuery(Map.of()).payload(), UTF_8));
+    query("node_handlers", "");
     query("members_failed", "");
     assertThat(answers)
         .containsExactly(

@@ -22,13 +22,12 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,10 +51,6 @@ public final class ClusterStatusCommand {
 
   /** Indentation of the text beside the severity column. */
   private static final String INDENT = " ".repeat(10);
-
-  /** Matches a command at the end of a remedy, which must not be wrapped. */
-  private static final Pattern COMMAND =
-      Pattern.compile("(?:^|: )((?:serf-handler|serf|systemctl) .*)$");
 
   /**
    * Reported if no node runs serf-handler, because Serf alone cannot tell whether the cluster is
@@ -169,7 +164,10 @@ public final class ClusterStatusCommand {
    */
   private List<Problem> settingsProblems(List<Problem> known) {
     List<String> wrong = invocation.settings().problems();
-    return wrong.isEmpty() || known.stream().anyMatch(one -> one.reason().contains(wrong.get(0)))
+    return wrong.isEmpty()
+            || known.stream()
+                .filter(one -> LegacyReasons.code(one) == ProblemCode.SETTINGS_REJECTED)
+                .anyMatch(one -> one.reason().contains(wrong.get(0)))
         ? List.of()
         : List.of(
             Problem.critical(
@@ -241,11 +239,11 @@ public final class ClusterStatusCommand {
             + lines.get(0));
     lines.subList(1, lines.size()).forEach(line -> invocation.print(INDENT + line));
     wrap(problem.reason()).forEach(line -> invocation.print(INDENT + line));
-    Matcher command = COMMAND.matcher(problem.remedy());
-    if (problem.remedy().length() > WIDTH - INDENT.length() && command.find()) {
-      wrap(problem.remedy().substring(0, command.start(1)).strip())
+    int command = LegacyReasons.commandStart(problem.remedy());
+    if (problem.remedy().length() > WIDTH - INDENT.length() && command >= 0) {
+      wrap(problem.remedy().substring(0, command).strip())
           .forEach(line -> invocation.print(INDENT + line));
-      invocation.print(INDENT + command.group(1));
+      invocation.print(INDENT + problem.remedy().substring(command));
     } else {
       wrap(problem.remedy()).forEach(line -> invocation.print(INDENT + line));
     }

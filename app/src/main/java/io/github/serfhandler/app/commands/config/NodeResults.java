@@ -17,10 +17,10 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
-import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -214,25 +214,26 @@ final class NodeResults {
             (node, answer) -> {
               String text = answer.text();
               Result result =
-                  text.equals(ConfigMessage.CONFLICT)
+                  text.equals(ResponseToken.CONFLICT)
                       ? Result.CONFLICT
-                      : text.startsWith(ConfigMessage.PENDING)
-                          ? Result.stored(text.substring(ConfigMessage.PENDING.length()))
-                          : result(node, ProductNodes.firstLine(answer));
+                      : ResponseToken.PENDING
+                          .read(text)
+                          .map(Result::stored)
+                          .orElseGet(() -> result(node, ProductNodes.firstLine(answer)));
               results.computeIfPresent(node, (name, silent) -> result);
             });
     found.busy().forEach((node, reason) -> results.put(node, Result.busy(reason)));
   }
 
   private Result result(String node, String answer) {
-    if (answer.equals("ok")) {
+    if (answer.equals(ResponseToken.OK)) {
       return Result.APPLIED;
     }
-    if (answer.startsWith(ProductNodes.ERROR)) {
-      return Result.rejected(answer.substring(ProductNodes.ERROR.length()));
-    }
     fleet.warnIfForeign(node, answer);
-    return Result.silent("it answered: " + answer);
+    return ResponseToken.ERROR
+        .read(answer)
+        .map(Result::rejected)
+        .orElseGet(() -> Result.silent("it answered: " + answer));
   }
 
   /** Polls the nodes until each has a final result or has timed out. */

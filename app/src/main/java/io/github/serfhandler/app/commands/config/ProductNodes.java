@@ -34,6 +34,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.legacy.LegacyStatusFormat;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -57,9 +58,6 @@ import org.jspecify.annotations.Nullable;
  * list is read once, on construction. Not thread-safe.
  */
 public final class ProductNodes {
-  /** Prefix of a response with which a node rejects a query. */
-  static final String ERROR = "error: ";
-
   /** The reason shown for an alive node that responds to no query. */
   public static final String NO_AGENT = "no serf-handler answers there";
 
@@ -461,7 +459,7 @@ public final class ProductNodes {
    * so an event handler that responds to every query masks serf-handler's.
    */
   void warnIfForeign(String node, String answer) {
-    if (!warned && !answer.startsWith(ERROR)) {
+    if (!warned && ResponseToken.ERROR.read(answer).isEmpty()) {
       warned = true;
       invocation.warn(
           "%s answered %s, which is not from serf-handler: another event handler of Serf answers every query there; limit it to its own ones, as in: query:deploy=COMMAND"

@@ -23,6 +23,7 @@ import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -413,7 +414,8 @@ public final class DrainWait {
             (node, answer) -> {
               String text = answer.text();
               if (expected.contains(node)
-                  && (text.equals(DrainAckQuery.DONE) || DrainAckQuery.reason(text).isPresent())) {
+                  && (text.equals(ResponseToken.OK)
+                      || ResponseToken.NOT_YET.read(text).isPresent())) {
                 answers.put(node, text);
               }
             });
@@ -423,7 +425,9 @@ public final class DrainWait {
    * Returns why a node has not yet applied the change; empty if there is no need to wait for it.
    */
   private Optional<Reason> reasonOf(String node) {
-    return DrainAckQuery.reason(answers.getOrDefault(node, "")).map(LegacyReasons::readDrainAck);
+    return ResponseToken.NOT_YET
+        .read(answers.getOrDefault(node, ""))
+        .map(LegacyReasons::readDrainAck);
   }
 
   private static String text(Map<String, Reason> reasons) {

@@ -14,11 +14,11 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.kv.PlainPair;
-import io.github.serfhandler.config.publish.ConfigMessage;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.testkit.Request;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -626,8 +626,8 @@ class PublishCommandTest {
   void failsIfTheNodesKeepAnotherContentOfTheVersion() throws IOException {
     fleet.holds("node1", 12);
     fleet.answer("config_updated", "node1", "ok");
-    fleet.answer("config_updated", "node2", ConfigMessage.CONFLICT);
-    fleet.answer("config_updated", "node10", ConfigMessage.CONFLICT);
+    fleet.answer("config_updated", "node2", ResponseToken.CONFLICT);
+    fleet.answer("config_updated", "node10", ResponseToken.CONFLICT);
     Run run = publish("--wait");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
