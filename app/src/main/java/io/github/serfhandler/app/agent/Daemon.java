@@ -61,6 +61,7 @@ public final class Daemon {
 
   private final StopSignal stop;
   private final Function<Settings, Workload> planner;
+  private final Timing timing;
   private final DaemonState state = DaemonState.create(this::client);
 
   /** Why the last reload was rejected; empty if it succeeded. */
@@ -74,8 +75,10 @@ public final class Daemon {
   /** The lock on the configuration directory, which is held across reloads. */
   private @Nullable AgentLock lock;
 
-  private Daemon(StopSignal stop, Function<Settings, Workload> planner, Settings settings) {
+  private Daemon(
+      StopSignal stop, Function<Settings, Workload> planner, Settings settings, Timing timing) {
     this.stop = stop;
+    this.timing = timing;
     this.planner = planner;
     this.latest = settings;
     this.connection = connect(settings);
@@ -119,7 +122,7 @@ public final class Daemon {
       throws IOException, InterruptedException {
     StopSignal stop = StopSignal.install();
     stop.reloadOnHangup();
-    return run(invocation, invocation.settings(), stop, planner, greeting);
+    return run(invocation, invocation.settings(), Timing.DEFAULT, stop, planner, greeting);
   }
 
   /**
@@ -132,6 +135,7 @@ public final class Daemon {
   public static int run(
       Invocation invocation,
       Settings settings,
+      Timing timing,
       StopSignal stop,
       Function<Settings, Workload> planner,
       Function<Workload, String> greeting)
@@ -142,7 +146,7 @@ public final class Daemon {
     invocation.err().flush();
     warn(settings);
     try {
-      return new Daemon(stop, planner, settings).run(settings, work);
+      return new Daemon(stop, planner, settings, timing).run(settings, work);
     } catch (InterruptedException e) {
       if (stop.requested()) {
         return ExitStatus.DONE;
@@ -237,7 +241,7 @@ public final class Daemon {
     }
     Agent running;
     try {
-      running = new Agent(settings, plan.work(), connection, state, Timing.DEFAULT, stop::wake);
+      running = new Agent(settings, plan.work(), connection, state, timing, stop::wake);
     } catch (RuntimeException e) {
       if (old != null && old != lock) {
         unlock();

@@ -32,6 +32,7 @@ final class RolloutModule implements AgentModule, SnapshotListener {
         new NodeRollouts(
             replica,
             new NodeEffects(files.files, hasCommand, context.state().services()),
+            context.timing().stagingDelay(),
             Clock.systemUTC(),
             System::nanoTime,
             System.getLogger("io.github.serfhandler.rollout"));

@@ -57,10 +57,11 @@ final class SourceModule implements AgentModule {
                     members, ClusterReport.knownNodes(settings), System.currentTimeMillis()),
             update -> replica.store().offer(update)),
         new RolloutCoordinator.Options(
-            Rollout.SOAK,
+            context.timing().sourceSoak(),
             Rollout.TIMEOUT,
             Factories.limits(settings),
             Factories.ownSigningKey(settings)),
+        context.timing().sourceDebounce(),
         replica);
   }
 

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.cluster.rollout.Rollout;
 import java.time.Duration;
 
 /**
@@ -13,16 +14,22 @@ import java.time.Duration;
  * @param housekeeping the interval of housekeeping while the members do not change
  * @param watchResponseDelay how long {@code watch} delays a response to a query, so that an {@code
  *     agent} on the same node responds first
+ * @param stagingDelay how long after startup a node that requires signatures stages no version
+ * @param sourceDebounce how long a change in a source waits for others to join its rolling update
+ * @param sourceSoak the soak time of a rolling update for a change in a source
  */
-record Timing(
+public record Timing(
     Duration retryGrace,
     Duration restartGrace,
     Duration deploymentGrace,
     Duration errorRetry,
     Duration keyRetry,
     Duration housekeeping,
-    Duration watchResponseDelay) {
-  static final Timing DEFAULT =
+    Duration watchResponseDelay,
+    Duration stagingDelay,
+    Duration sourceDebounce,
+    Duration sourceSoak) {
+  public static final Timing DEFAULT =
       new Timing(
           Duration.ofSeconds(2),
           Duration.ofSeconds(5),
@@ -30,5 +37,8 @@ record Timing(
           Duration.ofSeconds(1),
           Duration.ofMinutes(1),
           Duration.ofSeconds(1),
-          Duration.ofMillis(300));
+          Duration.ofMillis(300),
+          Duration.ofSeconds(10),
+          Duration.ofSeconds(1),
+          Rollout.SOAK);
 }

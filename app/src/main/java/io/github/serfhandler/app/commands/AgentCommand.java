@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands;
 
 import io.github.serfhandler.app.agent.Daemon;
+import io.github.serfhandler.app.agent.Timing;
 import io.github.serfhandler.app.agent.Workload;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
@@ -126,6 +127,7 @@ final class AgentCommand {
         Daemon.run(
             invocation,
             settings,
+            Timing.DEFAULT,
             stop,
             now -> Workload.agent(now, providers),
             work -> Welcome.text(settings, cluster, false));

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -34,6 +35,7 @@ public final class ConfigFleet {
   private final SerfCluster serf;
   private final Programs programs;
   private final Path temp;
+  private final Consumer<ProcessBuilder> changes;
   private final List<String> options;
   private final Map<String, PackagedProgram> running = new TreeMap<>();
 
@@ -42,6 +44,17 @@ public final class ConfigFleet {
    * the node's address.
    */
   public ConfigFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
+    this(serf, programs, temp, program -> {}, options);
+  }
+
+  /** Creates a cluster whose daemons start after these changes to their command line. */
+  ConfigFleet(
+      SerfCluster serf,
+      Programs programs,
+      Path temp,
+      Consumer<ProcessBuilder> changes,
+      String... options) {
+    this.changes = changes;
     this.serf = serf;
     this.programs = programs;
     this.temp = temp;
@@ -74,7 +87,7 @@ public final class ConfigFleet {
     for (String option : options) {
       args.add(option.replace("HOST", node.host()));
     }
-    PackagedProgram program = programs.start(args.toArray(new String[0]));
+    PackagedProgram program = programs.start(changes, args.toArray(new String[0]));
     running.put(node.name(), program);
     return program;
   }

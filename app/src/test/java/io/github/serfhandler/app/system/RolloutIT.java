@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.agent.ShortTimingAgent;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -50,7 +51,13 @@ class RolloutIT {
   static void start() {
     signingKey = temp.resolve("ops.key");
     Run keygen = Run.of("config", "keygen", "ops", "--out=" + signingKey);
-    fleet = new ConfigFleet(SERF, PROGRAMS, temp, "--trusted=" + keygen.out().strip());
+    fleet =
+        new ConfigFleet(
+            SERF,
+            PROGRAMS,
+            temp,
+            ShortTimingAgent::substitute,
+            "--trusted=" + keygen.out().strip());
     nodes = fleet.start("a", "b", "c");
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.agent.ShortTimingAgent;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,6 +53,9 @@ class WatchRollingIT {
 
   private List<SerfNode> nodes = List.of();
 
+  /** Selects the timing of the daemons that the test starts. */
+  private Consumer<ProcessBuilder> timing = ShortTimingAgent::substitute;
+
   @BeforeEach
   void start() {
     nodes =
@@ -71,6 +76,7 @@ class WatchRollingIT {
             folder.resolve(node.name() + ".yml"),
             SETTINGS.replace("FOLDER", directory(node).toString()) + settings);
     return programs.start(
+        timing,
         "agent",
         "--rpc-addr=" + node.rpcAddr(),
         "--conf-dir=" + directory(node),
@@ -126,6 +132,7 @@ class WatchRollingIT {
     PackagedProgram other = agent(nodes.get(1), "");
     PackagedProgram follower = follower(nodes.get(0));
     awaitEverywhere("\"n\": 1");
+    awaitLastRun(1);
 
     write("{\"n\": 2}");
     follower.awaitErr("shop/db version 2 is published");
@@ -184,6 +191,7 @@ class WatchRollingIT {
 
   @Test
   void anotherFollowerContinuesIfTheLeaderIsKilled() throws Exception {
+    timing = program -> {}; // The coordinator must be killed within the default soak time.
     write("{\"n\": 1}");
     List<PackagedProgram> followers = List.of(follower(nodes.get(0)), follower(nodes.get(1)));
     awaitEverywhere("\"n\": 1");

@@ -71,12 +71,6 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   /** The time within which a version that all nodes accept reaches its first batch. */
   private static final long FIRST_BATCH_NANOS = Rollout.ROUND.multipliedBy(3).toNanos();
 
-  /**
-   * How long after startup a node stages no version, because it may not yet know which versions
-   * were rolled back; see {@link RollbackMarker}.
-   */
-  private static final long START_NANOS = Duration.ofSeconds(10).toNanos();
-
   /** How long fetched content is kept after the last message about it. */
   private static final long KEEP_NANOS = RolloutParticipant.PUBLISHER_TIMEOUT.toNanos();
 
@@ -84,7 +78,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private final NodeEffects effects;
   private final Clock clock;
   private final LongSupplier nanoTime;
-  private final long startedAt;
+  private final long stagesFrom;
   private final Logger log;
   private final WorkerThread worker = new WorkerThread();
 
@@ -242,18 +236,26 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   /**
    * Restores the staged versions that an earlier process left behind, and starts the thread.
    *
+   * @param stagingDelay how long a node that requires signatures stages no version, because it may
+   *     not yet know which versions were rolled back; see {@link RollbackMarker}
    * @param nanoTime a time source like {@link System#nanoTime}
    */
   public NodeRollouts(
-      Replica replica, NodeEffects effects, Clock clock, LongSupplier nanoTime, Logger log)
+      Replica replica,
+      NodeEffects effects,
+      Duration stagingDelay,
+      Clock clock,
+      LongSupplier nanoTime,
+      Logger log)
       throws InterruptedException {
-    this(replica, effects, clock, nanoTime, log, true);
+    this(replica, effects, stagingDelay, clock, nanoTime, log, true);
   }
 
   /** For tests, which call {@link #step} themselves. */
   NodeRollouts(
       Replica replica,
       NodeEffects effects,
+      Duration stagingDelay,
       Clock clock,
       LongSupplier nanoTime,
       Logger log,
@@ -263,7 +265,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     this.effects = effects;
     this.clock = clock;
     this.nanoTime = nanoTime;
-    this.startedAt = nanoTime.getAsLong();
+    this.stagesFrom = nanoTime.getAsLong() + stagingDelay.toNanos();
     this.log = log;
     synchronized (this) {
       for (Map.Entry<Key, LentVersion> staged : replica.store().lent().entrySet()) {
@@ -461,7 +463,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
             query, published, place, rejection(known, query), nanoTime.getAsLong());
     if (action == Action.TAKE
         && replica.requiresSignature()
-        && nanoTime.getAsLong() - startedAt < START_NANOS) {
+        && nanoTime.getAsLong() - stagesFrom < 0) {
       String reason = "it has just started, and asks the other nodes what they have";
       return new BatchResponse(State.FETCHING, place.startsWith(Window.FIRST), 0, -1, reason);
     } else if (action == Action.TAKE) {

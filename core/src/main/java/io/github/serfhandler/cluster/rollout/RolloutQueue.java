@@ -69,9 +69,6 @@ public final class RolloutQueue implements AutoCloseable {
   /** A rolling update in progress, for one or more updates. */
   private record Running(List<QueuedUpdate> wanted, RolloutCoordinator coordinator) {}
 
-  /** How long the first change waits for further changes, which a source may report one by one. */
-  private static final long GATHER_NANOS = Duration.ofSeconds(1).toNanos();
-
   /** Maximum total content size of a change set if nodes can fetch it from this node. */
   private static final int MAX_BYTES = 256 * 1024;
 
@@ -80,6 +77,7 @@ public final class RolloutQueue implements AutoCloseable {
 
   private final RolloutCoordinator.Host host;
   private final RolloutCoordinator.Options options;
+  private final Duration debounce;
   private final Replica replica;
   private final WorkerThread worker = new WorkerThread();
 
@@ -106,11 +104,19 @@ public final class RolloutQueue implements AutoCloseable {
   /** When the next message is due. */
   private long due;
 
-  /** Creates an empty queue. The thread is not started. */
+  /**
+   * Creates an empty queue. The thread is not started.
+   *
+   * @param debounce how long the first change waits for others, which a source may report singly
+   */
   public RolloutQueue(
-      RolloutCoordinator.Host host, RolloutCoordinator.Options options, Replica replica) {
+      RolloutCoordinator.Host host,
+      RolloutCoordinator.Options options,
+      Duration debounce,
+      Replica replica) {
     this.host = host;
     this.options = options;
+    this.debounce = debounce;
     this.replica = replica;
   }
 
@@ -177,7 +183,7 @@ public final class RolloutQueue implements AutoCloseable {
 
   /** Returns how long to wait for more changes before the next rollout. */
   private synchronized long gathering() {
-    return waiting.isEmpty() ? 0 : waitingSince + GATHER_NANOS - host.nanoTime();
+    return waiting.isEmpty() ? 0 : waitingSince + debounce.toNanos() - host.nanoTime();
   }
 
   private boolean isNew(QueuedUpdate wanted) throws InterruptedException {

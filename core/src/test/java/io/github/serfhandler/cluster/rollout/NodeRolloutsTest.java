@@ -115,7 +115,13 @@ class NodeRolloutsTest {
                 update.version().number() == 13 ? Optional.of("/port: type") : Optional.empty());
     node =
         new NodeRollouts(
-            replica, new NodeEffects(files, key -> true, services), clock, nanos, log, false);
+            replica,
+            new NodeEffects(files, key -> true, services),
+            Duration.ofSeconds(10),
+            clock,
+            nanos,
+            log,
+            false);
   }
 
   @AfterEach

@@ -67,6 +67,7 @@ class RolloutQueueTest {
               host,
               new RolloutCoordinator.Options(
                   Duration.ofSeconds(10), Duration.ofMinutes(1), Publisher.Limits.DEFAULT, signer),
+              Duration.ofSeconds(1),
               replica);
       followers.add(this);
     }

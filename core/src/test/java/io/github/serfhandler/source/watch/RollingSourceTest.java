@@ -187,7 +187,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       RolloutCoordinator.Options options =
           new RolloutCoordinator.Options(
               Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, Optional.empty());
-      RolloutQueue queue = new RolloutQueue(this, options, node.replica);
+      RolloutQueue queue = new RolloutQueue(this, options, Duration.ofSeconds(1), node.replica);
       List<Update> ended = new ArrayList<>();
       RolloutQueue.Owner owner =
           new RolloutQueue.Owner() {

@@ -99,6 +99,7 @@ final class WatchingNode implements AutoCloseable {
                     leader,
                     new RolloutCoordinator.Options(
                         Rollout.SOAK, Rollout.TIMEOUT, Publisher.Limits.DEFAULT, key),
+                    Duration.ofSeconds(1),
                     replica));
     WorkerThread worker = new WorkerThread();
     Sources.PublishSettings settings = new Sources.PublishSettings(deletes, key, rollouts);
