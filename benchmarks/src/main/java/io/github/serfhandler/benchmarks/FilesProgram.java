@@ -98,6 +98,7 @@ public final class FilesProgram {
         new ProductSelection(Optional.of(crowd.products()), List.of()),
         specs,
         GuardSettings.DEFAULT,
+        Discovery.Sources.NONE,
         store,
         Clock.systemUTC(),
         System::nanoTime,

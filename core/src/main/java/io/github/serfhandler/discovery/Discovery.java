@@ -53,12 +53,30 @@ public final class Discovery {
   /** The subdirectory of the configuration directory in which serf-handler keeps its state. */
   public static final String OWN_FOLDER = StateFile.FOLDER;
 
+  /**
+   * The sources of the data that the Serf tags do not carry. The functions must not block.
+   *
+   * @param ofCatalog adds the data that applications have registered to a catalog
+   * @param ofLost adds that data to an instance that is listed although no tags describe it
+   * @param missing returns the healthy services that this node has announced but that its tags no
+   *     longer contain; null if this process announces no services
+   * @param distances estimates round-trip times while a file uses them; null for no estimates
+   */
+  public record Sources(
+      UnaryOperator<Catalog> ofCatalog,
+      UnaryOperator<Instance> ofLost,
+      @Nullable Function<Node, List<ServiceRegistration>> missing,
+      @Nullable NodeDistances distances) {
+    public static final Sources NONE = new Sources(catalog -> catalog, lost -> lost, null, null);
+  }
+
   private static final int MAX_PRODUCTS_BYTES = 1 << 20;
 
   private final Path confDir;
   private final ProductSelection selection;
   private final List<FileSpec> specs;
   private final GuardSettings guardSettings;
+  private final Sources sources;
   private final FileStore store;
   private final Clock clock;
   private final LongSupplier nanoTime;
@@ -72,10 +90,6 @@ public final class Discovery {
   private List<String> lastProducts;
   private Catalog read = Catalog.EMPTY;
   private Snapshot last = Snapshot.of(View.EMPTY);
-  private @Nullable NodeDistances distances;
-  private @Nullable Function<Node, List<ServiceRegistration>> withoutTags;
-  private UnaryOperator<Catalog> registered = UnaryOperator.identity();
-  private UnaryOperator<Instance> registeredOfLost = UnaryOperator.identity();
 
   /**
    * Creates an instance and loads the state that the previous process saved.
@@ -91,6 +105,7 @@ public final class Discovery {
       ProductSelection selection,
       List<FileSpec> specs,
       GuardSettings guardSettings,
+      Sources sources,
       FileStore store,
       Clock clock,
       LongSupplier nanoTime,
@@ -99,6 +114,7 @@ public final class Discovery {
     this.selection = selection;
     this.specs = List.copyOf(specs);
     this.guardSettings = guardSettings;
+    this.sources = sources;
     this.store = store;
     this.clock = clock;
     this.nanoTime = nanoTime;
@@ -117,43 +133,16 @@ public final class Discovery {
     this.guardTime = clock.instant();
     this.guardNanos = nanoTime.getAsLong();
     this.lastProducts = lastProducts(confDir, store, warnings);
-  }
-
-  /** Enables round-trip time estimates. They are fetched only while a file uses them. */
-  public void enableDistances(NodeDistances by) {
-    distances = by;
-    for (FileSpec spec : specs) {
-      try {
-        // A renderer knows whether it uses distances only after it has been prepared.
-        spec.renderer().prepare();
-      } catch (RenderException e) {
-        // The error is reported when the file is rendered.
+    if (sources.distances() != null) {
+      for (FileSpec spec : specs) {
+        try {
+          // A renderer knows whether it uses distances only after it has been prepared.
+          spec.renderer().prepare();
+        } catch (RenderException e) {
+          // The error is reported when the file is rendered.
+        }
       }
     }
-  }
-
-  /**
-   * Makes later snapshots include local services that are missing from this node's tags.
-   *
-   * @param missing returns the healthy services that this node has announced but that its current
-   *     tags no longer contain; must not block
-   */
-  public void setMissingLocalServices(Function<Node, List<ServiceRegistration>> missing) {
-    withoutTags = missing;
-  }
-
-  /**
-   * Makes later snapshots include the data that applications have registered and that the tags of
-   * their nodes do not carry.
-   *
-   * @param ofCatalog adds the registered data to a catalog; must not block
-   * @param ofLost adds the registered data to an instance that is listed although no tags describe
-   *     it
-   */
-  public void setRegistrationOverlay(
-      UnaryOperator<Catalog> ofCatalog, UnaryOperator<Instance> ofLost) {
-    registered = ofCatalog;
-    registeredOfLost = ofLost;
   }
 
   /**
@@ -257,7 +246,7 @@ public final class Discovery {
 
   private Snapshot snapshot(
       String agentName, Catalog members, MassLossGuard by, boolean isOnce, Instant now) {
-    Catalog catalog = registered.apply(members);
+    Catalog catalog = sources.ofCatalog().apply(members);
     Node self = catalog.node(agentName).orElse(null);
     if (self == null) {
       // Otherwise a wrong response would look like an empty cluster and would empty every file.
@@ -274,7 +263,7 @@ public final class Discovery {
     View view = by.pass(catalog, subscription, isOnce ? Own.UNKNOWN : own(self), isOnce, now);
     // The guard's state file does not store the data that applications registered.
     if (!view.retained().isEmpty()) {
-      view = view.with(registeredOfLost);
+      view = view.with(sources.ofLost());
     }
     Map<String, Node> lost = new HashMap<>();
     for (RetainedInstance one : view.retained()) {
@@ -283,7 +272,7 @@ public final class Discovery {
         last.node(name).ifPresent(node -> lost.put(name, node));
       }
     }
-    NodeDistances measured = distances;
+    NodeDistances measured = sources.distances();
     Map<String, Double> times =
         measured != null && specs.stream().anyMatch(spec -> spec.renderer().wantsDistances())
             ? measured.of(agentName, view)
@@ -304,13 +293,13 @@ public final class Discovery {
         }
       }
     }
-    Function<Node, List<ServiceRegistration>> known = withoutTags;
+    Function<Node, List<ServiceRegistration>> known = sources.missing();
     if (known == null) {
       return new Own("", instances);
     }
     for (ServiceRegistration service : known.apply(self)) {
       if (service.addr() != null || self.addr() != null) {
-        instances.add(registeredOfLost.apply(self.instance(service)));
+        instances.add(sources.ofLost().apply(self.instance(service)));
       }
     }
     return new Own(self.name(), instances);

@@ -59,6 +59,7 @@ class ChangeLoggerTest {
             new ProductSelection(Optional.empty(), List.of()),
             FileSpec.plain(folder, new JsonRenderer(), new YamlRenderer()),
             GuardSettings.DEFAULT,
+            Discovery.Sources.NONE,
             store,
             clock,
             () -> clock.instant().toEpochMilli() * 1_000_000,

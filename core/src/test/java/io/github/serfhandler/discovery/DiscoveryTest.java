@@ -54,11 +54,16 @@ class DiscoveryTest {
   private final List<String> warnings = new ArrayList<>();
 
   private Discovery discovery(ProductSelection interest) {
+    return discovery(interest, Discovery.Sources.NONE);
+  }
+
+  private Discovery discovery(ProductSelection interest, Discovery.Sources sources) {
     return new Discovery(
         folder,
         interest,
         FileSpec.plain(folder, new JsonRenderer(), new YamlRenderer(), new HostsRenderer(2)),
         GuardSettings.DEFAULT,
+        sources,
         new FileStore(clock, warnings::add),
         clock,
         () -> clock.instant().toEpochMilli() * 1_000_000,
@@ -261,11 +266,15 @@ class DiscoveryTest {
             web("node2", "10.0.0.2", MemberStatus.ALIVE),
             web("node3", "10.0.0.3", MemberStatus.ALIVE));
     discovery(OWN_TAGS).pass("node1", members);
-    Discovery next = discovery(OWN_TAGS);
-    next.setRegistrationOverlay(
-        UnaryOperator.identity(),
-        one -> new Instance(one.node(), one.addr(), one.port(), one.source().with(metadata)));
-    next.setMissingLocalServices(self -> List.of(new ServiceRegistration("p1", "web", 80)));
+    Discovery next =
+        discovery(
+            OWN_TAGS,
+            new Discovery.Sources(
+                UnaryOperator.identity(),
+                one ->
+                    new Instance(one.node(), one.addr(), one.port(), one.source().with(metadata)),
+                self -> List.of(new ServiceRegistration("p1", "web", 80)),
+                null));
     Member started = Fixtures.member("node1", "10.0.0.1", MemberStatus.ALIVE, "products=p1:p2");
     PassResult result = next.pass("node1", Catalog.of(List.of(started)), List.of());
     assertThat(result.view().instances("p1", "web"))
@@ -276,9 +285,15 @@ class DiscoveryTest {
   /** The Serf agent leaves, starts without its tags, and gets them back. */
   @Test
   void keepsItsOwnServicesWhileTheAgentRestarts() throws IOException {
-    Discovery discovery = discovery(OWN_TAGS);
     List<ServiceRegistration> lost = new ArrayList<>();
-    discovery.setMissingLocalServices(self -> self.services().isEmpty() ? lost : List.of());
+    Discovery discovery =
+        discovery(
+            OWN_TAGS,
+            new Discovery.Sources(
+                UnaryOperator.identity(),
+                UnaryOperator.identity(),
+                self -> self.services().isEmpty() ? lost : List.of(),
+                null));
     Member other = web("node2", "10.0.0.2", MemberStatus.ALIVE);
     discovery.pass("node1", Catalog.of(List.of(SELF, other)), List.of());
     String before = text("services.json");
@@ -483,6 +498,7 @@ class DiscoveryTest {
             OWN_TAGS,
             FileSpec.plain(folder, new JsonRenderer()),
             GuardSettings.DEFAULT,
+            Discovery.Sources.NONE,
             new FileStore(clock, warnings::add),
             clock,
             () -> nanos[0],
@@ -523,6 +539,7 @@ class DiscoveryTest {
         OWN_TAGS,
         FileSpec.plain(folder, new NginxRenderer()),
         GuardSettings.DEFAULT,
+        Discovery.Sources.NONE,
         new FileStore(clock, warnings::add),
         clock,
         () -> clock.instant().toEpochMilli() * 1_000_000,

@@ -52,6 +52,7 @@ class LegacyGuardFormatTest {
         new ProductSelection(Optional.empty(), List.of()),
         FileSpec.plain(folder, new JsonRenderer(), new EnvRenderer()),
         GuardSettings.DEFAULT,
+        Discovery.Sources.NONE,
         new FileStore(clock, warnings::add),
         clock,
         () -> clock.instant().toEpochMilli() * 1_000_000,

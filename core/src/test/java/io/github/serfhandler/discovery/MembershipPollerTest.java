@@ -88,6 +88,7 @@ class MembershipPollerTest {
             new ProductSelection(Optional.empty(), List.of()),
             FileSpec.plain(folder, renderers),
             GuardSettings.DEFAULT,
+            Discovery.Sources.NONE,
             new FileStore(clock, events.lines::add),
             clock,
             this::nanoTime,

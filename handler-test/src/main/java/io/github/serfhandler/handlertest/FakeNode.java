@@ -142,6 +142,7 @@ final class FakeNode implements LocalNode {
               FileSpec.plain(
                   confDir(), new JsonRenderer(), new YamlRenderer(), new HostsRenderer(SLOTS)),
               GuardSettings.OFF,
+              Discovery.Sources.NONE,
               new FileStore(Clock.systemUTC(), text -> log(System.Logger.Level.WARNING, text)),
               Clock.systemUTC(),
               System::nanoTime,

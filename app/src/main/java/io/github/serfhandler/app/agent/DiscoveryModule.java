@@ -33,13 +33,15 @@ final class DiscoveryModule implements AgentModule {
     SerfClient client = context.client();
     List<FileSpec> files = context.workload().files();
     metadata = Factories.metadata(context.state().configuration().store(settings), Context::warn);
+    boolean isAgent = context.workload().mode() == Mode.AGENT;
+    Discovery.Sources sources =
+        new Discovery.Sources(
+            members -> metadata.apply(context.records().apply(members)),
+            metadata::apply,
+            isAgent ? context.state().services()::missingIn : null,
+            NodeDistances.forDaemon(client::coordinate, System::nanoTime));
     Discovery discovery =
-        Factories.discovery(
-            settings, files, context.store(), Context::warn, context.records(), metadata);
-    discovery.enableDistances(NodeDistances.forDaemon(client::coordinate, System::nanoTime));
-    if (context.workload().mode() == Mode.AGENT) {
-      discovery.setMissingLocalServices(context.state().services()::missingIn);
-    }
+        Factories.discovery(settings, files, context.store(), sources, Context::warn);
     FollowSettings intervals = intervals(settings, files);
     poller =
         new MembershipPoller(

@@ -54,7 +54,7 @@ final class FilesModule implements AgentModule, SnapshotListener, Replica.Listen
     registry.statusFiles.put(ManagedFiles.STATUS_FILE, files::statusText);
     registry.housekeeping.add(files::writeStatus);
     registry.housekeeping.add(programs::writeStatus);
-    context.state().metrics().setFiles(files);
+    registry.metrics.add(sink -> context.state().metrics().collectFiles(files, sink));
   }
 
   /** Applies each change of the configuration, and reports its effects back to the replica. */

@@ -69,11 +69,12 @@ final class RenderCommand {
     Settings settings = invocation.settings();
     FileStore store = Factories.store(invocation::warn);
     List<FileSpec> files = FileSetting.specs(settings);
-    Discovery discovery =
-        Factories.discovery(settings, files, store, invocation.configStore(), invocation::warn);
     Snapshot snapshot;
     try (SerfClient client = Factories.client(settings)) {
-      discovery.enableDistances(NodeDistances.once(client::coordinate));
+      NodeDistances distances = NodeDistances.once(client::coordinate);
+      Discovery discovery =
+          Factories.discovery(
+              settings, files, store, invocation.configStore(), distances, invocation::warn);
       snapshot = discovery.preview(client.stats().agentName(), client.members());
     }
     int changed = 0;

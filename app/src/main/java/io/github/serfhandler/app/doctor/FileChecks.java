@@ -117,6 +117,7 @@ final class FileChecks {
                 files,
                 store,
                 configuration,
+                null,
                 problem -> found.warn("guard memory", problem, "delete the file"))
             .preview(report.stats().agentName(), report.members());
     ProductSubscription subscription = snapshot.subscription();

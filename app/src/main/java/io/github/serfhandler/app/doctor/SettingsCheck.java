@@ -174,7 +174,7 @@ public final class SettingsCheck {
     Snapshot snapshot;
     try (SerfClient client = Factories.client(settings)) {
       snapshot =
-          Factories.discovery(settings, files, store, configuration, warning -> {})
+          Factories.discovery(settings, files, store, configuration, null, warning -> {})
               .preview(client.stats().agentName(), client.members());
     } catch (SerfAuthException e) {
       throw e; // Startup would fail too.

@@ -19,6 +19,7 @@ import io.github.serfhandler.config.validation.ChangeCommands;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.config.validation.Rules;
 import io.github.serfhandler.discovery.Discovery;
+import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.ProductSelection;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
 /** Factory methods that create the components of commands from the settings. Stateless. */
 public final class Factories {
@@ -230,40 +232,38 @@ public final class Factories {
       List<FileSpec> files,
       FileStore store,
       ConfigStore configuration,
+      @Nullable NodeDistances distances,
       Consumer<String> warnings) {
-    return discovery(
-        settings, files, store, warnings, records(settings), metadata(configuration, warnings));
+    NodeRecords records = records(settings);
+    CatalogMetadata metadata = metadata(configuration, warnings);
+    Discovery.Sources sources =
+        new Discovery.Sources(
+            members -> metadata.apply(records.apply(members)), metadata::apply, null, distances);
+    return discovery(settings, files, store, sources, warnings);
   }
 
-  /**
-   * Creates a discovery that completes the catalog with the given service records and with the
-   * given tags, metadata and weights.
-   */
+  /** Creates a discovery that writes the given files. */
   public static Discovery discovery(
       Settings settings,
       List<FileSpec> files,
       FileStore store,
-      Consumer<String> warnings,
-      NodeRecords records,
-      CatalogMetadata metadata) {
-    Discovery discovery =
-        new Discovery(
-            settings.value(SettingsTable.CONF_DIR),
-            products(settings),
-            files,
-            new GuardSettings(
-                settings.value(SettingsTable.GUARD),
-                settings.value(SettingsTable.GUARD_WINDOW),
-                settings.value(SettingsTable.GUARD_FRACTION),
-                settings.value(SettingsTable.GUARD_MINIMUM),
-                settings.value(SettingsTable.GUARD_HOLD)),
-            store,
-            Clock.systemUTC(),
-            System::nanoTime,
-            warnings);
-    discovery.setRegistrationOverlay(
-        members -> metadata.apply(records.apply(members)), metadata::apply);
-    return discovery;
+      Discovery.Sources sources,
+      Consumer<String> warnings) {
+    return new Discovery(
+        settings.value(SettingsTable.CONF_DIR),
+        products(settings),
+        files,
+        new GuardSettings(
+            settings.value(SettingsTable.GUARD),
+            settings.value(SettingsTable.GUARD_WINDOW),
+            settings.value(SettingsTable.GUARD_FRACTION),
+            settings.value(SettingsTable.GUARD_MINIMUM),
+            settings.value(SettingsTable.GUARD_HOLD)),
+        sources,
+        store,
+        Clock.systemUTC(),
+        System::nanoTime,
+        warnings);
   }
 
   /** Reads the metadata that applications have registered from the configuration directory. */

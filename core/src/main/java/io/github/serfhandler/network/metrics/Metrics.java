@@ -43,7 +43,6 @@ public final class Metrics implements SnapshotListener {
   private final Instant started;
   private final LongSupplier nanoTime;
   private final Map<String, Consumer<MetricSink>> sources = new ConcurrentSkipListMap<>();
-  private volatile @Nullable ManagedFiles files;
   private volatile long heartbeatAt;
   private volatile @Nullable Last last;
   private volatile boolean reachable;
@@ -63,9 +62,12 @@ public final class Metrics implements SnapshotListener {
     this.heartbeatAt = nanoTime.getAsLong();
   }
 
-  /** Sets the managed files to report on, replacing any earlier ones. */
-  public void setFiles(ManagedFiles managed) {
-    files = managed;
+  /**
+   * Writes the metrics of the managed files, including those of the files that discovery writes.
+   */
+  public void collectFiles(ManagedFiles files, MetricSink sink) {
+    Last now = last;
+    files.collect(now == null ? 0 : now.result().failures().size(), updates.get(), sink);
   }
 
   /**
@@ -148,11 +150,6 @@ public final class Metrics implements SnapshotListener {
         "serf_handler_guard_held_total",
         "Failed instances that the mass-loss guard kept in the files.",
         retained.get());
-    ManagedFiles managed = files;
-    if (managed != null) {
-      int failures = now == null ? 0 : now.result().failures().size();
-      managed.collect(failures, updates.get(), out);
-    }
     sources.values().forEach(source -> source.accept(out));
     return out.bytes();
   }

@@ -77,6 +77,7 @@ final class DaemonFixture implements AutoCloseable {
             new ProductSelection(Optional.empty(), List.of()),
             FileSpec.plain(conf, new JsonRenderer()),
             GuardSettings.DEFAULT,
+            Discovery.Sources.NONE,
             store,
             clock,
             System::nanoTime,

@@ -50,12 +50,13 @@ class MetricsTest {
             new ProductSelection(Optional.empty(), List.of()),
             specs,
             GuardSettings.DEFAULT,
+            Discovery.Sources.NONE,
             store,
             clock,
             this::nanoTime,
             log::add);
     files = ManagedFiles.start(specs, store, folder, log);
-    metrics.setFiles(files);
+    metrics.source("files", sink -> metrics.collectFiles(files, sink));
   }
 
   @AfterEach

@@ -76,23 +76,21 @@ public final class MembersCommand implements Command.Work {
     List<FileSpec> files = FileSetting.specs(settings);
     FileStore store = Factories.store(warnings);
     boolean hasOthers = !settings.value(SettingsTable.FILES_RENDER).isEmpty();
-    // Read the guard's state in parallel: in a large cluster that takes as long as reading the
-    // member list.
-    FutureTask<Discovery> task =
-        new FutureTask<>(
-            () -> Factories.discovery(settings, files, store, configuration, warnings));
-    Thread reader = new Thread(task, "guard-memory");
-    reader.setDaemon(true);
-    reader.start();
     PassResult result;
     try (SerfClient client = Factories.client(settings)) {
+      NodeDistances distances = hasOthers ? NodeDistances.once(client::coordinate) : null;
+      // Read the guard's state in parallel: in a large cluster that takes as long as reading the
+      // member list.
+      FutureTask<Discovery> task =
+          new FutureTask<>(
+              () ->
+                  Factories.discovery(settings, files, store, configuration, distances, warnings));
+      Thread reader = new Thread(task, "guard-memory");
+      reader.setDaemon(true);
+      reader.start();
       String name = agentName.isEmpty() ? client.stats().agentName() : agentName;
       List<Member> members = client.members();
-      Discovery discovery = task.get();
-      if (hasOthers) {
-        discovery.enableDistances(NodeDistances.once(client::coordinate));
-      }
-      result = discovery.pass(name, members);
+      result = task.get().pass(name, members);
       if (hasOthers) {
         result = withManagedFiles(result, files, store, settings, reloads);
       }

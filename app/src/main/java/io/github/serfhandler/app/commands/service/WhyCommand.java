@@ -78,7 +78,7 @@ public final class WhyCommand {
     this.agent = new AgentClient(settings);
     this.files = new ArrayList<>(FileSetting.specs(settings));
     this.snapshot =
-        Factories.discovery(settings, files, store, invocation.configStore(), warnings::add)
+        Factories.discovery(settings, files, store, invocation.configStore(), null, warnings::add)
             .preview(client.stats().agentName(), client.members());
     files.removeIf(file -> file.renderer() instanceof ConfigRenderer);
   }
