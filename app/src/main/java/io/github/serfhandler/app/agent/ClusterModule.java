@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.KnownNodes;
@@ -21,8 +22,9 @@ record ClusterModule(Context context, ManagedFiles files, Optional<Replica> repl
   @Override
   public void register(Registry registry) {
     ClusterMonitor cluster = context.state().cluster();
-    cluster.use(
+    cluster.attach(
         context.stateFile(KnownNodes.FILE), replica.map(ClusterModule::freshness).orElse(null));
+    registry.lifecycle.add(Part.CLUSTER, cluster::detach);
     Optional<List<ServiceName>> uses = context.settings().get(SettingsTable.USES);
     cluster.reach().configure(uses, context.workload().files(), files::unreached);
     registry.listen(Stage.CLUSTER, cluster);

@@ -30,6 +30,8 @@ public final class Lifecycle implements AutoCloseable {
     REGISTERED,
     /** The event handlers, which receive configuration from events and respond to queries. */
     HANDLERS,
+    /** Reports the state of the configuration in responses to status queries. */
+    CLUSTER,
     /** Synchronizes configuration with other nodes. */
     CONFIG_SYNC,
     /** Applies and rolls back staged versions. */

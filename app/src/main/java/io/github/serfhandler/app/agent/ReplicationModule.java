@@ -26,12 +26,13 @@ final class ReplicationModule implements AgentModule {
   public void register(Registry registry) {
     AgentConnection connection = context.connection();
     messages.onChange(exchange::wake);
-    context.state().services().setRecordExchange(exchange);
+    context.state().services().attach(exchange);
     registry.lifecycle.add(
         Part.RECORDS,
         () -> {
           connection.onDirectMessage(() -> {}, payload -> {});
           exchange.close();
+          context.state().services().detach();
           messages.close();
         });
     connection.onDirectMessage(

@@ -121,6 +121,32 @@ class AgentTest {
     }
   }
 
+  /** A node without a record exchange serves older nodes at once, through the tags. */
+  @Test
+  void dropsTheRecordExchangeThatAReloadRemoves() throws Exception {
+    Settings withEvents = settings("on");
+    DaemonState state = DaemonState.create(() -> Factories.client(withEvents));
+    try (AgentConnection connection = connect(withEvents)) {
+      try (Agent agent = start(withEvents, connection, state)) {
+        Duration unused = agent.step();
+        assertThat(state.services().olderNodesIn()).isPositive();
+      }
+      try (Agent agent = start(settings("off"), connection, state)) {
+        Duration unused = agent.step();
+        assertThat(state.services().olderNodesIn()).isZero();
+      }
+    } finally {
+      state.network().close();
+      state.cluster().close();
+    }
+  }
+
+  private static Agent start(Settings settings, AgentConnection connection, DaemonState state)
+      throws Exception {
+    Workload workload = Workload.agent(settings, List.of());
+    return new Agent(settings, workload, connection, state, Timing.DEFAULT, () -> {});
+  }
+
   private Settings settings(String events) {
     return SettingsLoader.load(
         Map.of(),
@@ -138,8 +164,7 @@ class AgentTest {
   /** Runs one step of {@code agent}, and returns the content of its metrics file. */
   private static String metrics(Settings settings, AgentConnection connection, DaemonState state)
       throws Exception {
-    Workload workload = Workload.agent(settings, List.of());
-    try (Agent agent = new Agent(settings, workload, connection, state, Timing.DEFAULT, () -> {})) {
+    try (Agent agent = start(settings, connection, state)) {
       Duration unused = agent.step();
       return Files.readString(settings.value(SettingsTable.METRICS_FILE));
     }

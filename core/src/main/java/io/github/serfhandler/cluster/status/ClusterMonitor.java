@@ -264,12 +264,12 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   }
 
   /**
-   * Sets the state file and the configuration to report. Must be called by the thread that polls
-   * the Serf agent.
+   * Attaches the state file and the configuration to report, until {@link #detach}. Must be called
+   * by the thread that polls the Serf agent.
    *
    * @param next the file with the nodes that an earlier process knew
    */
-  public void use(StateFile next, @Nullable ConfigFreshness ownKeys) {
+  public void attach(StateFile next, @Nullable ConfigFreshness ownKeys) {
     file = next;
     keys = ownKeys;
     synchronized (this) {
@@ -278,6 +278,11 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
       }
       written = known;
     }
+  }
+
+  /** Stops reporting the configuration. The state file stays, because {@link #close} writes it. */
+  public void detach() {
+    keys = null;
   }
 
   @Override

@@ -94,6 +94,9 @@ public final class Announcer {
    */
   private boolean hasNewSettings;
 
+  /** Whether a reload has ended replication, and the tags still name the last service record. */
+  boolean withdrawsRecord;
+
   /**
    * Creates an announcer that has no plan yet.
    *
@@ -320,7 +323,9 @@ public final class Announcer {
   }
 
   /** Notes that the services defined in the settings were replaced. */
-  void newSettings() {
+  void newSettings(boolean hasExchange) {
+    boolean hasRecordTag = withdrawsRecord || plan.tags().all().containsKey(Node.RECORD);
+    withdrawsRecord = hasRecordTag && !hasExchange;
     hasNewSettings = true;
   }
 
@@ -399,7 +404,9 @@ public final class Announcer {
       next = hash.isEmpty() ? null : planned.withRecord(hash);
     }
     if (next == null) {
-      ServiceTags found = exchange == null ? present : present.with(Node.RECORD, "");
+      withdrawsRecord &= present.all().containsKey(Node.RECORD);
+      ServiceTags found =
+          exchange == null && !withdrawsRecord ? present : present.with(Node.RECORD, "");
       next =
           TagPlan.of(
               found, own, services, out, /* hasRecord= */ false, hasNewSettings, /* spare= */ 0);

@@ -171,15 +171,15 @@ public final class LocalServices {
     }
   }
 
-  /**
-   * Sets the exchange that replicates this node's service record, or null to announce services only
-   * through the tags.
-   */
-  public void setRecordExchange(@Nullable RecordExchange exchange) {
+  /** Replicates this node's service record through an exchange, until {@link #detach}. */
+  public void attach(RecordExchange exchange) {
     records = exchange;
-    if (exchange != null) {
-      exchange.setSource(this::record);
-    }
+    exchange.setSource(this::record);
+  }
+
+  /** Detaches the record exchange, so that services are announced only through the tags. */
+  public void detach() {
+    records = null;
   }
 
   /**
@@ -278,7 +278,7 @@ public final class LocalServices {
   synchronized boolean isIdle() {
     RecordExchange exchange = records;
     return registrations.checked().isEmpty()
-        && (exchange == null || !exchange.exists())
+        && !(exchange == null ? announcer.withdrawsRecord : exchange.exists())
         && drains.now().entries().isEmpty()
         && tags.own().services().isEmpty()
         && tags.own().down().isEmpty()
@@ -310,7 +310,7 @@ public final class LocalServices {
   public synchronized void configure(List<LocalService> configured) {
     List<Registration> before = registrations.checked();
     registrations.configure(configured).forEach(tags::withdraw);
-    announcer.newSettings();
+    announcer.newSettings(/* hasExchange= */ records != null);
     for (Registration one : registrations.checked()) {
       if (!before.contains(one)) {
         announcer.adopt(one);

@@ -116,7 +116,7 @@ class ClusterMonitorTest {
           }
           exchange.reply(Records.done());
         });
-    watch.use(file(), null);
+    watch.attach(file(), null);
     watch.passed(THREE);
   }
 

@@ -37,7 +37,7 @@ final class ServiceRecordFixture implements RecordExchange.Sender, AutoCloseable
   ServiceRecordFixture(LocalServices services, Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     exchange = new RecordExchange(this, records, store, folder);
-    services.setRecordExchange(exchange);
+    services.attach(exchange);
     exchange.read(new Snapshot("n1", CATALOG, View.EMPTY, Map.of()));
   }
 
