@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import java.time.Duration;
@@ -55,6 +56,7 @@ class ConsumerReportsTest {
   void saysWhoReachesHowManyAndWhy() {
     assertThat(sent("[]", List.of(use("lb1", "web1", "web2", "web3"))).mergeProblems(List.of()))
         .singleElement()
+        .returns(ProblemCode.INSTANCE_UNREACHABLE, Problem::code)
         .hasToString(
             "lb1: HAProxy reaches 0 of 3 instances of shop/web: web1, web2, web3: connection"
                 + " refused; let it listen on all addresses, not on 127.0.0.1 alone, and open its"
@@ -152,8 +154,10 @@ class ConsumerReportsTest {
     assertThat(uses.mergeProblems(List.of())).isEmpty();
     assertThat(uses.doubts())
         .singleElement()
-        .asString()
-        .startsWith("lb1: a connection to shop/web has just failed");
+        .returns(ProblemCode.CONNECTION_FAILED, Problem::code)
+        .returns(List.of("lb1"), Problem::nodes)
+        .returns("shop/web", Problem::about)
+        .returns("a connection to shop/web has just failed", Problem::text);
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ class RequiredServicesTest {
     assertThat(problems(ALIVE, "svc=shop/web:80")).isEmpty();
     assertThat(problems(ALIVE, "svc=shop/db:5432"))
         .singleElement()
+        .returns(ProblemCode.REQUIRED_SERVICE_MISSING, Problem::code)
         .returns(Severity.CRITICAL, Problem::severity)
         .returns("shop/web", Problem::about);
     assertThat(problems(ALIVE, "svc=shop/web:81")).isEmpty();

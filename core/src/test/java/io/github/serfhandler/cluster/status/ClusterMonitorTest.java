@@ -2,6 +2,9 @@ package io.github.serfhandler.cluster.status;
 
 import static io.github.serfhandler.client.MemberStatus.ALIVE;
 import static io.github.serfhandler.client.MemberStatus.FAILED;
+import static io.github.serfhandler.cluster.status.ProblemAssertions.problem;
+import static io.github.serfhandler.problem.Problem.Severity.CRITICAL;
+import static io.github.serfhandler.problem.ProblemCode.DAEMON_UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -173,11 +176,13 @@ class ClusterMonitorTest {
     await().untilAsserted(() -> assertThat(handled).hasValue(questions));
   }
 
-  private void awaitProblem(String start) {
+  private void awaitSilenceOf(String node) {
     await()
         .untilAsserted(
             () ->
-                assertThat(problems.evaluate("web1")).singleElement().asString().startsWith(start));
+                assertThat(problems.evaluate("web1"))
+                    .singleElement()
+                    .satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, node)));
   }
 
   @Test
@@ -193,12 +198,12 @@ class ClusterMonitorTest {
     assertThat(problems.evaluate("web1")).isEmpty();
     missed.set(8);
     look(Duration.ofSeconds(5), 4);
-    awaitProblem("web3: serf-handler does not answer");
+    awaitSilenceOf("web3");
     // This is the first query that web3 sends after a restart.
     assertThat(watch.answer("web3")).isNotEmpty();
     assertThat(problems.evaluate("web1")).isEmpty();
     look(Duration.ofSeconds(5), 4);
-    awaitProblem("web3: serf-handler does not answer");
+    awaitSilenceOf("web3");
     look(Duration.ofSeconds(5), 1);
     await().untilAsserted(() -> assertThat(problems.evaluate("web1")).isEmpty());
   }
@@ -243,7 +248,7 @@ class ClusterMonitorTest {
     look(Duration.ofSeconds(5), 1);
     missed.set(4);
     look(Duration.ofSeconds(5), 4);
-    awaitProblem("web3: serf-handler does not answer");
+    awaitSilenceOf("web3");
   }
 
   private static Member web3(MemberStatus status, Map<String, String> tags) {

@@ -3,6 +3,20 @@ package io.github.serfhandler.cluster.status;
 import static io.github.serfhandler.catalog.Fixtures.member;
 import static io.github.serfhandler.client.MemberStatus.ALIVE;
 import static io.github.serfhandler.client.MemberStatus.FAILED;
+import static io.github.serfhandler.cluster.status.ProblemAssertions.problem;
+import static io.github.serfhandler.problem.Problem.Severity.CRITICAL;
+import static io.github.serfhandler.problem.Problem.Severity.NOTE;
+import static io.github.serfhandler.problem.Problem.Severity.WARNING;
+import static io.github.serfhandler.problem.ProblemCode.DRAINED_NODE_DOWN;
+import static io.github.serfhandler.problem.ProblemCode.DRAINED_NODE_OVERDUE;
+import static io.github.serfhandler.problem.ProblemCode.DRAIN_FORGOTTEN;
+import static io.github.serfhandler.problem.ProblemCode.INSTANCE_UNHEALTHY;
+import static io.github.serfhandler.problem.ProblemCode.NODE_FAILED;
+import static io.github.serfhandler.problem.ProblemCode.NODE_ISOLATED;
+import static io.github.serfhandler.problem.ProblemCode.NODE_NOT_JOINED;
+import static io.github.serfhandler.problem.ProblemCode.SERVICE_DOWN;
+import static io.github.serfhandler.problem.ProblemCode.SERVICE_DRAINED;
+import static io.github.serfhandler.problem.ProblemCode.TAG_INVALID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Catalog;
@@ -16,12 +30,12 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.KnownNodes.Port;
 import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DownReasons;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,12 +53,11 @@ class ClusterProblemsTest {
     return member("web" + number, "10.0.0." + number, status, tags);
   }
 
-  /** Returns the lines of the problems, with their severity. */
-  private List<String> problems(Member... members) {
+  private List<Problem> problems(Member... members) {
     return problems(Catalog.of(List.of(members)));
   }
 
-  private List<String> problems(Catalog catalog) {
+  private List<Problem> problems(Catalog catalog) {
     Snapshot snapshot = new Snapshot("web1", catalog, View.EMPTY, Map.of());
     Map<String, Map<String, Reason>> received = new HashMap<>();
     reasons.forEach(
@@ -57,10 +70,7 @@ class ClusterProblemsTest {
                             key -> key,
                             key -> LegacyReasons.readDown(texts.getOrDefault(key, ""))))));
     Evidence evidence = new Evidence(new DownReasons(received), known, isFailedForOthers);
-    List<String> lines = new ArrayList<>();
-    ClusterProblems.of(snapshot, evidence, NOW)
-        .forEach(problem -> lines.add(problem.severity().word() + " " + problem));
-    return lines;
+    return ClusterProblems.of(snapshot, evidence, NOW);
   }
 
   @Test
@@ -74,8 +84,10 @@ class ClusterProblemsTest {
     assertThat(
             problems(
                 node(1, ALIVE), node(2, FAILED, "svc=shop/web:80"), node(3, FAILED, "svc=a/b:1")))
-        .containsExactly(
-            "critical web1: this node sees no other: web2, web3 failed; check its own network, or"
+        .singleElement()
+        .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
+        .hasToString(
+            "web1: this node sees no other: web2, web3 failed; check its own network, or"
                 + " the key (encrypt_key) of its Serf agent");
   }
 
@@ -86,14 +98,19 @@ class ClusterProblemsTest {
     long lostAt = NOW - KnownNodes.JOIN_MILLIS;
     known = KnownNodes.NONE.next("web1", both, true, lostAt).next("web1", alone, true, lostAt);
     assertThat(problems(node(1, ALIVE)))
-        .containsExactly(
-            "critical web1: this node sees no other: it saw web2 until 1970-01-01T00:16:35Z; check"
-                + " its own network, or the key (encrypt_key) of its Serf agent; then run: serf"
-                + " join 10.0.0.2:7946");
+        .singleElement()
+        .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
+        .returns("it saw web2 until 1970-01-01T00:16:35Z", Problem::reason)
+        .extracting(Problem::remedy)
+        .asString()
+        .contains("encrypt_key")
+        .endsWith("; then run: serf join 10.0.0.2:7946");
     known = known.with(Map.of("web2", Port.OPEN));
     assertThat(problems(node(1, ALIVE), node(3, ALIVE)))
-        .containsExactly(
-            "critical web2: Serf runs there, but apart from this cluster: they were members before,"
+        .singleElement()
+        .satisfies(problem(CRITICAL, NODE_NOT_JOINED, "web2"))
+        .hasToString(
+            "web2: Serf runs there, but apart from this cluster: they were members before,"
                 + " and did not find the others after a restart; unless they belong to another"
                 + " cluster now, run: serf join 10.0.0.2:7946");
   }
@@ -105,8 +122,9 @@ class ClusterProblemsTest {
     known = KnownNodes.NONE.next("web1", both, true, NOW).next("web1", alone, true, NOW);
     assertThat(problems(alone))
         .singleElement()
+        .satisfies(problem(WARNING, NODE_ISOLATED, "web1"))
+        .extracting(Problem::reason)
         .asString()
-        .startsWith("warning web1: this node sees no other")
         .contains("not yet rejoined web2");
     known = known.next("web1", both, false, NOW);
     assertThat(problems(both)).isEmpty();
@@ -123,8 +141,10 @@ class ClusterProblemsTest {
         new Evidence(DownReasons.NONE, isolated.next("web1", alone, false, reapedAt), Map.of());
     assertThat(ClusterProblems.of(snapshot, reaped, reapedAt + KnownNodes.JOIN_MILLIS))
         .singleElement()
+        .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
+        .extracting(Problem::reason)
         .asString()
-        .contains("this node sees no other: it saw web2");
+        .contains("web2");
     known = isolated.next("web1", alone, false, 2);
     assertThat(problems(alone)).as("after force-leave -prune").isEmpty();
   }
@@ -137,10 +157,13 @@ class ClusterProblemsTest {
     known = KnownNodes.parse(known.json()).next("web1", drained(FAILED, FAILED), true, NOW);
     assertThat(problems(drained(FAILED, FAILED)))
         .satisfiesExactly(
-            recent -> assertThat(recent).startsWith("note web3: "),
+            problem(NOTE, DRAINED_NODE_DOWN, "web3"),
             overdue ->
                 assertThat(overdue)
-                    .startsWith("warning web2: drained and off for more than 15 minutes")
+                    .satisfies(problem(WARNING, DRAINED_NODE_OVERDUE, "web2"))
+                    .returns("drained and off for more than 15 minutes", Problem::text)
+                    .extracting(Problem::remedy)
+                    .asString()
                     .endsWith("serf force-leave web2"));
   }
 
@@ -149,7 +172,9 @@ class ClusterProblemsTest {
     known = KnownNodes.NONE.next("web1", drained(FAILED, ALIVE), true, 1);
     known = known.next("web1", drained(ALIVE, ALIVE), false, NOW - 1);
     known = known.next("web1", drained(FAILED, ALIVE), false, NOW);
-    assertThat(problems(drained(FAILED, ALIVE))).singleElement().asString().startsWith("note web2");
+    assertThat(problems(drained(FAILED, ALIVE)))
+        .singleElement()
+        .satisfies(problem(NOTE, DRAINED_NODE_DOWN, "web2"));
   }
 
   /** Returns a cluster in which web2 and web3 are drained and have these statuses. */
@@ -172,17 +197,22 @@ class ClusterProblemsTest {
       node(1, ALIVE, "svc=shop/web:80"), web2, web3, node(4, ALIVE), node(5, ALIVE), node(6, ALIVE)
     };
     assertThat(problems(members))
+        .satisfiesExactly(
+            problem(CRITICAL, SERVICE_DOWN, "web2"), problem(WARNING, NODE_FAILED, "web3"))
+        .map(Problem::toString)
         .containsExactly(
-            "critical web2: no instance of shop/db is in service: its node failed; start its Serf"
+            "web2: no instance of shop/db is in service: its node failed; start its Serf"
                 + " agent again",
-            "warning web3: node failed: shop/web has 1 of 3 in use; start its Serf agent again");
+            "web3: node failed: shop/web has 1 of 3 in use; start its Serf agent again");
     isFailedForOthers = Map.of("web2", true, "web3", false);
     assertThat(problems(members))
         .first()
+        .extracting(Problem::remedy)
         .asString()
         .endsWith("again; if it is gone for good, run: serf force-leave web2");
     assertThat(problems(members))
         .last()
+        .extracting(Problem::remedy)
         .asString()
         .endsWith("check the network between this node and web3: others reach it");
   }
@@ -209,12 +239,11 @@ class ClusterProblemsTest {
                 node(3, ALIVE)));
     assertThat(problems(withReason(members, "drained since noon")))
         .singleElement()
-        .asString()
-        .startsWith("note web2: away after a drain");
+        .satisfies(problem(NOTE, DRAINED_NODE_DOWN, "web2"))
+        .returns("away after a drain", Problem::text);
     assertThat(problems(withReason(members, "check failed at noon")))
         .singleElement()
-        .asString()
-        .startsWith("warning web2: node failed");
+        .satisfies(problem(WARNING, NODE_FAILED, "web2"));
   }
 
   /** Returns a catalog whose down instances carry this reason, as they do in service records. */
@@ -228,9 +257,13 @@ class ClusterProblemsTest {
   @Test
   void looksAtTheNetworkFirstWhenMostNodesFailed() {
     assertThat(problems(node(1, ALIVE), node(2, ALIVE), node(3, FAILED), node(4, FAILED)))
-        .containsExactly(
-            "critical web3, web4: node failed: no service is affected; check the network between them"
-                + " and this node, and their keys: serf keys -list");
+        .singleElement()
+        .satisfies(problem(CRITICAL, NODE_FAILED, "web3", "web4"))
+        .returns("no service is affected", Problem::reason)
+        .extracting(Problem::remedy)
+        .asString()
+        .isEqualTo(
+            "check the network between them" + " and this node, and their keys: serf keys -list");
   }
 
   @Test
@@ -238,11 +271,17 @@ class ClusterProblemsTest {
     isFailedForOthers = Map.of("web4", true, "web5", true);
     Member[] half = {node(1, ALIVE), node(2, ALIVE), node(3, ALIVE)};
     assertThat(problems(half[0], half[1], half[2], node(4, FAILED), node(5, FAILED)))
-        .containsExactly(
-            "warning web4, web5: node failed: no service is affected; check the network between them"
+        .singleElement()
+        .satisfies(problem(WARNING, NODE_FAILED, "web4", "web5"))
+        .returns("no service is affected", Problem::reason)
+        .extracting(Problem::remedy)
+        .asString()
+        .isEqualTo(
+            "check the network between them"
                 + " and this node; where it works, start the Serf agent again");
     assertThat(problems(half[0], half[1], half[2], node(4, FAILED)))
         .singleElement()
+        .extracting(Problem::remedy)
         .asString()
         .endsWith("serf force-leave web4");
   }
@@ -257,15 +296,24 @@ class ClusterProblemsTest {
     }
     reasons = Map.of("web2", down);
     assertThat(problems(web2))
-        .containsExactly(
-            "critical web2: no instance of shop/a, shop/b, shop/c and 2 more is in service: shop/a:"
+        .singleElement()
+        .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
+        .hasToString(
+            "web2: no instance of shop/a, shop/b, shop/c and 2 more is in service: shop/a:"
                 + " check failed at noon: shop/a:1; 0 of 1 in use; see each step: serf-handler why shop/a");
     assertThat(problems(node(1, ALIVE, "svc=" + services), web2))
         .singleElement()
+        .satisfies(problem(WARNING, INSTANCE_UNHEALTHY, "web2"))
+        .returns("shop/a, shop/b, shop/c and 2 more are out of service", Problem::text)
+        .extracting(Problem::reason)
         .asString()
-        .startsWith("warning web2: shop/a, shop/b, shop/c and 2 more are out of service: shop/a: ");
+        .startsWith("shop/a: ");
     down.replaceAll((service, reason) -> "drained since yesterday");
-    assertThat(problems(web2)).singleElement().asString().endsWith(": serf-handler undrain");
+    assertThat(problems(web2))
+        .singleElement()
+        .extracting(Problem::remedy)
+        .asString()
+        .endsWith(": serf-handler undrain");
   }
 
   @Test
@@ -275,19 +323,27 @@ class ClusterProblemsTest {
     // No reason is known: the node has not been queried, or it runs only Serf.
     assertThat(problems(web1, web2)).isEmpty();
     assertThat(problems(web2))
-        .containsExactly(
-            "critical web2: no instance of shop/web is in service: a check fails, or it is drained;"
+        .singleElement()
+        .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
+        .hasToString(
+            "web2: no instance of shop/web is in service: a check fails, or it is drained;"
                 + " 0 of 1 in use; see each step: serf-handler why shop/web");
     reasons = Map.of("web2", Map.of("shop/web:80", "drained since yesterday"));
     assertThat(problems(web1, web2)).isEmpty();
     assertThat(problems(web2))
-        .containsExactly(
-            "critical web2: no instance of shop/web is in service: drained since yesterday;"
-                + " 0 of 1 in use; bring it back there: serf-handler undrain shop/web");
+        .singleElement()
+        .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
+        .returns("shop/web", Problem::about)
+        .returns("drained since yesterday; 0 of 1 in use", Problem::reason)
+        .extracting(Problem::remedy)
+        .asString()
+        .endsWith(": serf-handler undrain shop/web");
     reasons = Map.of("web2", Map.of("shop/web:80", "check failed at noon: HTTP 500"));
     assertThat(problems(web1, web2))
-        .containsExactly(
-            "warning web2: shop/web is out of service: check failed at noon: HTTP 500; 1 of 2 in use; see each"
+        .singleElement()
+        .satisfies(problem(WARNING, INSTANCE_UNHEALTHY, "web2"))
+        .hasToString(
+            "web2: shop/web is out of service: check failed at noon: HTTP 500; 1 of 2 in use; see each"
                 + " step: serf-handler why shop/web");
   }
 
@@ -299,19 +355,24 @@ class ClusterProblemsTest {
     Map<String, String> drained = Map.of("shop/web:80", "drained since yesterday");
     reasons = Map.of("web1", drained, "web2", drained);
     assertThat(problems(web1, web2))
-        .containsExactly(
-            "warning web1, web2: all instances of shop/web are drained, so they stay in use: web1:"
+        .singleElement()
+        .satisfies(problem(WARNING, SERVICE_DRAINED, "web1", "web2"))
+        .hasToString(
+            "web1, web2: all instances of shop/web are drained, so they stay in use: web1:"
                 + " drained since yesterday; web2: drained since yesterday; 2 of 2 in use; bring it back there:"
                 + " serf-handler undrain shop/web");
     assertThat(problems(web1, node(2, FAILED, "svc=shop/web:80"), node(3, ALIVE)))
         .first()
+        .satisfies(problem(CRITICAL, SERVICE_DOWN, "web1", "web2"))
+        .returns("shop/web", Problem::about)
+        .extracting(Problem::reason)
         .asString()
-        .startsWith("critical web1, web2: no instance of shop/web is in service: web2 failed;");
+        .startsWith("web2 failed;");
     reasons = Map.of("web1", drained, "web2", Map.of("shop/web:80", "returns after 2 successes"));
     assertThat(problems(web1, web2))
         .singleElement()
+        .satisfies(problem(CRITICAL, SERVICE_DOWN, "web1", "web2"))
         .asString()
-        .startsWith("critical ")
         .contains("; 2 of 2 still get requests, as no other is left;")
         .endsWith("see each step: serf-handler why shop/web");
   }
@@ -322,7 +383,10 @@ class ClusterProblemsTest {
     InstanceMetadata standby = InstanceMetadata.NONE.with(new CheckProfile(false, 3, true));
     Catalog pair = Catalog.of(List.of(node(1, ALIVE, down), node(2, ALIVE, "svc=shop/db:1")));
     reasons = Map.of("web1", Map.of("shop/db:1", "check failed at noon: not the leader"));
-    assertThat(problems(pair)).singleElement().asString().startsWith("warning web1: shop/db");
+    assertThat(problems(pair))
+        .singleElement()
+        .satisfies(problem(WARNING, INSTANCE_UNHEALTHY, "web1"))
+        .returns("shop/db", Problem::about);
 
     Node web1 = pair.nodes().get(0).with(one -> one.with(standby));
     assertThat(problems(pair.with(List.of(web1)))).isEmpty();
@@ -330,8 +394,10 @@ class ClusterProblemsTest {
     Catalog none = Catalog.of(List.of(node(1, ALIVE, down), node(2, ALIVE, down)));
     assertThat(problems(none.with(List.of(web1))))
         .singleElement()
+        .satisfies(problem(CRITICAL, SERVICE_DOWN, "web1", "web2"))
+        .returns("shop/db", Problem::about)
+        .extracting(Problem::reason)
         .asString()
-        .startsWith("critical web1, web2: no instance of shop/db")
         .contains("0 of 2 in use");
   }
 
@@ -339,8 +405,9 @@ class ClusterProblemsTest {
   void joinsNodesWithTheSameFault() {
     assertThat(problems(node(1, ALIVE, "svc=x"), node(2, ALIVE, "svc=x"), node(3, ALIVE)))
         .singleElement()
+        .satisfies(problem(WARNING, TAG_INVALID, "web1", "web2"))
         .asString()
-        .startsWith("warning web1, web2: a tag cannot be used: tag \"svc\"")
+        .startsWith("web1, web2: a tag cannot be used: tag \"svc\"")
         .endsWith(
             // The remedy is a reload, because a tag set at run time would be lost.
             "then run: systemctl kill --kill-who=main -s HUP serf");
@@ -356,8 +423,10 @@ class ClusterProblemsTest {
     String reason = "drained since " + dayAgo.minusSeconds(1) + ": by alice";
     reasons = Map.of("web2", Map.of("shop/web:80", reason));
     assertThat(problems(web1, web2))
-        .containsExactly(
-            "note web2: drained for more than a day: shop/web: "
+        .singleElement()
+        .satisfies(problem(NOTE, DRAIN_FORGOTTEN, "web2"))
+        .hasToString(
+            "web2: drained for more than a day: shop/web: "
                 + reason
                 + "; if it was forgotten, run there: serf-handler undrain shop/web");
   }

@@ -1,6 +1,17 @@
 package io.github.serfhandler.cluster.status;
 
 import static io.github.serfhandler.catalog.Fixtures.member;
+import static io.github.serfhandler.cluster.status.ProblemAssertions.problem;
+import static io.github.serfhandler.problem.Problem.Severity.CRITICAL;
+import static io.github.serfhandler.problem.Problem.Severity.WARNING;
+import static io.github.serfhandler.problem.ProblemCode.CONFIG_DIVERGED;
+import static io.github.serfhandler.problem.ProblemCode.DAEMON_UNAVAILABLE;
+import static io.github.serfhandler.problem.ProblemCode.FLEET_MISMATCH;
+import static io.github.serfhandler.problem.ProblemCode.MORE_PROBLEMS;
+import static io.github.serfhandler.problem.ProblemCode.NODE_FAILED;
+import static io.github.serfhandler.problem.ProblemCode.NODE_ISOLATED;
+import static io.github.serfhandler.problem.ProblemCode.NODE_LOST_MEMBERS;
+import static io.github.serfhandler.problem.ProblemCode.NODE_UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Catalog;
@@ -52,8 +63,8 @@ class ClusterStatusTest {
     answer("web1", new Keys("a", 1, 0));
     assertThat(status("web2", "web3").problems(snapshot))
         .singleElement()
-        .asString()
-        .startsWith("web2, web3: serf-handler does not answer");
+        .satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, "web2", "web3"))
+        .returns("serf-handler does not answer", Problem::text);
     assertThat(status("web3").incomplete()).containsExactly("web3");
     // The other nodes run only Serf, so no response is expected.
     assertThat(status().problems(snapshot)).isEmpty();
@@ -92,8 +103,9 @@ class ClusterStatusTest {
     answer("web2", new Keys("a", 1, 0));
     assertThat(status("web1", "web2").problems(snapshot))
         .singleElement()
+        .satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, "web1"))
+        .extracting(Problem::remedy)
         .asString()
-        .startsWith("web1: serf-handler does not answer")
         .endsWith("systemctl status serf-handler");
   }
 
@@ -106,16 +118,21 @@ class ClusterStatusTest {
             answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.CLOSED));
     assertThat(status.problems(snapshot))
         .singleElement()
+        .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
+        .extracting(Problem::reason)
         .asString()
-        .startsWith("web1: this node sees no other: Serf takes others for alive, but nothing");
+        .startsWith("Serf takes others for alive, but nothing");
     status =
         new ClusterStatus(
             answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.OPEN));
     assertThat(status.problems(snapshot))
-        .extracting(Problem::toString)
         .satisfiesExactly(
-            one -> assertThat(one).startsWith("web2: cannot be reached from web1"),
-            one -> assertThat(one).startsWith("web3: serf-handler does not answer"));
+            one ->
+                assertThat(one)
+                    .returns(NODE_UNREACHABLE, Problem::code)
+                    .returns(List.of("web2"), Problem::nodes)
+                    .returns("cannot be reached from web1", Problem::text),
+            problem(CRITICAL, DAEMON_UNAVAILABLE, "web3"));
   }
 
   @Test
@@ -129,6 +146,7 @@ class ClusterStatusTest {
     answers.put("web2", many);
     assertThat(status().problems(snapshot))
         .singleElement()
+        .satisfies(problem(WARNING, MORE_PROBLEMS, "web2"))
         .hasToString("web2: has more problems; see there: serf-handler status");
   }
 
@@ -144,8 +162,11 @@ class ClusterStatusTest {
     answer("web2", new Keys("newer", 5001, 11));
     assertThat(status().problems(snapshot))
         .singleElement()
+        .returns(CONFIG_DIVERGED, Problem::code)
+        .returns(List.of("web3"), Problem::nodes)
+        .returns("configuration of shop is not in sync", Problem::text)
+        .extracting(Problem::remedy)
         .asString()
-        .startsWith("web3: configuration of shop is not in sync")
         .endsWith("serf-handler config status shop");
     Problem cause = Problem.critical(Kind.CONFIG, "shop/db is missing").naming("shop/db");
     answer("web3", answers.get("web3").keys().get("shop"), cause);
@@ -179,6 +200,8 @@ class ClusterStatusTest {
     assertThat(status().incomplete()).containsExactly("web3");
     assertThat(status().problems(snapshot))
         .singleElement()
+        .returns(NODE_LOST_MEMBERS, Problem::code)
+        .returns(List.of("web3"), Problem::nodes)
         .asString()
         .startsWith("web3: it has lost members that other nodes reach: failed only there: web2");
   }
@@ -190,8 +213,10 @@ class ClusterStatusTest {
     answers.put("web3", failed(List.of("db1"), false));
     assertThat(status().problems(snapshot))
         .singleElement()
+        .satisfies(problem(WARNING, NODE_FAILED, "db1"))
+        .returns("web3 lists it; Serf has restarted here since", Problem::reason)
+        .extracting(Problem::remedy)
         .asString()
-        .startsWith("db1: node failed: web3 lists it; Serf has restarted here since")
         .endsWith("run on web3: serf force-leave db1");
     snapshot = snapshot(member("web1", MemberStatus.ALIVE), member("db1", MemberStatus.LEFT));
     assertThat(status().problems(snapshot)).isEmpty();
@@ -216,8 +241,9 @@ class ClusterStatusTest {
                         List.of())));
     assertThat(status().problems(snapshot))
         .singleElement()
-        .asString()
-        .startsWith("web3: config.fleet is not the same as on the other nodes");
+        .returns(FLEET_MISMATCH, Problem::code)
+        .returns(List.of("web3"), Problem::nodes)
+        .returns("config.fleet is not the same as on the other nodes", Problem::text);
   }
 
   @Test
