@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Immutable. Two nodes are equal if their names, states, addresses, tags and services are equal.
  *
  * @param member the Serf member
- * @param roles the roles in the {@code role} tag, in tag order; may contain any characters
+ * @param roles the roles in the tag "role", in tag order; may contain any characters
  * @param products the legal names in the {@code products} tag, in tag order
  * @param services the services that the node runs
  * @param problems the errors in the node's tags, at most {@value TagReader#MAX_PROBLEMS}
