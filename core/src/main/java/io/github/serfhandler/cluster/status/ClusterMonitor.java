@@ -8,7 +8,10 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.QueryEnd;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.SerfProtocolException;
+import io.github.serfhandler.client.SerfTimeoutException;
 import io.github.serfhandler.client.TagChange;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.SerfOnlyDetector;
@@ -23,6 +26,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.DownReasons;
@@ -104,6 +108,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private boolean mayHaveRestarted = true;
 
   private volatile @Nullable ConfigFreshness keys;
+
+  /** Whether the last poll that failed did so because the Serf agent was not running. */
+  private volatile boolean wasDisconnected;
 
   @GuardedBy("this")
   private Snapshot snapshot = Snapshot.of(View.EMPTY);
@@ -288,6 +295,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
     mayHaveRestarted = true;
+    wasDisconnected =
+        reason instanceof SerfConnectionException
+            && !(reason instanceof SerfTimeoutException || reason instanceof SerfProtocolException);
   }
 
   @Override
@@ -492,6 +502,11 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     ConfigFreshness own = keys;
     Set<String> products = seen.subscription().products();
     List<Problem> told = new ArrayList<>(problems.lastOwn());
+    if (wasDisconnected) {
+      // The query came through the Serf agent, so the agent is back, although the next poll has not
+      // shown that yet.
+      told.removeIf(problem -> problem.code() == ProblemCode.SERF_UNAVAILABLE);
+    }
     told.addAll(reach.problems());
     told.sort(Comparator.comparing(Problem::severity));
     return NodeStatus.of(

@@ -5,6 +5,7 @@ import static io.github.serfhandler.client.MemberStatus.FAILED;
 import static io.github.serfhandler.cluster.status.ProblemAssertions.problem;
 import static io.github.serfhandler.problem.Problem.Severity.CRITICAL;
 import static io.github.serfhandler.problem.ProblemCode.DAEMON_UNAVAILABLE;
+import static io.github.serfhandler.problem.ProblemCode.SERF_UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +16,9 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.client.SerfConnectionException;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.SerfProtocolException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.config.Key;
@@ -23,6 +27,7 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
@@ -253,6 +258,24 @@ class ClusterMonitorTest {
 
   private static Member web3(MemberStatus status, Map<String, String> tags) {
     return new Member("web3", SERF.getInetAddress(), SERF.getLocalPort(), tags, status);
+  }
+
+  @Test
+  void omitsALostConnectionToTheSerfAgentWhenAQueryArrivesThroughIt() {
+    assertThat(reportedAfter(new SerfConnectionException("refused", true, null))).isEmpty();
+  }
+
+  @Test
+  void reportsASerfAgentThatDeliversQueriesButCannotBePolled() {
+    assertThat(reportedAfter(new SerfProtocolException("too large", true, null)))
+        .containsExactly(SERF_UNAVAILABLE);
+  }
+
+  private List<ProblemCode> reportedAfter(SerfException failedPoll) {
+    watch.lost(failedPoll, true);
+    problems.own("agent", () -> List.of(Problem.critical(SERF_UNAVAILABLE, "unavailable")));
+    assertThat(problems.evaluate("web1")).hasSize(1);
+    return NodeStatus.parse(watch.answer("web2")).problems().stream().map(Problem::code).toList();
   }
 
   @Test
