@@ -1,7 +1,5 @@
 package io.github.serfhandler.cluster;
 
-import static io.github.serfhandler.cluster.QueryType.of;
-import static io.github.serfhandler.cluster.QueryType.ofText;
 
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
@@ -32,15 +30,15 @@ public final class Queries {
   private static final Set<String> RESERVED = new HashSet<>();
 
   public static final QueryType<String, NodeStatus> STATUS =
-      reserve(ofText(NodeStatus.QUERY, NodeStatus::parse));
+      reserve(QueryType.ofText(NodeStatus.QUERY, NodeStatus::parse));
   public static final QueryType<String, Map<String, Reason>> DOWN_REASONS =
-      reserve(ofText(DownReasons.QUERY, DownReasons::parse));
+      reserve(QueryType.ofText(DownReasons.QUERY, DownReasons::parse));
   public static final QueryType<String, Payload> FAILED_MEMBERS =
-      reserve(ofText(FailedMembers.QUERY, Payload::of));
+      reserve(QueryType.ofText(FailedMembers.QUERY, Payload::of));
   public static final QueryType<String, List<String>> HANDLER_NODES =
-      reserve(ofText(SerfOnlyNodes.QUERY, SerfOnlyNodes::parse));
+      reserve(QueryType.ofText(SerfOnlyNodes.QUERY, SerfOnlyNodes::parse));
   public static final QueryType<DrainAckQuery, Payload> DRAIN_ACK =
-      reserve(of(DrainAckQuery.NAME, DrainAckQuery::payload, DrainAckQuery::parse, Payload::of));
+      reserve(QueryType.of(DrainAckQuery.NAME, DrainAckQuery::payload, DrainAckQuery::parse, Payload::of));
   public static final QueryType<DependencyQuery, ConsumerReports> DEPENDENCIES =
       reserve(
           new QueryType<>(
@@ -50,7 +48,7 @@ public final class Queries {
               ConsumerReports::decode));
   public static final QueryType<ReachabilityQuery, List<UnconfirmedTarget>> REACHABILITY =
       reserve(
-          of(
+          QueryType.of(
               ReachabilityQuery.NAME,
               ReachabilityQuery::payload,
               ReachabilityQuery::parse,
@@ -59,11 +57,11 @@ public final class Queries {
   /** The queries that {@code ConfigHandler} serves from its queue. They are loaded separately. */
   public static final class Config {
     public static final QueryType<String, ConfigStatus> STATUS =
-        ofText(ConfigEvent.STATUS.wireName(), ConfigStatus::parse);
+        QueryType.ofText(ConfigEvent.STATUS.wireName(), ConfigStatus::parse);
     public static final QueryType<Payload, Preview> PREVIEW =
-        of(ConfigEvent.PREVIEW.wireName(), Payload::bytes, Payload::of, Preview::parse);
+        QueryType.of(ConfigEvent.PREVIEW.wireName(), Payload::bytes, Payload::of, Preview::parse);
     public static final QueryType<Payload, BatchResponse> BATCH =
-        of(BatchQuery.NAME, Payload::bytes, Payload::of, BatchResponse::parse);
+        QueryType.of(BatchQuery.NAME, Payload::bytes, Payload::of, BatchResponse::parse);
 
     private Config() {}
   }

@@ -8,7 +8,7 @@ import java.util.Map;
  * The name, roles and tags of the local node. Immutable.
  *
  * @param name the node name
- * @param roles the roles in the tag {@code role}, in order and without duplicates
+ * @param roles the roles in the tag "role", in order and without duplicates
  * @param tags the node's tags. In a process that Serf started, tag names are in upper case, with
  *     {@code _} for every character other than a letter or digit; see {@link #tag}
  */

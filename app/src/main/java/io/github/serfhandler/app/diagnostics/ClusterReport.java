@@ -108,7 +108,7 @@ public record ClusterReport(
       long now = clock.millis();
       KnownNodes known =
           isDaemonRunning
-              ? before.next(self, snapshot.catalog(), /* isOtherAgent= */ false, now)
+              ? before.next(self, snapshot.catalog(), /* mayHaveRestarted= */ false, now)
               : before.afterAbsence(self, snapshot.catalog(), now);
       Set<String> serfOnly = SerfOnlyNodes.find(client, self, members, before);
       CompletableFuture<DownReasons> reasons = reasons(client, snapshot, serfOnly);

@@ -200,7 +200,7 @@ public final class ServiceDefinitions {
       throw new IllegalArgumentException(
           SafeText.escape(key) + ": unknown key" + NameSuggestions.hint(key, known));
     }
-    return new RegistrationBody(definition, /* hasPrograms= */ true);
+    return new RegistrationBody(definition, /* allowsPrograms= */ true);
   }
 
   private static List<String> unknown(JsonObject definition, Set<String> keys) {

@@ -422,7 +422,7 @@ public final class LocalServices {
   private void read(ServiceTags present) {
     boolean isFirst = !tags.isKnown();
     // Without a monitor, the file may belong to another process.
-    tags.read(present, /* keeps= */ registrations.checks.isMonitored());
+    tags.read(present, /* ownsFile= */ registrations.checks.isMonitored());
     if (isFirst) {
       registrar.verify();
     }
