@@ -1,6 +1,6 @@
 package io.github.serfhandler.app;
 
-/** The entry point. */
+/** The entry point of the {@code serf-handler} program; see {@link SerfHandlerProgram}. */
 public final class Main {
   private Main() {}
 

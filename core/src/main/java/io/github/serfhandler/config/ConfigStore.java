@@ -334,7 +334,7 @@ public final class ConfigStore {
    * unchanged, and the version is not replicated to other nodes. The next newer published version
    * replaces it.
    *
-   * @param lent the publisher and this node's batch
+   * @param lent the publisher of the staged version, and the batch in which this node stages it
    * @throws RejectedException also if a newer version has been published in the meantime
    */
   public void lend(Update update, LentVersion lent) throws InterruptedException {

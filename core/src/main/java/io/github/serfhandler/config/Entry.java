@@ -3,7 +3,7 @@ package io.github.serfhandler.config;
 import java.util.Optional;
 
 /**
- * A version of a key in this node's history, without its content. Immutable.
+ * A version of a configuration key in this node's history, without its content. Immutable.
  *
  * @param version the version
  * @param time when this node received it, such as {@code 2026-11-25T08:30:00Z}; only for display

@@ -3,7 +3,7 @@ package io.github.serfhandler.config;
 import java.util.Optional;
 
 /**
- * Result of storing an update. Immutable.
+ * The result of storing a configuration update in this node's {@link ConfigStore}. Immutable.
  *
  * @param result how the update compares with the stored version
  * @param stored the version that this node has now; that of the update if it failed

@@ -2,7 +2,7 @@ package io.github.serfhandler.config;
 
 import java.util.Optional;
 
-/** Checks updates that are well formed and trusted before they are stored. Thread-safe. */
+/** Decides whether a well-formed, trusted configuration update may be stored. Thread-safe. */
 public interface UpdateValidator {
   /** Accepts everything. Not a lambda: the first one in a process costs milliseconds. */
   UpdateValidator ACCEPT_ALL =

@@ -61,13 +61,13 @@ public final class ChangeLogger implements SnapshotListener {
   private final Supplier<String> explanation;
 
   /**
-   * Creates one for a follower that has not started.
+   * Creates a logger for a {@link MembershipPoller} that has not started yet.
    *
    * @param agentAddr the agent's RPC address, as the user wrote it
-   * @param settings the settings file and its version, for the state
-   * @param file receives the state
-   * @param checks returns warnings about what the files show; empty for a program without files,
-   *     which logs the state of the agent only
+   * @param settings the settings file and its version, for the status file
+   * @param file the status file
+   * @param checks returns warnings about a snapshot; empty for a command that generates no files,
+   *     which logs only the state of the Serf agent
    * @param explanation returns why the Serf agent is unavailable; empty to use the connection error
    */
   public ChangeLogger(

@@ -3,7 +3,7 @@ package io.github.serfhandler.discovery;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfException;
 
-/** Receives the events of a {@link MembershipPoller}, on its thread. Must not throw. */
+/** Receives cluster snapshots from a {@link MembershipPoller}, on its thread. Must not throw. */
 public interface SnapshotListener {
 
   /** Called when the Serf agent responds for the first time or after an outage. */

@@ -1,6 +1,6 @@
 package io.github.serfhandler.files;
 
-/** The outcome of writing a file. */
+/** Whether writing a file changed it, left it unchanged or removed it. */
 public enum WriteResult {
   /** The content, mode or owner of the file changed. */
   UPDATED,

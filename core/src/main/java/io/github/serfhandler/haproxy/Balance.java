@@ -3,8 +3,8 @@ package io.github.serfhandler.haproxy;
 import java.util.Locale;
 
 /**
- * HAProxy's balance algorithms that allow changing the weight of a server at run time
- * (configuration manual, 4.2, {@code balance}).
+ * The supported load-balancing algorithms: those for which HAProxy can change the weight of a
+ * server at run time (configuration manual, 4.2, {@code balance}).
  */
 public enum Balance {
   /** Weighted round robin; at most 4095 servers per backend. */

@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.TreeSet;
 
 /**
- * Something that is wrong. Immutable.
+ * A fault that {@code status}, {@code doctor}, the dashboard and the metrics report. Immutable.
  *
  * <pre>{@code
  * Problem.critical(ProblemCode.FILE_REJECTED, "haproxy.cfg is out of date")
@@ -22,15 +22,15 @@ import java.util.TreeSet;
  *     .naming("haproxy.cfg")
  * }</pre>
  *
- * @param severity how much it matters
- * @param kind what it is about
- * @param text one short sentence without a full stop. Monitoring takes it for a name, so it has no
- *     times, and nothing that a program printed
- * @param reason why, in the words of who knows it; may be empty; never a secret
+ * @param severity how serious the problem is
+ * @param kind the area that the problem affects
+ * @param text one short sentence without a full stop. Monitoring uses it as an identifier, so it
+ *     contains no times and no program output
+ * @param reason the cause as its source reported it; may be empty; never contains a secret
  * @param remedy what to do, beginning with a verb; may be empty
  * @param about the name of the service, node, key or file; may be empty
- * @param nodes where it is; empty if it is a matter of the whole cluster
- * @param since when it was found, in milliseconds since 1970; 0 if that is not known
+ * @param nodes the affected nodes; empty if the problem concerns the whole cluster
+ * @param since when the problem was detected, in milliseconds since 1970; 0 if unknown
  * @param code the stable name by which programs recognise the problem
  */
 public record Problem(

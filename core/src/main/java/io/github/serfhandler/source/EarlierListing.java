@@ -24,6 +24,6 @@ public interface EarlierListing {
   /** Reports that the source has listed all keys as of {@code revision}. */
   void end(long revision) throws InterruptedException;
 
-  /** Ends an incomplete listing. */
+  /** Reports that the listing has ended, although it may lack some keys. */
   void endIncomplete(long revision) throws InterruptedException;
 }

@@ -88,9 +88,9 @@ public final class SharedThreads {
   }
 
   /**
-   * Creates it without a thread.
+   * Creates the pool without starting a thread.
    *
-   * @param name that of its threads; during a step, the name of the worker follows
+   * @param name the name of the threads; during a step, the name of the worker is appended
    * @param log receives unexpected exceptions, after which the task runs again
    * @param onThreadLimit called when a thread cannot be started, once until one starts again
    */

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Registers all handlers of the fleet. One jar serves all nodes: the tag {@code role} of a node
+ * Registers all handlers of the cluster. One jar serves all nodes: the tag {@code role} of a node
  * selects its handlers. Listed in {@code META-INF/services}, so that {@code --handlers} finds it.
  */
 public final class FleetHandlers implements HandlerProvider {

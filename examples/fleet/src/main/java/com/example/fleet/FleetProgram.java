@@ -2,7 +2,7 @@ package com.example.fleet;
 
 import io.github.serfhandler.app.SerfHandlerProgram;
 
-/** serf-handler with the fleet's handlers built in, as an alternative to {@code --handlers}. */
+/** serf-handler with the cluster's handlers built in, as an alternative to {@code --handlers}. */
 public final class FleetProgram {
   private FleetProgram() {}
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Reports missing service records, and required services that have no instance.
+ * Reports missing service records of other nodes, and required services without an instance.
  *
  * @param cause returns the most likely reason why a record is missing
  */

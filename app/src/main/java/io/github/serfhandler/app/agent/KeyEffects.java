@@ -11,9 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/**
- * The effects that a key change has on this node: file updates, reloads and commands. Thread-safe.
- */
+/** Describes and awaits the file updates, reloads and commands of a key change. Thread-safe. */
 final class KeyEffects implements Replica.Effects {
   private final ManagedFiles files;
   private final List<FileSpec> specs;

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Collects what the modules of an {@link Agent} contribute. Confined to the main thread. */
+/** Collects the modules' listeners, tasks, problems and metrics. Confined to the main thread. */
 final class Registry {
   /**
    * The order in which listeners receive a snapshot. Within one stage, they receive it in the order

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The commands of this program. Immutable. */
+/** Lists the subcommands of {@code serf-handler} and creates each on demand. Immutable. */
 public final class Commands implements CommandTable {
   private static final List<String> NAMES =
       List.of(

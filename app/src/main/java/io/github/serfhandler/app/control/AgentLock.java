@@ -19,11 +19,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock that {@code agent} keeps on its configuration directory: two processes with different
- * products would rewrite each other's files for ever. Confined to one thread.
+ * The daemon's exclusive lock on its configuration directory. Without it, two daemons with
+ * different products would rewrite each other's files forever. Confined to one thread.
  *
- * <p>The file names the process, and says when it stops. A new process waits for the end of one
- * that stops, and fails beside one that does not. Commands ask {@link AgentClient} about it.
+ * <p>The lock file holds the process ID and a shutdown marker. A new daemon waits if the holder is
+ * shutting down, and fails otherwise. Commands test the lock through {@link AgentClient}.
  */
 public final class AgentLock implements AutoCloseable {
   /** How long to wait for the lock, since another command may be probing it at the same moment. */

@@ -38,7 +38,7 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Factory methods that create the components of commands from the settings. Stateless. */
+/** Creates the Serf client, replica, keys and other components from the settings. Stateless. */
 public final class Factories {
   private static final Duration MAX_CONNECT_TIMEOUT = Duration.ofSeconds(3);
 

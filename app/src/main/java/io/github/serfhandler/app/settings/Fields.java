@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The values of a mapping in the settings file. Immutable. */
+/** The validated fields of one YAML mapping in the settings file, such as a check. Immutable. */
 final class Fields {
   private final int line;
   private final Map<String, YamlNode> nodes;

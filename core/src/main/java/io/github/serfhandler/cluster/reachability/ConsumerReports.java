@@ -84,7 +84,7 @@ public record ConsumerReports(
    * Asks nodes which services they use.
    *
    * @param question a request of {@code Queries.DEPENDENCIES}
-   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not answer
+   * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static ConsumerReports ask(
       ClusterQuery nodes, Set<String> asked, QueryRequest.Builder question) {

@@ -124,7 +124,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     /** When the last message arrived. */
     long heardAt;
 
-    /** Why this node rolled the last version back; empty if it was told to. */
+    /** Why this node rolled the last version back; empty if the rollback was requested. */
     String failure = "";
 
     long failedAt;

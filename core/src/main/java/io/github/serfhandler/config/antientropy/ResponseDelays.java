@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
  * @param nodes the number of nodes
  * @param bias λ
  * @param delay δ, the time in which a message reaches all nodes, in nanoseconds
- * @param window T, the longest delay of an answer, in nanoseconds
+ * @param window T, the longest delay of a response, in nanoseconds
  * @param imin the shortest interval between digests, in nanoseconds
  */
 record ResponseDelays(

@@ -141,7 +141,7 @@ public record KvMapping(Key key, JsonObject content) {
         .filter(products::contains);
   }
 
-  /** Removes {@code config/} if a folder follows; {@code config/db} belongs to a product. */
+  /** Strips the prefix from {@code config/PRODUCT/KEY}, but not from {@code config/db}. */
   public static String withoutAliasFolder(String name) {
     return name.startsWith(ALIAS_FOLDER) && name.indexOf('/', ALIAS_FOLDER.length()) >= 0
         ? name.substring(ALIAS_FOLDER.length())

@@ -27,7 +27,7 @@ final class FileGroups {
   /** The keys that are being distributed by a rolling update. */
   private final Set<String> rollingKeys = ConcurrentHashMap.newKeySet();
 
-  /** See {@link ManagedFiles#start}; null while nobody knows. */
+  /** Returns the time of the last drain or undrain; null until {@link #setDrainTime}. */
   private volatile @Nullable LongSupplier drainedAt;
 
   /** The deadline until which commands wait for the plain files; null if they are not waiting. */

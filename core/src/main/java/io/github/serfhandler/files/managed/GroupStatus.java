@@ -12,17 +12,18 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The state of the files that share a reload, and of the rules whose command that is. Immutable.
+ * The status of the files and rules that share one reload or {@code run} command. Immutable.
  *
- * @param name the names of the files, or what the rules follow
+ * @param name the names of the files, or else a description of the rules' command
  * @param files the state of each file
- * @param reloadPending whether the readers still have to reload
+ * @param reloadPending whether the programs that read the files still have to reload them
  * @param lastReload how the last reload ended; empty before the first
  * @param problem why the reload or the update of a running program fails; otherwise empty
- * @param cause the same in one line
- * @param failure why the command failed, without its name; empty unless its last run failed
- * @param unreached what the programs that read the files do not reach
- * @param isHanging whether the disk or network share of a file does not answer
+ * @param cause a one-line summary of {@code problem}
+ * @param failure why the command failed, without the command's name; empty unless its last run
+ *     failed
+ * @param unreached the instances that the programs which read the files cannot reach
+ * @param isHanging whether the disk or network share of a file does not respond
  */
 public record GroupStatus(
     String name,

@@ -140,8 +140,8 @@ public final class ManagedFiles implements AutoCloseable {
    * Starts to keep files current, and runs commands that an earlier process left pending.
    *
    * @param files see {@link #requireDistinct}
-   * @param followUps what follows changes of the configuration, each with another command
-   * @param readers the other programs whose restarts are effects of a change
+   * @param followUps the commands to run after configuration changes, which must all differ
+   * @param readers the programs that watch keys directly, and must also apply a change
    * @param drainedAt returns when a command last drained or undrained a service of this node, as
    *     {@link System#nanoTime}. A reload that restarts such a service is not waited for, and the
    *     changes that the restart causes in the files trigger no further reload.

@@ -34,8 +34,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * A snapshot in the form of Consul's catalog, in which each product is a datacenter. Immutable,
- * except for a cache of responses.
+ * A cluster snapshot in the form of Consul's catalog, in which each product is a datacenter.
+ * Immutable, except for a cache of responses.
  */
 final class CatalogData {
   private static final long MAX_CACHE_BYTES = 2 * 1024 * 1024;

@@ -40,8 +40,8 @@ record SharedAddress(
   /**
    * Groups registrations by service name, address and port.
    *
-   * @param guests registrations that must not affect the instance of another owner; they are
-   *     omitted unless they have no port
+   * @param guests registrations at the endpoint of a service that their owner may not change; they
+   *     are omitted, so that they cannot affect that service, unless they have no port
    */
   static Map<String, SharedAddress> byEndpoint(
       Map<Registration, TagPlan.State> states,

@@ -46,11 +46,11 @@ import org.jspecify.annotations.Nullable;
  * the primary key of the local agent ({@link SerfKey}). When that key changes, nothing is sent
  * until the new key is known.
  *
- * <p>Serf does not promise this interface. A self-test therefore sends a message to the local agent
- * and expects it on the event stream, before any message is sent to others, and again from time to
- * time while messages are sent. A script in Serf's {@code event_handlers} blocks that stream. So if
- * the agent still answers a ping, and has scripts or has passed the test before, it is considered
- * busy: sending continues, and {@link #hasFailed} stays false.
+ * <p>Serf does not promise this interface. A self-test therefore sends a message to the local
+ * agent and expects it on the event stream, before any message is sent to others, and again from
+ * time to time while messages are sent. A script in Serf's {@code event_handlers} blocks that
+ * stream. So if the agent still responds to a ping, and has scripts or has passed the test before,
+ * it is considered busy: sending continues, and {@link #hasFailed} stays false.
  */
 public final class DirectMessages implements RecordExchange.Sender, AutoCloseable {
   /** The name of the Serf queries that carry direct messages. */
@@ -538,11 +538,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     PASSED,
     /** The keys will be listed after a random delay. */
     WAITING_FOR_KEY,
-    /** The agent has passed before and answers a ping, but its events do not arrive. */
+    /** The Serf agent passed earlier and responds to a ping, but its events do not arrive. */
     BUSY,
-    /** The agent has scripts and answers a ping, but its events do not arrive. */
+    /** The Serf agent has scripts and responds to a ping, but its events do not arrive. */
     RUNNING_SCRIPT,
-    /** The agent does not answer RPC requests. */
+    /** The Serf agent does not respond to RPC requests. */
     UNAVAILABLE,
     FAILED
   }

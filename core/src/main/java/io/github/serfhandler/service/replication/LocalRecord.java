@@ -23,8 +23,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's service record, the secret that its next change will reveal, and the readers: the
- * nodes that have subscribed to its changes. Thread-safe.
+ * This node's service record, the secret that authenticates its next change (see {@link
+ * NodeRecord}), and its readers: the nodes that have subscribed to its changes. Thread-safe.
  */
 final class LocalRecord {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.record");

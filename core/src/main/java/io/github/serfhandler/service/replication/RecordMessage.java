@@ -8,7 +8,7 @@ import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
 import java.util.zip.Inflater;
 
-/** The content of a direct message: a JSON object, compressed by raw deflate. Stateless. */
+/** Encodes the payload of {@link DirectMessages}: JSON, compressed by raw deflate. Stateless. */
 final class RecordMessage {
   /** Maximum size of a decompressed message: the largest record plus its JSON framing. */
   private static final int MAX_BYTES = NodeRecord.MAX_SIZE + (1 << 16);

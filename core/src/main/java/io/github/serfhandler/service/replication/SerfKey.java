@@ -141,7 +141,7 @@ public final class SerfKey {
     confirmedAt = null;
   }
 
-  /** Lists the keys of the cluster. This is a query that all members answer. */
+  /** Lists the keys of the cluster. This is a query to which all members respond. */
   static List<byte[]> list(SerfClient client) {
     try {
       return keys(client.listKeys());

@@ -159,7 +159,7 @@ final class EtcdClient implements AutoCloseable {
     }
   }
 
-  /** Returns whether this server answered the last request. */
+  /** Returns whether this server responded to the last request. */
   boolean isCurrent(URI uri) {
     return settings.endpoints().get(server).equals(uri);
   }

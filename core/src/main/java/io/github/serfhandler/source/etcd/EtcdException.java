@@ -110,7 +110,7 @@ final class EtcdException extends SourceException {
     } else if (ended && !String.valueOf(cause.getMessage()).contains("received no bytes")) {
       problem = "the connection ended";
     } else {
-      // With TLS 1.3, a server that rejects a certificate ends the connection without an answer.
+      // With TLS 1.3, a server that rejects a certificate ends the connection without a response.
       problem =
           message
               + "; is that the client port of an etcd"

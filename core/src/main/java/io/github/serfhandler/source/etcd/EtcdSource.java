@@ -403,7 +403,7 @@ public final class EtcdSource implements ConfigSource {
       while (true) {
         Duration left = progress.untilCheck();
         if (left.isNegative()) {
-          // If another server answered the check, the server of the watch is down.
+          // If another server responded to the check, the server of the watch is down.
           if (!progress.isCurrent(count(), this::newest) || !client.isCurrent(watch.server())) {
             return;
           }
@@ -423,7 +423,7 @@ public final class EtcdSource implements ConfigSource {
       if (e.is(Kind.TOO_LONG)) {
         return;
       }
-      // Some versions of etcd answer "permission denied" if the token has expired.
+      // Some versions of etcd return "permission denied" if the token has expired.
       client.forgetToken();
       throw e;
     }

@@ -11,7 +11,7 @@ import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.util.function.Consumer;
 
-/** The DNS server of {@code agent}. Thread-safe. */
+/** Runs the daemon's DNS server and passes each snapshot to it. Thread-safe. */
 final class DnsService implements PortService {
   private final DnsServer server;
 

@@ -7,7 +7,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.WorkerThread;
 import java.util.List;
 
-/** A service behind one listener of {@link NetworkServices}. Its methods must not block. */
+/** The HTTP API or DNS server, as {@link NetworkServices} runs it. Methods must not block. */
 interface PortService extends SnapshotListener, Replica.Listener, AutoCloseable {
   /** Receives a Serf user event. */
   default void received(UserEvent event) {}

@@ -121,7 +121,7 @@ public final class ProductNodes {
     /**
      * Returns the newest version of a key that these nodes have; empty if they have none.
      *
-     * @param trust whose signature an answer needs
+     * @param trust verifies the signatures of the versions that the nodes report
      */
     public Optional<Version> newest(Key key, Trust trust) {
       return NextVersion.of(key, Optional.empty(), this, trust, warning -> {}).newest();

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A service of this node, as the {@link AgentClient} has it. Immutable.
+ * A service of this node, as the daemon reports it through {@link AgentClient}. Immutable.
  *
- * @param endpoint as in the tag {@code svc}
+ * @param endpoint the service in the notation of the tag {@code svc}, such as {@code shop/web:80}
  * @param source {@code settings}, {@code api} or {@code tags}
- * @param state why it is not in use, or else its status, for people
- * @param failures its checks that fail
+ * @param state why the service is out of rotation, or else its status; only for display
+ * @param failures the failing checks of the service
  */
 record LocalInstance(String endpoint, String source, String state, List<Failure> failures) {
   /**
