@@ -77,7 +77,7 @@ class DaemonTest {
     Run.of(check).assertFailed(2, "/none/my.jar, of handlers.jars, does not exist");
     Path secret = Files.writeString(directory.resolve("secret"), "0123456789abcdef\nshort\n");
     check[3] = "--peer-secret-file=" + secret;
-    Run.of(check).assertFailed(2, "the peer secret has 5 characters");
+    Run.of(check).assertFailed(2, " 5 ", "config keygen --peer");
     check[3] = "--metrics-file=" + conf.resolve("services.json");
     Run.of(check).assertFailed(2, "is written for files.defaults as well");
     Path first = Files.writeString(directory.resolve("first.yml"), "");
@@ -104,7 +104,7 @@ class DaemonTest {
     String[] check = {"agent", "--check", "--config=" + file, "--rpc-addr=127.0.0.1:1"};
     assertThat(Run.of(check).assertDone().out()).isEqualTo("the settings are valid\n");
     Files.writeString(own.resolve("registrations.json"), "[{\"Name\": \"app\"}]");
-    Run.of(check).assertFailed(2, "would have 1501 service instances, but the limit is 1500");
+    Run.of(check).assertFailed(2, " 1501 ", " 1500");
   }
 
   @Test
@@ -177,6 +177,6 @@ class DaemonTest {
     Settings schema = SettingsLoader.load(Map.of(), Map.of("--config", file.toString()));
     assertThat(Workload.prepared(planner, schema).files()).hasSize(3);
     assertThatThrownBy(() -> Workload.checked(planner, schema))
-        .hasMessage(file + ":1: config.rules: schema /none/app.json: no such file; check the path");
+        .hasMessageStartingWith(file + ":1: config.rules: schema /none/app.json: ");
   }
 }

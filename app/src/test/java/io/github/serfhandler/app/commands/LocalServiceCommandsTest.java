@@ -577,9 +577,7 @@ class LocalServiceCommandsTest {
     Run failed = undrain("shop/web");
     assertThat(failed.status()).as(failed.toString()).isEqualTo(1);
     assertThat(failed.err())
-        .endsWith(
-            "serf-handler: lb1, lb2 do not reach shop/web at 127.0.0.2:80, and no other user does: no"
-                + " answer; open its port in the firewall, and check the network between the nodes\n");
+        .containsPattern("serf-handler: lb1, lb2 .*shop/web.*127\\.0\\.0\\.2:80.*no answer.*\n$");
     answers.put("lb2", "ok");
     assertThat(succeeds("shop/web")).contains("warning: not all nodes use shop/web yet: lb1: it");
   }

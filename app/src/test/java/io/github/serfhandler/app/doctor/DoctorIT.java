@@ -13,7 +13,9 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.SerfCommandException;
 import io.github.serfhandler.client.TagChange;
+import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -125,10 +127,16 @@ class DoctorIT {
           FakeMember.named("down1").withStatus("failed").withPort(closed.getLocalPort());
       agent.members(FakeMember.named("fake").withAddr("192.0.2.1"), down);
       agent.serfStat("health_score", "3");
-      assertThat(examine(agent.rpcAddr(), Map.of()))
+      List<Check> checks = checks(agent.rpcAddr(), Map.of());
+      assertThat(checks)
+          .filteredOn(check -> check.code().equals(ProblemCode.NODE_ISOLATED.word()))
+          .singleElement()
+          .returns(Findings.Result.FAIL, Check::result)
+          .returns("node", Check::subject)
+          .returns(PassResult.CUT_OFF_REMEDY, Check::remedy)
+          .satisfies(check -> assertThat(check.finding()).contains("down1"));
+      assertThat(checks.stream().map(Check::toString).toList())
           .contains(
-              "fail node: this node sees no other: down1 failed - check its own network, or the key"
-                  + " (encrypt_key) of its Serf agent",
               "warn agent health: the Serf agent is slow (health score 3; 0 is healthy) - check the"
                   + " load of this machine and the network")
           .anyMatch(text -> text.startsWith("warn gossip: not encrypted"))
@@ -219,6 +227,10 @@ class DoctorIT {
   }
 
   private List<String> examine(String rpcAddr, Map<String, String> more) {
+    return checks(rpcAddr, more).stream().map(Check::toString).toList();
+  }
+
+  private List<Check> checks(String rpcAddr, Map<String, String> more) {
     Map<String, String> flags = new HashMap<>(more);
     flags.put("--rpc-addr", rpcAddr);
     flags.put("--conf-dir", folder.resolve("conf").toString());
@@ -229,6 +241,6 @@ class DoctorIT {
             System.getenv(),
             Clock.systemUTC(),
             pid -> pid == 77)
-        .examine().stream().map(Check::toString).toList();
+        .examine();
   }
 }

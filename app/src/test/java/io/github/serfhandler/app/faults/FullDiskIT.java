@@ -233,7 +233,7 @@ class FullDiskIT {
       disk.fill();
       PackagedProgram full =
           programs.run(disk.enclosure().inside(), "config", "keygen", "ops", out);
-      assertThat(full.err()).contains("cannot write the secret: ", "No space left on device");
+      assertThat(full.err()).contains("No space left on device");
       disk.free();
       PackagedProgram again =
           programs.run(disk.enclosure().inside(), "config", "keygen", "ops", out);

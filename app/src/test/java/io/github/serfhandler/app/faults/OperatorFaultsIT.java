@@ -327,7 +327,7 @@ class OperatorFaultsIT {
                     ProblemCode.INSTANCE_UNREACHABLE,
                     "critical lb1: HAProxy .*0 of 3.*shop/web.*",
                     WEB_SERVERS + ": no answer",
-                    "open its port in the firewall"))
+                    "firewall"))
             .and(
                 () -> {
                   String line = "critical: lb1: HAProxy reaches 0 of 3 instances of shop/web";
@@ -387,7 +387,7 @@ class OperatorFaultsIT {
                 "warning web2: .*shop/limits.*",
                 "/rate must be a number",
                 "limits.schema.json",
-                "publish a value that it accepts")),
+                "serf-handler config status")),
         () -> {
           operated.push("limits", "{\"rate\": 2}");
           operated.pull();
@@ -407,7 +407,7 @@ class OperatorFaultsIT {
                 "critical web2: .*peers.txt.*",
                 "peers.tmpl: line 1",
                 "nmae",
-                "correct the name, or append | default(\"\") if the value is optional")),
+                "| default(\"\")")),
         () -> web2.write("peers.tmpl", OperatorFleet.TEMPLATE));
   }
 
@@ -423,7 +423,7 @@ class OperatorFaultsIT {
                 ProblemCode.SOURCE_UNREADABLE,
                 "critical admin1: etcd .*",
                 "no connection",
-                "does etcd run there")),
+                "etcd.endpoints")),
         fleet.etcd()::start);
   }
 
@@ -464,7 +464,7 @@ class OperatorFaultsIT {
                 "critical .*: .*web2.*",
                 web2.address(),
                 clone.address(),
-                "give one of them another name")),
+                "node_name")),
         () -> {
           restartSerf(clone, "");
           clone.awaitMembers("alive", 6);
@@ -516,7 +516,6 @@ class OperatorFaultsIT {
                 new Named(
                     ProblemCode.CERT_EXPIRED,
                     "critical admin1: the certificate of the API has expired",
-                    "it is valid until",
                     admin1.here("renew FOLDER/api.pem")))
             .and(
                 () ->

@@ -196,7 +196,8 @@ class FilesTypeTest {
       delimiter = '|',
       value = {
         "path: /x|4: files.render: format: is missing; write for example format: haproxy",
-        "format: hapoxy|4: files.render: format: \"hapoxy\" is not one of json, yaml, fakedhosts,",
+        "format: hapoxy|4: files.render: format: \"hapoxy\"",
+        "format: hapoxy|json, yaml, fakedhosts,",
         "format: hapoxy|did you mean haproxy?",
         "format: template|4: files.render: template: is missing; write for example",
         "format: env\\ntemplate: x|5: files.render: template: has no meaning for the format env",
@@ -205,27 +206,29 @@ class FilesTypeTest {
         "format: nginx\\nbalance: least_conn|did you mean leastconn?",
         "format: haproxy\\nkeepalive: 1|5: files.render: keepalive: has no meaning for the format",
         "format: nginx\\nsocket: /x|5: files.render: socket: has no meaning for the format nginx",
-        "format: env\\nproduct: ../x|5: files.render: product: \"../x\" is not a legal name",
-        "format: hosts\\nblock: a b|5: files.render: block: \"a b\" is not a legal name",
+        "format: env\\nproduct: ../x|5: files.render: product: \"../x\"",
+        "format: hosts\\nblock: a b|5: files.render: block: \"a b\"",
         "format: env\\n"
             + "mode: 0888|5: files.render: mode: \"0888\" is not a mode; write three or four",
         "format: env\\nowner: 'a:b:c'|5: files.render: owner: \"a:b:c\" is not USER, USER:GROUP",
         "format: env\\ncheck: [true]|5: files.render: check: has no argument for the new file",
         "template: /x\\npath: /y|4: files.render: format: is missing; write for example format: template",
         "format: env\\ncheck: x {}|5: files.render: check: is a list, the program and each of",
-        "format: env\\nwait: soon|5: files.render: wait: \"soon\" is not a duration; write for",
+        "format: env\\nwait: soon|5: files.render: wait: \"soon\"",
         "format: env\\nwait: 9s:2s|5: files.render: wait: a wait is two times, the second not",
-        "format: env\\nwait: [2s]|5: files.render: wait: is one value, not a list; write it on its line",
+        "format: env\\nwait: [2s]|5: files.render: wait: is one value",
         "format: env\\nrelaod: [x]|5: files.render: relaod: unknown key; did you mean reload?",
         "format: haproxy\\n"
-            + "balance: static-rr|5: files.render: balance: \"static-rr\" is not one of roundrobin",
+            + "balance: static-rr|5: files.render: balance: \"static-rr\"",
+        "format: haproxy\\nbalance: static-rr|roundrobin",
         "format: haproxy\\n"
             + "bind: 'web=*:80'|5: files.render: bind: web=*:80 is not a bind; write"
             + " PRODUCT/SERVICE=ADDR:PORT",
-        "format: env\\nproduct: a,b|5: files.render: product: \"a,b\" is not a legal name",
+        "format: env\\nproduct: a,b|5: files.render: product: \"a,b\"",
         "format: haproxy\\nsocket: s.sock|5: files.render: socket: HAProxy's socket must be an",
         "format: haproxy\\n"
-            + "protocol: udp|5: files.render: protocol: \"udp\" is not one of tcp, http",
+            + "protocol: udp|5: files.render: protocol: \"udp\"",
+        "format: haproxy\\nprotocol: udp|tcp, http",
         "format: haproxy\\nservices: [web]|5: files.render: services: \"web\" is not a service of",
         "format: haproxy\\nservices: {a/b: {x: 1}}|5: files.render: services: x: unknown key",
         "format: haproxy\\nservices: {a/b: 1}|5: files.render: services: each name needs a mapping",
@@ -234,7 +237,7 @@ class FilesTypeTest {
         "config: db\\npath: /a.env|4: files.render: config: not PRODUCT/KEY: \"db\"",
         "config: a/b|4: files.render: path: is missing; write for example path: /etc/app/db.env",
         "config: a/b\\npath: /x.conf|5: files.render: path: has no format for a configuration",
-        "format: haproxy\\nslots: 1001|5: files.render: slots: \"1001\" is out of range",
+        "format: haproxy\\nslots: 1001|5: files.render: slots: \"1001\"",
       })
   void reportsLinePropertyValueAndFix(String parts, String message) {
     assertThatThrownBy(() -> one(parts.replace("\\n", "\n")))

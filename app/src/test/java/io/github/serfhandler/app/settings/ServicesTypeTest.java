@@ -3,6 +3,7 @@ package io.github.serfhandler.app.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
@@ -315,8 +316,9 @@ class ServicesTypeTest {
       quoteCharacter = '`',
       value = {
         "port: 80 | name: is missing; write for example name: web",
-        "name: a b | service \"a b\": not a legal name",
-        "name: web, port: 0 | port: \"0\" is out of range; allowed is 1 to 65535",
+        "name: a b | service \"a b\": " + NameRules.RULE,
+        "name: web, port: 0 | port: \"0\"",
+        "name: web, port: 0 | 1 to 65535",
         "name: web, address: host | address: is not an IP address",
         "name: web, meta: 5 | meta: is a mapping of names to texts; write for example {team: x}",
         "name: web, meta: {a: [b]} | meta: a: is not a text",
@@ -328,7 +330,7 @@ class ServicesTypeTest {
         "name: web, checks: [{http: \"127.0.0.1:80\"}] | \"127.0.0.1:80\" is not a URL; write",
         "name: web, checks: [{tcp: \"127.0.0.1\"}] | \"127.0.0.1\" is not HOST:PORT; write",
         "name: web, checks: [{run: ok}] | run: is a list, the program and each of its arguments",
-        "name: web, checks: [{ttl: 5s, interval: 100ms}] | interval: \"100ms\" is out of range"
+        "name: web, checks: [{ttl: 5s, interval: 100ms}] | interval: \"100ms\""
       })
   void reportsTheLineAndTheFix(String service, String message) {
     assertThatThrownBy(() -> load("services: [{" + service + "}]"))

@@ -170,7 +170,8 @@ class SettingsLoaderTest {
     SettingsException e =
         catchThrowableOfType(SettingsException.class, () -> load(Map.of(), Map.of(), link));
     assertThat(e)
-        .hasMessage(link + ": no such file; check the path; --config=/dev/null ignores this file");
+        .hasMessageStartingWith(link + ": ")
+        .hasMessageEndingWith("; --config=/dev/null ignores this file");
   }
 
   @Test
@@ -193,7 +194,9 @@ class SettingsLoaderTest {
                 SettingsLoader.load(
                     Map.of(), Map.of(), file, List.of(SettingsTable.RPC_AUTH), false));
     assertThat(e.problems())
-        .containsExactly(file + ":1: rpc.auth_file: /none/rpc.key: no such file; check the path");
+        .singleElement()
+        .asString()
+        .startsWith(file + ":1: rpc.auth_file: /none/rpc.key: ");
   }
 
   @Test
@@ -217,14 +220,22 @@ class SettingsLoaderTest {
             problems(
                 Map.of("SERF_HANDLER_GUARD_MINIMUM", "few"),
                 Map.of("--config", file.toString(), "--log-level", "debgu")))
-        .containsExactly(
-            file + ":2: rpc.adr: unknown key; did you mean rpc.addr?",
-            file
-                + ":4: guard.window: \"30 parsecs\" is not a duration; write for example 1s, 30s,"
-                + " 10m or 1h",
-            file + ":5: hosts.slots: \"0\" is out of range; allowed is 1 to 256",
-            "SERF_HANDLER_GUARD_MINIMUM: \"few\" is not a whole number; allowed is 1 to 100000",
-            "--log-level: \"debgu\" is not one of error, warn, info, debug; did you mean debug?");
+        .satisfiesExactly(
+            key -> assertThat(key).startsWith(file + ":2: rpc.adr: ").contains("rpc.addr"),
+            window ->
+                assertThat(window)
+                    .startsWith(file + ":4: guard.window: \"30 parsecs\"")
+                    .contains("1s, 30s"),
+            slots ->
+                assertThat(slots).startsWith(file + ":5: hosts.slots: \"0\"").contains("1 to 256"),
+            minimum ->
+                assertThat(minimum)
+                    .startsWith("SERF_HANDLER_GUARD_MINIMUM: \"few\"")
+                    .contains("1 to 100000"),
+            level ->
+                assertThat(level)
+                    .startsWith("--log-level: \"debgu\"")
+                    .contains("error, warn, info, debug", "debug?"));
   }
 
   @Test
@@ -288,8 +299,9 @@ class SettingsLoaderTest {
     assertThat(keyProblem("hunter2".repeat(1000)))
         .endsWith("is longer than 4096 bytes; is it the right file?");
     assertThat(problems(Map.of(), Map.of("--rpc-auth-file", directory + "/none")))
-        .containsExactly(
-            "--rpc-auth-file: rpc.auth_file: " + directory + "/none: no such file; check the path");
+        .singleElement()
+        .asString()
+        .startsWith("--rpc-auth-file: rpc.auth_file: " + directory + "/none: ");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.github.serfhandler.app.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.source.KeyLayout;
@@ -84,7 +85,7 @@ class ValueTypesTest {
   void rejectsInvalidProductNames(String name) {
     assertThatThrownBy(() -> ValueTypes.products().parse("good:" + name))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageContaining("\"" + name + "\" is not a legal name");
+        .hasMessageContaining("\"" + name + "\" is " + NameRules.RULE);
   }
 
   @Test

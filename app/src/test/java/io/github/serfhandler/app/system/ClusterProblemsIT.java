@@ -216,7 +216,9 @@ class ClusterProblemsIT {
                     "shop/web");
             assertThat(status.out())
                 .startsWith("warning   here: " + problem.text())
-                .contains("remote: connection refused", "let it listen on all addresses");
+                .contains("remote: connection refused");
+            assertThat(problem.remedy()).contains("127.0.0.1");
+            assertThat(status.out().replaceAll("\\s+", " ")).contains(problem.remedy());
             assertThat(status.status()).isEqualTo(1);
             assertThat(metrics()).contains("kind=\"reach\"");
             assertThat(Run.of(on(spare, "why", "shop/web", "remote")).out())

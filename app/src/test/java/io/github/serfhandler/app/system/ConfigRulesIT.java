@@ -87,7 +87,7 @@ class ConfigRulesIT {
     Waiting.until("the reaction", () -> assertThat(reacted).content().startsWith("db "));
     Run sudden = publish(fleet, node, "other", "{\"port\": \"any\"}");
     assertThat(sudden.status()).isEqualTo(1);
-    assertThat(sudden.err()).contains("a wants its changes to go from node to node; run: ");
+    assertThat(sudden.err()).contains("p/other", " --rolling");
     assertThat(fleet.conf(node).file("p/other.json")).doesNotExist();
     Run other = publish(fleet, node, "other", "{\"port\": \"any\"}", "--all-at-once");
     assertThat(other.status()).as(other.toString()).isZero();

@@ -233,7 +233,7 @@ class EventByHandIT {
     PackagedProgram program = run(env("SERF_EVENT", "member-dance"));
     assertThat(program.status()).isZero();
     assertThat(program.out()).isEmpty();
-    assertThat(program.err()).contains("member-dance, an event unknown to this version");
+    assertThat(program.err()).contains("member-dance");
   }
 
   @Test

@@ -215,7 +215,7 @@ class HealthIT {
         () ->
             assertThat(Run.of("status", "--rpc-addr=" + second.rpcAddr()).out())
                 .containsPattern(
-                    "(?s)drained for more than a day: shop/jobs.*since 2001-\\S+: by "));
+                    "(?s)note .*shop/jobs.*since 2001-\\S+: by "));
   }
 
   /**

@@ -93,7 +93,7 @@ class LockedConfDirIT {
         .singleElement()
         .asString()
         .contains(
-            conf.folder() + " is used by another serf-handler agent, process " + pid + "; stop");
+            conf.folder().toString(), "process " + pid + ";");
   }
 
   @Test

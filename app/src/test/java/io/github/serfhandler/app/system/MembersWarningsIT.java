@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import java.nio.file.Path;
@@ -66,9 +67,7 @@ class MembersWarningsIT {
     PackagedProgram first = members();
     assertThat(first.out()).isEqualTo("updated\n");
     assertThat(first.err())
-        .isEqualTo(
-            "serf-handler: warning: this node subscribes to nothing and observes nothing, so the"
-                + " files are empty; set the tag products of the local agent, or --products\n");
+        .isEqualTo("serf-handler: warning: " + PassResult.NO_PRODUCTS + "\n");
     PackagedProgram second = members();
     assertThat(second.out()).isEqualTo("unchanged\n");
     assertThat(second.err()).isEmpty();

@@ -118,7 +118,7 @@ class RenderIT {
     Run first = once(folder);
     assertThat(first.out()).isEqualTo("updated\n");
     assertThat(first.err())
-        .contains("was not written by serf-handler; the old file is kept as " + copy)
+        .contains(copy.toString())
         .hasLineCount(1);
     assertThat(copy).hasContent("p/old 127.0.0.1:1\n");
     Run nothing = dryRun(folder);

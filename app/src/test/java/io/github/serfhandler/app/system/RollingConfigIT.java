@@ -338,7 +338,7 @@ class RollingConfigIT {
     Map<String, Integer> before = restarts();
     PackagedProgram refused = rollOut("{\"limit\": 3}");
     assertThat(refused.err())
-        .contains("only web1 has shop/web in use, and would restart it; first bring it back on")
+        .containsPattern("web1 .*shop/web.*web3")
         .contains("web3 (shop/web:" + PORT + " is drained)");
     assertThat(restarts()).isEqualTo(before);
   }

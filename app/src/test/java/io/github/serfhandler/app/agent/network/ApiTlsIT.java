@@ -13,6 +13,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.network.metrics.Metrics;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.testkit.Certificates;
@@ -112,6 +114,7 @@ class ApiTlsIT {
     assertThat(services.problems())
         .as("it is valid for a day")
         .singleElement()
+        .returns(ProblemCode.CERT_EXPIRING, Problem::code)
         .asString()
         .startsWith("the certificate of the API expires soon: it is valid until ");
     try (Socket before = new Socket("127.0.0.1", port)) {
@@ -132,7 +135,7 @@ class ApiTlsIT {
     Settings settings = use(first.serverCertificate(), second.serverKey());
     assertThatThrownBy(() -> Factories.apiCertificate(settings))
         .hasMessageStartingWith("check api.cert_file and api.key_file: ")
-        .hasMessageContaining(key + " is not the key of the first certificate in " + certificate)
+        .hasMessageContainingAll(key.toString(), certificate.toString())
         .hasMessageNotContaining("etcd")
         .hasMessageNotContaining("\n");
     Settings unused = use(first.serverCertificate(), first.serverKey());

@@ -5,12 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.commands.config.FakeFleet;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code status} with a scripted Serf agent. */
 class ClusterStatusCommandTest {
   @TempDir Path conf;
+
+  private static List<Problem> problems(Run run) {
+    List<Problem> problems = new ArrayList<>();
+    JsonValue.parse(run.out()).asArray().forEach(json -> problems.add(Problem.parse(json)));
+    return problems;
+  }
 
   /** Serf alone does not know whether services are healthy. */
   @Test
@@ -33,6 +44,9 @@ class ClusterStatusCommandTest {
                         nobody checks the services, or updates files and configuration
                         start it on each node: systemctl enable --now serf-handler
               """);
+      assertThat(problems(Run.of("status", fleet.option(), "--conf-dir=" + conf, "--format=json")))
+          .extracting(Problem::code)
+          .contains(ProblemCode.NO_DAEMONS);
     } finally {
       fleet.close();
     }
@@ -71,7 +85,12 @@ class ClusterStatusCommandTest {
       Run status = Run.of("status", option);
       assertThat(status.status()).isEqualTo(1);
       assertThat(status.out().replaceAll("\\s+", " "))
-          .contains("critical serf-handler does not start here with these settings", mistake);
+          .contains("critical ", mistake);
+      assertThat(problems(Run.of("status", option, "--format=json")))
+          .filteredOn(problem -> problem.code() == ProblemCode.SETTINGS_INVALID)
+          .singleElement()
+          .returns(Severity.CRITICAL, Problem::severity)
+          .satisfies(problem -> assertThat(problem.reason()).contains(mistake));
       for (String command : List.of("nodes", "services", "checks", "tags list", "config list")) {
         Run run = Run.of((command + " " + option).split(" "));
         assertThat(run.status()).as(run.toString()).isZero();

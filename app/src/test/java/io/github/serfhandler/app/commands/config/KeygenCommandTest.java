@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.Trust;
@@ -67,6 +68,6 @@ class KeygenCommandTest {
   @Test
   void requiresAValidName() {
     Run.of("config", "keygen").assertFailed(2, "the name of the key is needed");
-    Run.of("config", "keygen", "../ops").assertFailed(2, "not a legal name");
+    Run.of("config", "keygen", "../ops").assertFailed(2, "../ops", NameRules.RULE);
   }
 }

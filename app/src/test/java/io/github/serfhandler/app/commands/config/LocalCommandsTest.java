@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.text.LineDiff;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.cluster.rollout.BatchQuery;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore;
@@ -166,7 +167,7 @@ class LocalCommandsTest {
   void aKeyCanBeOneArgument() {
     assertThat(run("get", "shop/db").assertDone().out()).contains("5433");
     assertThat(run("diff", "shop/db", "12", "13").assertDone().out()).contains("5432", "5433");
-    run("get", "shop", "a/b").assertFailed(2, "key \"a/b\": not a legal name");
+    run("get", "shop", "a/b").assertFailed(2, "key \"a/b\"", NameRules.RULE);
     run("get", "shop/a/b").assertFailed(2, "KEY is missing");
   }
 

@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStore;
@@ -701,8 +702,8 @@ class PublishCommandTest {
         "--timeout=5s | --timeout needs --wait",
         "--tag=role=web | --tag needs --wait",
         "--tag=role | is not KEY=REGEX",
-        "--version=x | is not a version; allowed is 0 to 9007199254740991",
-        "--timeout=1ms | is out of range",
+        "--version=x | --version: \"x\"",
+        "--timeout=1ms | --timeout: \"1ms\"",
       })
   void rejectsConflictingOptions(String option, String problem) throws IOException {
     publish(option).assertFailed(2, problem);
@@ -712,7 +713,7 @@ class PublishCommandTest {
   @Test
   void requiresAProductAndAKey() {
     Run.of("config", "publish", "shop").assertFailed(2, "KEY is missing");
-    Run.of("config", "publish", "../etc", "db").assertFailed(2, "not a legal name");
+    Run.of("config", "publish", "../etc", "db").assertFailed(2, "../etc", NameRules.RULE);
   }
 
   @ParameterizedTest

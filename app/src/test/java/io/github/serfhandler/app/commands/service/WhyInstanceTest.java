@@ -13,6 +13,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DownReasons;
@@ -160,7 +161,7 @@ class WhyInstanceTest {
     assertThat(why().answer()).contains("is used, but web1 has failed", "the mass-loss guard");
     isRetained = false;
     other = MemberStatus.FAILED;
-    assertThat(why().remedy()).startsWith("this node sees no other: check its own network");
+    assertThat(why().remedy()).isEqualTo("this node sees no other: " + PassResult.CUT_OFF_REMEDY);
     status = MemberStatus.LEFT;
     assertThat(why().answer()).isEqualTo(WEB + "is not used: web1 has left the cluster");
   }
