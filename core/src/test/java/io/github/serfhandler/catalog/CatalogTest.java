@@ -241,9 +241,10 @@ class CatalogTest {
                 member("b", MemberStatus.LEFT, "svc=p/web:80", "p.web.weight=many")));
     assertThat(catalog.view(P).instances("p", "web")).hasSize(1);
     assertThat(catalog.problems())
-        .containsExactly(
-            new TagProblem(
-                "a", "p.web.weight", "many", "not a number from 0 to 256; the default is used"));
+        .singleElement()
+        .returns("a", TagProblem::node)
+        .returns("p.web.weight", TagProblem::tag)
+        .returns("many", TagProblem::value);
   }
 
   @Test

@@ -10,9 +10,7 @@ class TagProblemTest {
   void showsNodeTagValueAndReason() {
     TagProblem problem = new TagProblem("web1", "p.web.service_port", "http", Addresses.PORT_RULE);
     assertThat(problem.message())
-        .isEqualTo(
-            "node \"web1\": tag \"p.web.service_port\" = \"http\": not a port: a decimal number"
-                + " from 1 to 65535");
+        .isEqualTo("node \"web1\": tag \"p.web.service_port\" = \"http\": " + Addresses.PORT_RULE);
     assertThat(new TagProblem("web1", "p.service_type", "", "missing").message())
         .isEqualTo("node \"web1\": tag \"p.service_type\": missing");
   }

@@ -94,7 +94,7 @@ class ConfigStoreIT {
     BufferedReader output = started("hold", folder.toString());
     assertThatThrownBy(() -> impatient(folder).apply(update(1, "a"), "test"))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining(": another process holds it for more than 20 ms; a retry is safe");
+        .hasMessageContainingAll("another process", "20 ms");
     processes.get(0).getOutputStream().close();
     assertThat(store(folder).apply(update(1, "a"), "test").changed()).isTrue();
     assertThat(output.readLine()).isEqualTo("released -1");

@@ -68,10 +68,11 @@ class FileStoreMountIT {
             "ls -A disk",
             "wc -c < disk/f",
             "head -c 1 disk/f");
-    assertThat(output.lines())
+    // StoreExceptionTest checks the remedy that follows the semicolon.
+    assertThat(output.lines().map(line -> line.replaceFirst(";.*", "")))
         .containsExactly(
             "UPDATED",
-            "refused: cannot write disk/f: No space left on device; free some space there (df, df -i)",
+            "refused: cannot write disk/f: No space left on device",
             "f",
             "1000",
             "a");
@@ -86,14 +87,11 @@ class FileStoreMountIT {
             "probe write disk/f a 3",
             "probe write disk/new/f a 3",
             "cat disk/f");
-    String remedy =
-        "Read-only file system; make the file system writable (for a service of systemd:"
-            + " ReadWritePaths=), or name another directory";
     assertThat(output.lines())
-        .containsExactly(
-            "refused: cannot write disk/f: " + remedy,
-            "refused: cannot write disk/new/f: " + remedy,
-            "old");
+        .satisfiesExactly(
+            line -> assertThat(line).startsWith("refused: ").contains(" disk/f: Read-only"),
+            line -> assertThat(line).startsWith("refused: ").contains(" disk/new/f: Read-only"),
+            line -> assertThat(line).isEqualTo("old"));
   }
 
   @Test
@@ -141,8 +139,10 @@ class FileStoreMountIT {
             "probe write target a 200000",
             "cat target");
     assertThat(output)
-        .isEqualTo(
-            "refused: cannot write target: No space left on device; free some space there (df, df -i)\nold");
+        .startsWith("refused: ")
+        .contains(" target: No space left on device")
+        .endsWith("\nold")
+        .hasLineCount(2);
     assertThat(names()).containsExactly("disk", "target");
   }
 

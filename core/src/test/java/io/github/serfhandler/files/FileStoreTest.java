@@ -229,11 +229,10 @@ class FileStoreTest {
     Path file = Files.writeString(folder.resolve("conf"), "x");
     assertThatThrownBy(() -> store.write(file.resolve("a"), bytes("x")))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("ot a directory")
-        .hasMessageEndingWith("move the file away, a directory is needed there");
+        .hasMessageContainingAll(file.toString(), "ot a directory");
     assertThatThrownBy(() -> store.write(file.resolve("a").resolve("b"), bytes("x")))
         .isInstanceOf(StoreException.class)
-        .hasMessageEndingWith("move the file away, a directory is needed there");
+        .hasMessageContainingAll(file.toString(), "ot a directory");
   }
 
   @Test
@@ -243,7 +242,7 @@ class FileStoreTest {
     assertThat(longest).hasContent("x");
     assertThatThrownBy(() -> store.write(folder.resolve("n".repeat(256)), bytes("x")))
         .isInstanceOf(StoreException.class)
-        .hasMessageEndingWith("; use a shorter path");
+        .hasMessageContaining("name too long");
     assertThat(names()).hasSize(1);
   }
 

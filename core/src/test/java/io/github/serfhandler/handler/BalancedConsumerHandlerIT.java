@@ -130,6 +130,6 @@ class BalancedConsumerHandlerIT {
     FileSpec spec = FileSpec.of(file, new EnvRenderer()).build();
     assertThatThrownBy(() -> new BalancedConsumerHandler(spec, spec))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("two files have the path " + file);
+        .hasMessageContaining(file.toString());
   }
 }

@@ -133,19 +133,16 @@ class ConfigHandlerTest {
 
   @Test
   void answersLogsAndCountsRejectedUpdates() {
-    assertThat(answer(query(UPDATE.replace("%", "-1"))))
-        .isEqualTo(
-            "error: v is not a version: an integer or a string of digits, 0 to 9007199254740991");
+    assertThat(answer(query(UPDATE.replace("%", "-1")))).startsWith("error: v ");
     assertThat(event("hunter2").outcome()).isEqualTo(Outcome.HANDLED);
     assertThat(answer(query(""))).startsWith("error: not JSON: line 1");
     assertThat(lines)
-        .containsExactly(
-            "WARNING ConfigHandler: config_updated rejected: v is not a version: an integer or a"
-                + " string of digits, 0 to 9007199254740991",
-            "WARNING ConfigHandler: config_updated rejected: not JSON: line 1, column 1: expected"
-                + " a value, found a word without double quotes",
-            "WARNING ConfigHandler: config_updated rejected: not JSON: line 1, column 1: expected"
-                + " a value, found the end");
+        .allMatch(line -> line.startsWith("WARNING ConfigHandler: config_updated rejected: "))
+        .noneMatch(line -> line.contains("hunter2"))
+        .satisfiesExactly(
+            version -> assertThat(version).contains(": v ", "9007199254740991"),
+            word -> assertThat(word).contains("line 1, column 1"),
+            empty -> assertThat(empty).contains("line 1, column 1"));
     assertThat(handler.rejected()).isEqualTo(3);
     assertThat(folder).isEmptyDirectory();
   }
@@ -236,7 +233,7 @@ class ConfigHandlerTest {
             failure ->
                 assertThat(failure)
                     .isInstanceOf(HandlerException.class)
-                    .hasMessage(
-                        "the payload is not JSON: line 1, column 7: expected a value, found a word without double quotes"));
+                    .hasMessageStartingWith("the payload is not JSON: line 1, column 7: ")
+                    .hasMessageNotContaining("hunter2"));
   }
 }

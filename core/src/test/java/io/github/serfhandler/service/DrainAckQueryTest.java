@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.util.List;
 import java.util.Map;
@@ -42,8 +44,10 @@ class DrainAckQueryTest {
     assertThat(ask(false, "shop/web:80", "shop", "shop/web:80", "", "")).isEqualTo("ok");
     assertThat(ask(false, "shop/web:80", "shop", "shop/web", "", "updating haproxy.cfg"))
         .isEqualTo("updating haproxy.cfg");
-    assertThat(ask(false, "shop/web:80", "shop", "shop/web", "shop/web", ""))
-        .endsWith("because all its instances are out of service");
+    assertThat(
+            LegacyReasons.readDrainAck(
+                ask(false, "shop/web:80", "shop", "shop/web", "shop/web", "")))
+        .isEqualTo(Reason.of(Reason.Code.FAIL_OPEN, "shop/web:80", ""));
     assertThat(ask(false, "", "shop", "shop/web", "", ""))
         .isEqualTo("shop/db:5432 is still in use");
     assertThat(ask(false, "", "shop", "shop/web,shop/db", "", "")).isEqualTo("ok");

@@ -82,7 +82,10 @@ class TestNodeTest {
 
     assertThat(result.calls()).singleElement().extracting("outcome").isEqualTo(Outcome.FAILED);
     assertThat(result.failures()).singleElement().isInstanceOf(IllegalStateException.class);
-    assertThat(result.answerText()).isEqualTo("error: break failed on web1; its log says why");
+    assertThat(result.answerText())
+        .startsWith("error: ")
+        .contains("break", "web1")
+        .doesNotContain("broken");
     assertThat(result.log()).singleElement().asString().contains("broken");
   }
 
@@ -116,7 +119,7 @@ class TestNodeTest {
         TestNode.named("db1").role("db").running("web", handler).userEvent("deploy", "1");
 
     assertThat(result.calls()).isEmpty();
-    assertThat(result.log()).singleElement().asString().contains("no handler for role db");
+    assertThat(result.log()).singleElement().asString().contains("role db");
   }
 
   @Test

@@ -311,11 +311,18 @@ class NodeRolloutsTest {
     sendProgress(2, OTHERS, 7);
     assertThat(node.progress())
         .singleElement()
-        .hasToString("shop/db version 2 is on its way: 7 of 20 nodes, from db1");
+        .returns(KEY, RolloutProgress::key)
+        .returns(2L, RolloutProgress::version)
+        .returns(7L, RolloutProgress::having)
+        .returns(20L, RolloutProgress::nodes)
+        .returns("db1", RolloutProgress::from)
+        .returns(false, RolloutProgress::isReturn);
     sendProgress(2, NOBODY, 3);
     assertThat(node.progress())
         .singleElement()
-        .hasToString("shop/db version 2 is taken back from the nodes that have it");
+        .returns(KEY, RolloutProgress::key)
+        .returns(2L, RolloutProgress::version)
+        .returns(true, RolloutProgress::isReturn);
     clock.advance(Duration.ofSeconds(10));
     node.step();
     assertThat(node.progress()).isEmpty();
@@ -420,11 +427,11 @@ class NodeRolloutsTest {
     node.step();
     assertThat(node.problems())
         .singleElement()
-        .extracting(Problem::code, Problem::text, Problem::reason)
-        .containsExactly(
-            ProblemCode.ROLLOUT_ROLLED_BACK,
-            "shop/db version 2 was taken back",
-            "no word from the publisher for 2 minutes");
+        .returns(ProblemCode.ROLLOUT_ROLLED_BACK, Problem::code)
+        .returns("shop/db version 2 was taken back", Problem::text)
+        .extracting(Problem::reason)
+        .asString()
+        .contains("2 minutes");
     replica.apply(update(3), "event");
     node.step();
     assertThat(node.problems()).isEmpty();

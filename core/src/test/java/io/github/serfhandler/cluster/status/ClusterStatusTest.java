@@ -252,12 +252,10 @@ class ClusterStatusTest {
     answers.put("web2", heard(new RolloutProgress(DB, 13, 7, 20, "web1", false)));
     assertThat(status().problems(snapshot)).isEmpty();
     assertThat(status().rollouts())
-        .singleElement()
-        .hasToString("shop/db version 13 is on its way: 7 of 20 nodes, from web1");
+        .containsExactly(new RolloutProgress(DB, 13, 7, 20, "web1", false));
     answers.put("web1", heard(new RolloutProgress(DB, 13, 4, 20, "web1", true)));
     assertThat(status().rollouts())
-        .singleElement()
-        .hasToString("shop/db version 13 is taken back from the nodes that have it");
+        .containsExactly(new RolloutProgress(DB, 13, 4, 20, "web1", true));
   }
 
   private static NodeStatus heard(RolloutProgress rollout) {

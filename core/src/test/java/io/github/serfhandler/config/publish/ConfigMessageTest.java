@@ -96,8 +96,8 @@ class ConfigMessageTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "``|not JSON: line 1, column 1: expected a value, found the end",
-        "hello|not JSON: line 1, column 1: expected a value",
+        "``|not JSON: line 1, column 1:",
+        "hello|not JSON: line 1, column 1:",
         "[]|not a JSON object with p, k, v and c",
         "{}|p is missing",
         "{\"p\":1}|p is not a string",

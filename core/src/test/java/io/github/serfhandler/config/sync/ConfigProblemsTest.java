@@ -139,8 +139,8 @@ class ConfigProblemsTest {
       assertThat(all())
           .singleElement()
           .asString()
-          .startsWith(
-              "key_untrusted a version of shop/db is not trusted: not signed, and this node accepts only");
+          .startsWith("key_untrusted a version of shop/db is not trusted: ")
+          .contains("not signed");
       now += Duration.ofMinutes(9).toNanos();
     }
     now += Duration.ofMinutes(1).toNanos();

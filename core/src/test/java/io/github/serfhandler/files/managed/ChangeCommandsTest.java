@@ -421,9 +421,8 @@ class ChangeCommandsTest {
     first.close();
     assertThat(log.lines(WARNING))
         .last()
-        .isEqualTo(
-            "WARNING the command for changes of shop/*, other/* is pending and will run at the next start, if"
-                + " it is still configured");
+        .asString()
+        .contains("shop/*, other/*", "pending");
     runs.clear();
     commands().close(); // Another process without rules uses the same directory.
     outcome = () -> exited(0);

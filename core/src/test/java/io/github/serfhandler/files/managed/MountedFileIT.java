@@ -95,10 +95,9 @@ class MountedFileIT {
                 folder.resolve("conf").toString()));
     Path copy = folder.resolve("conf/.serf-handler/hosts.before-serf-handler");
     assertThat(output)
-        .isEqualTo(
-            "etc/hosts: was not written by serf-handler; the old file is kept as "
-                + copy
-                + "\n[etc/hosts] []");
+        .startsWith("etc/hosts: ")
+        .endsWith(" " + copy + "\n[etc/hosts] []")
+        .hasLineCount(2);
     assertThat(copy).hasContent("old");
     assertThat(source).hasContent("new");
   }

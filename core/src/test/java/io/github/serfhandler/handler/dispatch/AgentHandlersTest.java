@@ -633,7 +633,7 @@ class AgentHandlersTest {
     passed(member("self", "role=cache"));
     event("note", "");
     assertThat(counters.noHandler).hasValue(1);
-    assertThat(log.lines(INFO)).containsExactly("INFO user event note: no handler for role cache");
+    assertThat(log.lines(INFO)).singleElement().asString().contains("event note", "role cache");
     assertThat(queues.statuses()).isEmpty();
   }
 

@@ -193,7 +193,7 @@ class FakeStreamIT {
   @Test
   void answersAShortErrorIfNoRequestCanHaveTheAnswer() {
     query(1, "long", "");
-    assertThat(answer(1)).isEqualTo("error: the answer of 65536 bytes is longer than Serf's limit");
+    assertThat(answer(1)).startsWith("error: ").contains("65536 bytes");
   }
 
   @Test

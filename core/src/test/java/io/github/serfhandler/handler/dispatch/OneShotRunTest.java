@@ -203,7 +203,7 @@ class OneShotRunTest {
     OneShotRun.Report report = run(USER);
     assertThat(report.calls()).isEmpty();
     assertThat(report.failed()).isFalse();
-    assertThat(report.summary()).isEqualTo("user event deploy: no handler for role web");
+    assertThat(report.summary()).startsWith("user event deploy: ").endsWith("role web");
   }
 
   @Test

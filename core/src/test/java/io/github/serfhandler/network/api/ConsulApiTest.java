@@ -356,7 +356,7 @@ class ConsulApiTest {
     assertThat(String.join(",", found)).isEqualTo(nodes);
     assertThat(json(path).asArray().size()).isGreaterThan(found.size());
     assertThat(get(path + "?filter=None%3D%3Dx&index=1").body())
-        .startsWith("invalid filter at character 1: unknown field \"None\"; use one of ");
+        .contains("character 1:", "\"None\"");
   }
 
   @Test

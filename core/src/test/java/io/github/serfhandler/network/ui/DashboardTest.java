@@ -340,7 +340,8 @@ class DashboardTest {
         .isEqualTo(
             "[{\"commit\":\"commit 1a2b3c4 of main\",\"fails\":false,\"keys\":3,\"lastSuccess\":60000,\"name\":\"directory /srv\"}]");
     assertThat(texts(state, "rollouts", "text"))
-        .containsExactly("shop/db version 13 is on its way: 7 of 20 nodes, from web1");
+        .containsExactly(
+            new RolloutProgress(new Key("shop", "db"), 13, 7, 20, "web1", false).toString());
 
     work = work(new GroupStatus.Counters(2, 0, 2, 0, 0));
     List<Problem> unused = problems.evaluate("a");

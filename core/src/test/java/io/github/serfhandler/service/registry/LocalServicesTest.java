@@ -20,6 +20,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -491,7 +492,9 @@ class LocalServicesTest {
     first.registrar().register(web(80));
     first.drainer().drain("shop/web:80", "disk\nswap");
     LocalServices second = open(folder);
-    assertThat(second.services().get(0).reason()).endsWith("Z: disk swap");
+    assertThat(second.services().get(0).unmaskedReason())
+        .returns(Reason.Code.DRAINED, Reason::code)
+        .returns("disk swap", Reason::detail);
     assertThat(second.drainer().maintenance(web(80)).map(Listing.Check::notes).orElse(""))
         .isEqualTo("disk swap");
     second.drainer().undrain("shop/web:80");
@@ -506,10 +509,14 @@ class LocalServicesTest {
     resident.registrar().register(web(80));
     open(folder).drainer().drain("shop/web:80", "by anna");
     resident.refresh();
-    assertThat(resident.services().get(0).reason()).endsWith("Z: by anna");
+    assertThat(resident.services().get(0).unmaskedReason())
+        .returns(Reason.Code.DRAINED, Reason::code)
+        .returns("by anna", Reason::detail);
     open(folder).drainer().drain("shop/web:80", "new disk");
     resident.refresh();
-    assertThat(resident.services().get(0).reason()).endsWith("Z: new disk");
+    assertThat(resident.services().get(0).unmaskedReason())
+        .returns(Reason.Code.DRAINED, Reason::code)
+        .returns("new disk", Reason::detail);
   }
 
   /**
@@ -1428,7 +1435,8 @@ class LocalServicesTest {
     clock.advance(Duration.ofSeconds(5));
     services.drainer().drain("web:8080");
     assertThat(only().drained()).isTrue();
-    assertThat(only().reason()).isEqualTo("drained since " + only().since());
+    assertThat(only().unmaskedReason())
+        .isEqualTo(Reason.since(Reason.Code.DRAINED, only().since(), ""));
     assertThat(plan(EMPTY)).containsEntry("down", "shop/web:8080");
     services.drainer().undrain("shop/web");
     assertThat(only().drained()).isFalse();
@@ -1978,14 +1986,13 @@ class LocalServicesTest {
     List<CheckTracker> due = services.start();
     services.finish(due.get(0), CheckResult.of(CRITICAL, "503"));
     services.adopt(new ServiceTags(plan(present)));
-    String now = clock.instant().truncatedTo(ChronoUnit.SECONDS).toString();
-    assertThat(new String(services.downReasons(), UTF_8))
+    Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+    assertThat(DownReasons.parse(services.downReasons()))
         .isEqualTo(
-            """
-            {"shop/db:1":"set by hand in the tag down","shop/jobs:9":"drained since NOW",\
-            "shop/web:8080":"check failed at NOW: 503"}\
-            """
-                .replace("NOW", now));
+            Map.of(
+                "shop/db:1", Reason.of(Reason.Code.SET_BY_HAND),
+                "shop/jobs:9", Reason.since(Reason.Code.DRAINED, now, ""),
+                "shop/web:8080", Reason.since(Reason.Code.CHECK_FAILED, now, "503")));
   }
 
   @Test
@@ -2003,8 +2010,8 @@ class LocalServicesTest {
     services.drainer().drain("shop/web");
     ServiceTags down = services.next(up);
     services.drainer().undrain("shop/web");
-    assertThat(new String(services.downReasons(), UTF_8))
-        .isEqualTo("{\"shop/web:8080\":\"works again, announced within seconds\"}");
+    assertThat(DownReasons.parse(services.downReasons()))
+        .isEqualTo(Map.of("shop/web:8080", Reason.of(Reason.Code.RETURNING)));
     assertThat(services.next(down).all()).doesNotContainKey("down");
   }
 
