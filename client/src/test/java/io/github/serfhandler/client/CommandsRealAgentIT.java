@@ -141,7 +141,7 @@ class CommandsRealAgentIT {
   }
 
   @Test
-  void joinReturnsTheNumberOfNodesThatAnswered() {
+  void joinReturnsTheNumberOfNodesThatResponded() {
     // With profile local, a join fails if it takes longer than 1 s.
     SerfNode a = serf.start(SerfOptions.named("join-a").withProfile("lan"));
     SerfNode b = serf.start(SerfOptions.named("join-b").withProfile("lan"));

@@ -38,7 +38,7 @@ class FramesFakeAgentTest {
   }
 
   @Test
-  void anIncompleteAnswerIsALostConnection() {
+  void anIncompleteResponseIsALostConnection() {
     byte[] whole =
         MsgpackValues.encode(
             MsgpackValues.header(2, ""), MsgpackValues.map("Members", List.of(member("a"))));
@@ -56,7 +56,7 @@ class FramesFakeAgentTest {
   }
 
   @Test
-  void readsAnAnswerThatArrivesByteByByte() {
+  void readsAResponseThatArrivesByteByByte() {
     agent.on(
         "members",
         x -> x.drip(answer(x, MsgpackValues.map("Members", List.of(member("a"), member("b"))))));
@@ -206,7 +206,7 @@ class FramesFakeAgentTest {
   }
 
   @Test
-  void rejectsTheAnswerToAnotherRequest() {
+  void rejectsTheResponseToAnotherRequest() {
     agent.once(
         "stats",
         x -> x.raw(x.encode(MsgpackValues.header(x.request().seq() - 1, ""), MsgpackValues.map())));
@@ -265,7 +265,7 @@ class FramesFakeAgentTest {
   }
 
   @Test
-  void garbageAfterAnAnswerFailsAtMostTheNextCommand() {
+  void garbageAfterAResponseFailsAtMostTheNextCommand() {
     agent.once(
         "members",
         x -> {

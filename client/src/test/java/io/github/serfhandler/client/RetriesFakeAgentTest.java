@@ -113,7 +113,7 @@ class RetriesFakeAgentTest {
   }
 
   @Test
-  void readsTheBodyOfAnErrorAnswer() {
+  void readsTheBodyOfAnErrorResponse() {
     agent.once(
         "join",
         x ->

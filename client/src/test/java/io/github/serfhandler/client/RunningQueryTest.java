@@ -119,7 +119,7 @@ class RunningQueryTest {
   }
 
   @Test
-  void aNodeWhoseAnswerIsDroppedHasNotAnswered() {
+  void aNodeWhoseResponseIsDroppedHasNotResponded() {
     agent.on(
         "query",
         x -> {
@@ -230,7 +230,7 @@ class RunningQueryTest {
   }
 
   @Test
-  void namesTheNodesThatDidNotAnswerInTime() {
+  void namesTheNodesThatDidNotRespondInTime() {
     agent.members(FakeMember.named("n1"), FakeMember.named("n2"));
     agent.on(
         "query",
@@ -274,7 +274,7 @@ class RunningQueryTest {
   }
 
   @Test
-  void asksNobodyTwiceWhoHasAnswered() {
+  void doesNotQueryANodeAgainAfterItHasResponded() {
     agent.on(
         "query",
         x -> {

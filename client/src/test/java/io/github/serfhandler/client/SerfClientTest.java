@@ -102,7 +102,7 @@ class SerfClientTest {
   }
 
   @Test
-  void keepsTheConnectionAfterAnErrorAnswer() {
+  void keepsTheConnectionAfterAnErrorResponse() {
     agent.once("event", x -> x.error("boom\n\tand \u001b[31mmore"));
     assertThatThrownBy(() -> client.event("e", Payload.EMPTY))
         .isInstanceOfSatisfying(

@@ -47,7 +47,7 @@ class TimeoutsFakeAgentTest {
   }
 
   @Test
-  void timesOutWithoutAHandshakeAnswer() {
+  void timesOutWithoutAHandshakeResponse() {
     agent.once("handshake", Exchange::hang);
     assertThatThrownBy(shortTimeoutClient::members)
         .isInstanceOf(SerfConnectionException.class)
@@ -72,7 +72,7 @@ class TimeoutsFakeAgentTest {
   }
 
   @Test
-  void anEventWithoutAnAnswerIsNotSafeToRetry() {
+  void anEventWithoutAResponseIsNotSafeToRetry() {
     agent.on("event", Exchange::hang);
     connect();
     assertThatThrownBy(() -> shortTimeoutClient.event("deploy", Payload.EMPTY))
@@ -83,7 +83,7 @@ class TimeoutsFakeAgentTest {
   }
 
   @Test
-  void aSlowAnswerDoesNotExtendTheTimeout() {
+  void aSlowResponseDoesNotExtendTheTimeout() {
     connect();
     FakeMember[] many =
         IntStream.range(0, 2_000)

@@ -68,7 +68,7 @@ public class ConfigHandler extends SerfHandler {
   public ConfigHandler() {
     for (ConfigEvent kind : ConfigEvent.values()) {
       MessageMethod method = new MessageMethod(kind);
-      if (kind != ConfigEvent.STATUS && kind != ConfigEvent.TURN && kind != ConfigEvent.PREVIEW) {
+      if (kind != ConfigEvent.STATUS && kind != ConfigEvent.BATCH && kind != ConfigEvent.PREVIEW) {
         onEvent(kind.wireName(), method);
       }
       if (kind != ConfigEvent.DIGEST) {
@@ -117,7 +117,7 @@ public class ConfigHandler extends SerfHandler {
       }
       return switch (kind) {
         case STATUS -> status(payload);
-        case TURN -> turn(payload);
+        case BATCH -> turn(payload);
         case PREVIEW -> preview(ConfigMessage.parse(payload.bytes()));
         default -> update(kind, ConfigMessage.parse(payload.bytes()), origin);
       };

@@ -66,7 +66,7 @@ public final class Messages {
     String name = name(event);
     return event instanceof UserEvent
         ? name.equals(ConfigEvent.DIGEST.wireName())
-        : name.equals(ConfigEvent.STATUS.wireName()) || name.equals(ConfigEvent.TURN.wireName());
+        : name.equals(ConfigEvent.STATUS.wireName()) || name.equals(ConfigEvent.BATCH.wireName());
   }
 
   /** Returns whether this is a message of serf-handler itself, such as {@code config_updated}. */

@@ -140,7 +140,7 @@ class MassLossGuardPropertyTest {
 
   /** After any history, all other nodes fail or are forgotten, in any order. */
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void showsAllInstancesWhileThisNodeIsCutOff(
+  void showsAllInstancesWhileThisNodeIsPartitioned(
       @ForAll("histories") List<Step> history,
       @ForAll List<@IntRange(min = 0, max = 5) Integer> order,
       @ForAll boolean isRestarted) {

@@ -67,7 +67,7 @@ class MassLossGuardTest {
   }
 
   @Test
-  void holdsTheOthersWhenAllLeaveAndThisNodeKnowsThatItsOwnInstanceWorks() {
+  void retainsTheOthersWhenAllLeaveAndTheLocalInstanceIsHealthy() {
     set(MemberStatus.ALIVE, "a", "b", "c");
     Instance own = pass().instances("p", "web").get(0);
     set(MemberStatus.LEFT, "a", "b", "c");

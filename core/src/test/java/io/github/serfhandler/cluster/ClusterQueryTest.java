@@ -53,7 +53,7 @@ class ClusterQueryTest {
   }
 
   @Test
-  void tellsNoNotYetAndNoAnswerApart() {
+  void distinguishesNoFromNotYetAndFromNoResponse() {
     answer(Map.of("web1", "0.5", "web2", "error: busy: a script runs", "db1", "7"));
     answer(Map.of("web2", "error: busy: a script runs"));
     Answers found = fleet.all(question(), List.of("web1", "web2", "web3"));
@@ -64,7 +64,7 @@ class ClusterQueryTest {
   }
 
   @Test
-  void asksAgainWhoWasBusyOrSilent() {
+  void queriesBusyAndSilentNodesAgain() {
     answer(Map.of("web1", "1", "web2", "error: busy"));
     answer(Map.of("web2", "2", "web3", "3"));
     Answers found = fleet.all(question(), List.of("web1", "web2", "web3"));
@@ -90,7 +90,7 @@ class ClusterQueryTest {
   }
 
   @Test
-  void waitsForNoNodeWithOnlySerfButTakesItsAnswer() {
+  void doesNotWaitForASerfOnlyNodeButAcceptsItsResponse() {
     ClusterQuery mixed = fleet.notWaitingFor(Set.of("web2", "web3"));
     agent.once(
         "query",
@@ -109,7 +109,7 @@ class ClusterQueryTest {
   }
 
   @Test
-  void ignoresAnswersInOtherNames() {
+  void ignoresResponsesInOtherNames() {
     answer(Map.of("web1", "1", "forged", "1", "web3", "x".repeat(1025)));
     answer(Map.of("forged", "1"));
     Answers found = fleet.all(question(), List.of("web1", "web3"));

@@ -67,7 +67,7 @@ class KnownNodesTest {
   }
 
   @Test
-  void expectsNoAnswerWhereSerfHandlerWasRemoved() {
+  void expectsNoResponseWhereSerfHandlerWasRemoved() {
     look(node(2, ALIVE), node(3, ALIVE));
     known = known.withHandler(List.of("web2", "web3"));
     look(member("web2", "10.0.0.2", ALIVE, "serf_handler=removed"), node(3, ALIVE));
@@ -96,7 +96,7 @@ class KnownNodesTest {
   }
 
   @Test
-  void findsNodesThatSerfForgotBecauseTheNetworkWasCutForADay() {
+  void findsNodesThatSerfForgotAfterADayOfNetworkPartition() {
     look(node(2, ALIVE), node(3, ALIVE));
     known = known.withHandler(List.of("web3"));
     look(node(2, ALIVE), node(3, FAILED));
@@ -107,7 +107,7 @@ class KnownNodesTest {
   }
 
   @Test
-  void forgetsWhoLeftWhenSerfDoes() {
+  void forgetsNodesThatLeftWhenSerfDoes() {
     look(node(2, ALIVE), node(3, ALIVE), node(4, LEFT));
     look(node(2, LEFT), node(3, ALIVE));
     assertThat(known.nodes()).containsOnlyKeys("web2", "web3");

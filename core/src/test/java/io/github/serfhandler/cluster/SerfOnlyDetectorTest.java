@@ -112,7 +112,7 @@ class SerfOnlyDetectorTest implements SerfOnlyDetector.Memory {
   }
 
   @Test
-  void findsThoseThatGetBothQuestionsAndAnswerNone() throws InterruptedException {
+  void findsNodesThatReceiveBothQueriesAndRespondToNeither() throws InterruptedException {
     answering.putAll(Map.of("first", "config_status", "unconfigured", "service_use"));
     assertThat(join("plain", "first", "unconfigured", "unreached")).isTrue();
     assertThat(next()).isZero();
@@ -123,7 +123,7 @@ class SerfOnlyDetectorTest implements SerfOnlyDetector.Memory {
   }
 
   @Test
-  void asksLessAndLessOftenUntilAnEarlierVersionAnswers() throws InterruptedException {
+  void backsOffUntilAnEarlierVersionResponds() throws InterruptedException {
     assertThat(join("lb1")).isTrue();
     assertThat(List.of(next(), next(), next(), next(), next(), next()))
         .containsExactly(0L, 10L, 20L, 40L, 60L, 60L);
@@ -146,7 +146,7 @@ class SerfOnlyDetectorTest implements SerfOnlyDetector.Memory {
   }
 
   @Test
-  void asksManyNodesInTurnsAndForgetsNoneMeanwhile() throws InterruptedException {
+  void queriesManyNodesInBatchesAndForgetsNoneMeanwhile() throws InterruptedException {
     assertThat(join(IntStream.range(0, 200).mapToObj(i -> "database" + i).toArray(String[]::new)))
         .isTrue();
     List<Integer> found = new ArrayList<>();

@@ -75,7 +75,7 @@ class SerfOnlyNodesTest {
   }
 
   @Test
-  void readsWhatTheResidentAgentHasSaved() {
+  void readsWhatTheDaemonHasSaved() {
     assertThat(SerfOnlyNodes.find(client, "web1", members, known)).hasSameElementsAs(PLAIN);
     assertThat(SerfOnlyNodes.find(client, "web1", cluster(List.of("db0", "new")), known))
         .containsExactly("db0");
@@ -92,7 +92,7 @@ class SerfOnlyNodesTest {
   }
 
   @Test
-  void oneAnswerCountsMoreThanAnySilence() {
+  void oneResponseTakesPrecedenceOverAnySilence() {
     KnownNodes later =
         known
             .asked(List.of("db1"), List.of(), 0)
@@ -104,7 +104,7 @@ class SerfOnlyNodesTest {
   }
 
   @Test
-  void forgetsTheSilenceOfANodeThatWasAwayOrHasMoved() {
+  void forgetsTheSilenceOfANodeThatWasDownOrHasMoved() {
     Catalog changed =
         Catalog.of(
             List.of(
@@ -117,7 +117,7 @@ class SerfOnlyNodesTest {
   }
 
   @Test
-  void believesTheTagBeforeItsNodeHasAnswered() {
+  void believesTheTagBeforeItsNodeHasResponded() {
     KnownNodes early =
         KnownNodes.NONE
             .next("old", members, false, 0)
@@ -133,14 +133,14 @@ class SerfOnlyNodesTest {
   }
 
   @Test
-  void knowsNoneWithoutAnAnswer() {
+  void knowsNoneWithoutAResponse() {
     assertThat(findWith(new byte[0])).isEmpty();
     assertThat(findWith("another program".getBytes(UTF_8))).isEmpty();
     assertThat(findWith("[1]".getBytes(UTF_8))).isEmpty();
   }
 
   @Test
-  void doesNotAnswerWithAPartOfTheNodes() {
+  void doesNotRespondWithAPartOfTheNodes() {
     List<String> many = IntStream.range(0, 200).mapToObj(i -> "app" + i).toList();
     assertThat(SerfOnlyNodes.answer(cluster(many), known, 0)).isEmpty();
   }

@@ -131,7 +131,7 @@ class ConfigIndexTest {
    * receive every change once.
    */
   @Test
-  void tellsAllPartsThatShareItOfEachChange() throws Exception {
+  void notifiesAllComponentsThatShareItOfEachChange() throws Exception {
     ConfigStore store = store(folder);
     store.apply(update("product1", "early", 1, "x"), "test");
     ConfigIndex reader = new ConfigIndex(store, Clock.systemUTC());
@@ -166,7 +166,7 @@ class ConfigIndexTest {
    * effects.
    */
   @Test
-  void tellsOfAnEditThatWasUndoneBeforeAPartHasSeenIt() throws Exception {
+  void reportsAnEditThatWasUndoneBeforeAComponentSawIt() throws Exception {
     ConfigStore store = store(folder);
     store.apply(update(1, "a"), "test");
     ConfigIndex reader = new ConfigIndex(store, Clock.systemUTC());

@@ -205,7 +205,7 @@ class FrozenConfigMessagesTest {
             ConfigEvent.ANNOUNCED,
             ConfigEvent.DIGEST,
             ConfigEvent.STATUS,
-            ConfigEvent.TURN,
+            ConfigEvent.BATCH,
             ConfigEvent.PREVIEW)) {
       assertThat(FOURTH.all(event.wireName(), "event", "query")).isNotEmpty();
     }

@@ -84,7 +84,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void takesRecordsBackThatAnotherVersionCouldNotRead() throws Exception {
+  void restoresHistoryFilesThatAnotherVersionCouldNotRead() throws Exception {
     Files.writeString(broken, RECORD);
     Files.write(file, version(2, "b").fileBytes());
     Files.writeString(broken.resolveSibling("gone.record.broken"), DELETED);
@@ -99,14 +99,14 @@ class OtherVersionsTest {
   }
 
   @Test
-  void takesARecordBackForTheHistory() throws Exception {
+  void restoresAHistoryFileWhenTheHistoryIsRead() throws Exception {
     Files.writeString(broken, RECORD);
     Files.write(file, version(2, "b").fileBytes());
     assertThat(numbers(store())).containsExactly(2L, 1L);
   }
 
   @Test
-  void takesARecordBackBeforeAnUpdate() throws Exception {
+  void restoresAHistoryFileBeforeAnUpdate() throws Exception {
     Files.writeString(broken, DELETED);
     assertThat(store().apply(version(1, "a"), "test").changed()).isFalse();
     assertThat(store().apply(version(3, "c"), "test").changed()).isTrue();
@@ -165,7 +165,7 @@ class OtherVersionsTest {
 
   /** A signature in the first format could come from another cluster that trusts the same key. */
   @Test
-  void keepsWhatIsSignedWithoutAFleetButTakesNothingNewOnceTheFleetHasAName() throws Exception {
+  void keepsLegacySignaturesButAcceptsNoNewOnesOnceTheClusterHasAName() throws Exception {
     SigningKey.Pair pair = SigningKey.generate("ops");
     SigningKey first = SigningKey.parse(pair.text()).withoutFleet();
     List<PublicKey> keys = List.of(pair.publicKey());

@@ -72,7 +72,7 @@ public class ReplicaTest implements Replica.Listener {
       };
 
   @Test
-  void saysWhetherItWantsChangesInTurnsButTakesAll() throws Exception {
+  void reportsWhetherItRequiresRollingUpdatesButAcceptsAllUpdates() throws Exception {
     Replica replica = replica(Trust.EVERYONE, ROLLING);
     for (String key : List.of("shop/db", "shop/web")) {
       ConfigStatus status = replica.status(key, Set.of("shop")).orElseThrow();

@@ -115,7 +115,7 @@ class StagingTest {
   }
 
   @Test
-  void isGivenBackOnce() throws Exception {
+  void isRolledBackOnce() throws Exception {
     store.apply(update(1, "a"), "event");
     lend(update(2, "b"));
     assertThat(store.giveBack(SECURITY, "")).isTrue();
@@ -132,7 +132,7 @@ class StagingTest {
    * version before the published one.
    */
   @Test
-  void theNodeSaysForSomeMinutesThatItWasGivenBack() throws Exception {
+  void theNodeReportsTheRollbackForSomeMinutes() throws Exception {
     store.apply(update(1, "a"), "event");
     lend(update(2, "b"));
     assertThat(takenBack(store)).isEmpty();
@@ -210,7 +210,7 @@ class StagingTest {
   }
 
   @Test
-  void programsFollowBothWaysAndNotItsPublication() throws Exception {
+  void listenersSeeStagingAndRollbackButNotThePublication() throws Exception {
     Replica replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     List<Long> changes = new ArrayList<>();
     replica.addListener(

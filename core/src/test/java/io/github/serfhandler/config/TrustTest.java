@@ -90,7 +90,7 @@ class TrustTest {
   }
 
   @Test
-  void rejectsAnUpdateSignedForAnotherFleet(@TempDir Path folder) {
+  void rejectsAnUpdateSignedForAnotherCluster(@TempDir Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     SigningKey key = SigningKey.parse(ALICE.text());
     SigningKey production = key.forFleet(FleetIdentity.of("production").known().orElseThrow());
@@ -121,7 +121,7 @@ class TrustTest {
    * this test.
    */
   @Test
-  void acceptsSignaturesOfTheFirstFormatUnlessTheFleetHasAName(@TempDir Path folder) {
+  void acceptsLegacySignaturesUnlessTheClusterHasAName(@TempDir Path folder) {
     List<PublicKey> ops =
         List.of(PublicKey.parse("ops:v0MFjGQrHDrOwNk4kwSWvOiAqj8RXnlFuBPaX0v8cKk"));
     Key key = new Key("shop", "db");

@@ -94,7 +94,7 @@ class ChangeLoggerTest {
   }
 
   @Test
-  void logsThatTheAgentAnswersAndTheWrittenFiles() {
+  void logsThatTheAgentRespondsAndTheWrittenFiles() {
     logger.reached();
     pass(SELF, web("node2", MemberStatus.ALIVE));
     assertThat(logger.problems()).isEmpty();
@@ -169,7 +169,7 @@ class ChangeLoggerTest {
   }
 
   @Test
-  void isStartingUntilTheAgentAnswers() {
+  void isStartingUntilTheAgentResponds() {
     String start = "\"" + clock.instant() + "\"";
     clock.advance(Duration.ofSeconds(5));
     logger.lost(fault("cannot reach it"), false);

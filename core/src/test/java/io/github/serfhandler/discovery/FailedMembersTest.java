@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class FailedMembersTest {
   @Test
-  void fitsAnAnswer() {
+  void fitsInAResponse() {
     List<Member> members =
         IntStream.range(0, 500).mapToObj(i -> member("\u00fcber\n" + i, FAILED)).toList();
     FailedMembers many = FailedMembers.of(Catalog.of(members));

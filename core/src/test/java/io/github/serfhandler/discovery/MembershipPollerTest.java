@@ -148,7 +148,7 @@ class MembershipPollerTest {
 
   /** A refresh is needed for new weights, for example, because they are not stored in tags. */
   @Test
-  void updatesTheFilesWithoutAChangeOfTheMembersWhenToldSo() {
+  void updatesTheFilesOnRequestWithoutAMembershipChange() {
     follower.step();
     follower.refresh();
     clock.advance(PROBE);
@@ -170,7 +170,7 @@ class MembershipPollerTest {
 
   @Test
   @Tag("slow")
-  void worksAQuarterOfTheTimeDuringManyChanges() throws IOException {
+  void isBusyAQuarterOfTheTimeDuringManyChanges() throws IOException {
     follower.step();
     agent.cost(Duration.ofMillis(60));
     Instant from = clock.instant();
@@ -389,7 +389,7 @@ class MembershipPollerTest {
   }
 
   @Test
-  void anAgentThatAnswersOnlyStatsIsNotReachable() {
+  void anAgentThatRespondsOnlyToStatsIsNotReachable() {
     agent.answersHalf("no members");
     assertThat(follower.step()).isEqualTo(Duration.ofMillis(100));
     assertThat(follower.step()).isEqualTo(Duration.ofMillis(200));

@@ -94,7 +94,7 @@ class ConfigHandlerTest {
   }
 
   @Test
-  void appliesAnEventWithoutAnAnswer() {
+  void appliesAnEventWithoutAResponse() {
     HandlerCall result = event(UPDATE.replace("%", "12") + "\n");
     assertThat(result.outcome()).isEqualTo(Outcome.HANDLED);
     assertThat(result.answer()).isEqualTo(Payload.EMPTY);
@@ -103,7 +103,7 @@ class ConfigHandlerTest {
   }
 
   @Test
-  void answersOkForNewAndForKnownVersions() {
+  void respondsOkForNewAndForKnownVersions() {
     assertThat(answer(query(UPDATE.replace("%", "12")))).isEqualTo("ok");
     assertThat(answer(query(UPDATE.replace("%", "12")))).isEqualTo("ok");
     assertThat(answer(query(UPDATE.replace("%", "\"11\"")))).isEqualTo("ok");
@@ -122,7 +122,7 @@ class ConfigHandlerTest {
         "{\"p\":\"product2\",\"k\":\"security\",\"v\":1,\"c\":{}}",
         "{\"p\":\"product3\",\"k\":\"../x\",\"v\":-1,\"c\":0}",
       })
-  void doesNotAnswerForOtherProducts(String payload) {
+  void doesNotRespondForOtherProducts(String payload) {
     HandlerCall result = query(payload);
     assertThat(result.outcome()).isEqualTo(Outcome.HANDLED);
     assertThat(result.answer()).isEqualTo(Payload.EMPTY);
@@ -132,7 +132,7 @@ class ConfigHandlerTest {
   }
 
   @Test
-  void answersLogsAndCountsRejectedUpdates() {
+  void respondsToLogsAndCountsRejectedUpdates() {
     assertThat(answer(query(UPDATE.replace("%", "-1")))).startsWith("error: v ");
     assertThat(event("hunter2").outcome()).isEqualTo(Outcome.HANDLED);
     assertThat(answer(query(""))).startsWith("error: not JSON: line 1");
@@ -148,7 +148,7 @@ class ConfigHandlerTest {
   }
 
   @Test
-  void limitsTheLengthOfItsAnswer() {
+  void limitsTheLengthOfItsResponse() {
     for (String letter : List.of("x", "\\u0001", "\uD83D\uDE00", "\\n")) {
       String name = "a" + letter.repeat(2000);
       String answer = answer(query(UPDATE.replace("%", "1").replace("security", name)));

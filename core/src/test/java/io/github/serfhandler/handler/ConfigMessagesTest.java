@@ -117,7 +117,7 @@ class ConfigMessagesTest {
   }
 
   @Test
-  void sendsNoAnswerIfNoneIsRequested() {
+  void sendsNoResponseIfNoneIsRequested() {
     assertThat(ask("config_updated", ConfigMessage.of(update(1), false, false))).isEqualTo("none");
     assertThat(file()).exists();
   }
@@ -168,7 +168,7 @@ class ConfigMessagesTest {
   }
 
   @Test
-  void saysWhichEffectsAreNotDoneOnlyToThoseWhoUnderstandIt() {
+  void reportsPendingEffectsOnlyToPublishersThatSupportThem() {
     node.replica().effects((key, timeout) -> "the reload failed");
     assertThat(ask("config_updated", ConfigMessage.of(update(1)))).isEqualTo("ok");
     assertThat(ask("config_updated", ConfigMessage.withEffects(update(2))))
@@ -181,7 +181,7 @@ class ConfigMessagesTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void tellsARestartThatTakesItsTimeFromAFailure(boolean hasFailed) {
+  void distinguishesASlowRestartFromAFailure(boolean hasFailed) {
     node.replica()
         .effects(
             new Replica.Effects() {

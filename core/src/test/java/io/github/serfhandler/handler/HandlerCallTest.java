@@ -54,7 +54,7 @@ class HandlerCallTest {
   }
 
   @Test
-  void returnsTheAnswer() {
+  void returnsTheResponse() {
     HandlerCall result = call(() -> Payload.ofText("0.42"));
     assertThat(result.outcome()).isEqualTo(Outcome.HANDLED);
     assertThat(result.answer()).isEqualTo(Payload.ofText("0.42"));

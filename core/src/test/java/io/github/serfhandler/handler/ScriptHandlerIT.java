@@ -28,19 +28,19 @@ class ScriptHandlerIT {
   private final StubNode node = StubNode.withTags(Map.of("role", "web", "zone", "ä"));
 
   @Test
-  void answersAQueryWithTheWholeOutput() throws Exception {
+  void respondsToAQueryWithTheWholeOutput() throws Exception {
     Payload answer = run("echo out; echo err >&2; cat", Events.query("load", "in"));
     assertThat(answer).isEqualTo(Payload.ofText("out\nerr\nin\n"));
     assertThat(node.logged).isEmpty(); // The response is not logged, because it may be secret.
   }
 
   @Test
-  void sendsNoAnswerWithoutOutput() throws Exception {
+  void sendsNoResponseWithoutOutput() throws Exception {
     assertThat(run("true", Events.query("load", ""))).isEqualTo(Payload.EMPTY);
   }
 
   @Test
-  void answersOnlyQueries() throws Exception {
+  void respondsOnlyToQueries() throws Exception {
     assertThat(run("echo hello; echo again", Events.user("deploy", ""))).isEqualTo(Payload.EMPTY);
     assertThat(node.logged).containsExactly("DEBUG echo …: hello", "DEBUG echo …: again");
   }

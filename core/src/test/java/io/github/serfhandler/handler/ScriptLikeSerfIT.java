@@ -113,7 +113,7 @@ class ScriptLikeSerfIT {
   }
 
   @Test
-  void answersAQueryAsSerfDoes() throws Exception {
+  void respondsToAQueryAsSerfDoes() throws Exception {
     Map<String, Payload> answers =
         client
             .query(

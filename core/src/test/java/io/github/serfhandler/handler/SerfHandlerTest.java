@@ -121,12 +121,12 @@ class SerfHandlerTest {
   }
 
   @Test
-  void answersAQueryWithTheReturnValue() throws Exception {
+  void respondsToAQueryWithTheReturnValue() throws Exception {
     assertThat(new Everything().handle(query("load"), node)).isEqualTo(Payload.ofText("0.42 data"));
   }
 
   @Test
-  void sendsNoAnswerIfTheMethodReturnsNull() throws Exception {
+  void sendsNoResponseIfTheMethodReturnsNull() throws Exception {
     assertThat(HandlerCall.run(new Everything(), query("nothing"), node).outcome())
         .isEqualTo(Outcome.HANDLED);
   }

@@ -313,7 +313,7 @@ class HaproxyUpdaterIT {
   }
 
   @Test
-  void timesOutOnASocketThatDoesNotAnswer() throws Exception {
+  void timesOutOnASocketThatDoesNotRespond() throws Exception {
     Path path = dir.resolve("f");
     HaproxySettings hung = HaproxySettings.builder().socket(path).build();
     try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class DownReasonsTest {
   @Test
-  void theRecordHasTheReasonsThatNoAnswerHas() {
+  void theRecordHasTheReasonsThatNoResponseHas() {
     ServiceRegistration web = new ServiceRegistration("shop", "web", 80).withReason("disk is full");
     Instance instance = new Instance("n1", InetAddress.getLoopbackAddress(), 80, web);
     assertThat(DownReasons.NONE.of("shop", "web", instance)).contains(Reason.other("disk is full"));
@@ -28,7 +28,7 @@ class DownReasonsTest {
 
   /** The test uses as many services as a node's tags can mark as down. */
   @Test
-  void cutsReasonsUntilTheAnswerFits() {
+  void cutsReasonsUntilTheResponseFits() {
     Map<String, Reason> reasons = new TreeMap<>();
     for (int i = 10; i < 28; i++) {
       reasons.put(

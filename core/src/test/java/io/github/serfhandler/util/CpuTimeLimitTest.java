@@ -9,7 +9,7 @@ class CpuTimeLimitTest {
   private static final long HOUR = Duration.ofHours(1).toNanos();
 
   @Test
-  void letsWorkThatWaitsForAProcessorGoOnButNotForEver() {
+  void letsWorkThatWaitsForTheCpuContinueButNotForever() {
     CpuTimeLimit limit = new CpuTimeLimit(Duration.ofHours(1));
     assertThat(limit.isReachedAfter(HOUR / 2)).isFalse();
     assertThat(limit.isReachedAfter(5 * HOUR)).isFalse();

@@ -36,7 +36,7 @@ class HeapTrimmerTest {
   }
 
   @Test
-  void leavesAHeapAloneThatIsNeededAndFollowsOneThatShrinks() {
+  void leavesAHeapAloneThatIsNeededAndTracksOneThatShrinks() {
     needed = 2000;
     assertThat(collectionsAt(0, 2000)).isEqualTo(1);
     assertThat(collectionsAt(10_000, 2000)).isEqualTo(1);

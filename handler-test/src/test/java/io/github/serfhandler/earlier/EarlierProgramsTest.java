@@ -234,7 +234,7 @@ class EarlierProgramsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"first/programs.jar", "first/src", "second/programs.jar", "second/src"})
-  void followsAStoreOfItsOwn(String place) throws Exception {
+  void watchesACustomSource(String place) throws Exception {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     byte[] body = "{\"/shop/db\": {\"port\": 3306}}".getBytes(StandardCharsets.US_ASCII);

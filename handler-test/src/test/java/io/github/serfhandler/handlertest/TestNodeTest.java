@@ -64,12 +64,12 @@ class TestNodeTest {
   }
 
   @Test
-  void returnsTheAnswerToAQuery() {
+  void returnsTheResponseToAQuery() {
     assertThat(node.query("load", "").answerText()).isEqualTo("0.42");
   }
 
   @Test
-  void reportsThatNoHandlerAnswered() {
+  void reportsThatNoHandlerResponded() {
     EventResult result = node.query("silence", "");
 
     assertThat(result.handledBy()).containsExactly("Recording");
@@ -77,7 +77,7 @@ class TestNodeTest {
   }
 
   @Test
-  void answersWithAnErrorIfTheHandlerFails() {
+  void respondsWithAnErrorIfTheHandlerFails() {
     EventResult result = node.query("break", "");
 
     assertThat(result.calls()).singleElement().extracting("outcome").isEqualTo(Outcome.FAILED);
@@ -101,7 +101,7 @@ class TestNodeTest {
   }
 
   @Test
-  void replacesAnAnswerThatIsTooLongForSerf() {
+  void replacesAResponseThatIsTooLongForSerf() {
     assertThat(node.query("much", "").answerText()).startsWith("error: the answer of 2000 bytes");
   }
 
@@ -256,7 +256,7 @@ class TestNodeTest {
   }
 
   @Test
-  void answersWithAnErrorIfTheHandlerIsInterrupted() {
+  void respondsWithAnErrorIfTheHandlerIsInterrupted() {
     TestNode node = TestNode.named("n1").role("web").running("web", new Interrupted());
 
     assertThat(node.query("load", "").answerText())

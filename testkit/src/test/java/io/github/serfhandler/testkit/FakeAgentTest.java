@@ -27,7 +27,7 @@ class FakeAgentTest {
   }
 
   @Test
-  void answersMembersAndRecordsTheRequest() throws IOException {
+  void respondsToMembersAndRecordsTheRequest() throws IOException {
     agent.members(FakeMember.named("a").withTag("role", "web"), FakeMember.named("b"));
     try (RawClient client = open()) {
       assertThat(client.ask("members").get("Members"))
@@ -190,7 +190,7 @@ class FakeAgentTest {
   }
 
   @Test
-  void returnsToDefaultAnswersAfterScriptedOnes() throws IOException {
+  void returnsToDefaultResponsesAfterScriptedOnes() throws IOException {
     agent.once("stats", x -> x.error("boom"));
     agent.once(
         "stats",
@@ -203,7 +203,7 @@ class FakeAgentTest {
   }
 
   @Test
-  void truncatesAnAnswerAndCloses() throws IOException {
+  void truncatesAResponseAndCloses() throws IOException {
     agent.on("members", x -> x.truncate(x.encode(MsgpackValues.header(x.request().seq(), "")), 5));
     try (RawClient client = open()) {
       client.send("members");
@@ -212,7 +212,7 @@ class FakeAgentTest {
   }
 
   @Test
-  void answersWhenTheTestReleasesTheLatch() throws IOException {
+  void respondsWhenTheTestReleasesTheLatch() throws IOException {
     CountDownLatch latch = new CountDownLatch(1);
     agent.on(
         "stats",

@@ -55,7 +55,7 @@ final class ReplicationModule implements AgentModule {
   }
 
   Cause causeOfMissingRecords() {
-    return messages.works() && !messages.isBlockedByScript()
+    return messages.isAvailable() && !messages.isBlockedByScript()
         ? Cause.NO_RESPONSE
         : Cause.LOCAL_AGENT;
   }

@@ -121,9 +121,9 @@ public record ClusterReport(
       List<Problem> own = new ArrayList<>(own(saved, status.answers().get(self)));
       // The daemon's status file also includes other nodes' reachability problems.
       own.removeIf(one -> one.kind() == Kind.REACH);
-      List<Problem> told = new ArrayList<>(status.problems(snapshot));
-      told.addAll(unreached(status.answers().get(self), self));
-      found.addAll(uses.mergeProblems(told));
+      List<Problem> reported = new ArrayList<>(status.problems(snapshot));
+      reported.addAll(unreached(status.answers().get(self), self));
+      found.addAll(uses.mergeProblems(reported));
       if (!isDaemonRunning && before.self().equals(self)) {
         found.add(ClusterStatus.silent(List.of(self)));
       }

@@ -114,11 +114,11 @@ final class StatusChecks {
    */
   void problems(Settings settings, Optional<String> self) {
     long pid = StartingAgent.pid(daemon, ChangeLogger.STATUS_FILE);
-    boolean isResident = isAlive.test(pid);
+    boolean isDaemon = isAlive.test(pid);
     List<Problem> problems = List.of();
     if (self.isPresent()) {
-      problems = ClusterReport.read(settings, daemon, isResident, Optional.empty()).problems();
-    } else if (isResident && StartingAgent.pid(daemon, ProblemList.STATUS_FILE) == pid) {
+      problems = ClusterReport.read(settings, daemon, isDaemon, Optional.empty()).problems();
+    } else if (isDaemon && StartingAgent.pid(daemon, ProblemList.STATUS_FILE) == pid) {
       problems = read(ProblemList.STATUS_FILE).map(ProblemList::parse).orElse(List.of());
     }
     found.reported(problems);

@@ -37,14 +37,14 @@ final class HandlerJars {
    * Returns the providers of one kind, in the order of the jars and of their service files.
    *
    * @param paths jars, and directories whose jars are all loaded in name order
-   * @param isResident whether the process is long-running, so that the jars may be overwritten
+   * @param isDaemon whether the process is long-running, so that the jars may be overwritten
    *     while in use
    * @throws SettingsException if a jar or a provider cannot be used
    */
   static <T> List<Loaded<T>> providers(
       Class<T> kind,
       List<Path> paths,
-      boolean isResident,
+      boolean isDaemon,
       BiConsumer<System.Logger.Level, String> log) {
     Set<File> jars = new LinkedHashSet<>();
     for (Path place : paths) {
@@ -63,7 +63,7 @@ final class HandlerJars {
     URLClassLoader loader =
         kind == ConfigSourceProvider.class
             ? new LegacySourceLoader(urls, parent)
-            : new JarClasses(urls, parent, isResident);
+            : new JarClasses(urls, parent, isDaemon);
     if (!jars.isEmpty()
         && loader.findResource(SERVICES + HandlerProvider.class.getName()) == null
         && loader.findResource(SERVICES + ConfigSourceProvider.class.getName()) == null) {

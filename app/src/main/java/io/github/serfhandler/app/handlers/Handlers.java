@@ -41,13 +41,13 @@ public final class Handlers {
    * built-in ones unless the role {@code default} already has a handler, and the scripts.
    *
    * @param providers the providers built into the program
-   * @param isResident whether the process keeps running after the first event
+   * @param isDaemon whether the process keeps running after the first event
    * @throws SettingsException if a jar or a provider cannot be used
    */
   public static SerfHandlerProxy load(
       Settings settings,
       List<HandlerProvider> providers,
-      boolean isResident,
+      boolean isDaemon,
       BiConsumer<System.Logger.Level, String> log) {
     SerfHandlerProxy proxy = new SerfHandlerProxy();
     for (HandlerProvider provider : providers) {
@@ -56,7 +56,7 @@ public final class Handlers {
     List<Path> jars = settings.value(SettingsTable.HANDLERS_JARS);
     if (!jars.isEmpty()) { // Without jars, avoid loading the classes that support them.
       for (HandlerJars.Loaded<HandlerProvider> loaded :
-          HandlerJars.providers(HandlerProvider.class, jars, isResident, log)) {
+          HandlerJars.providers(HandlerProvider.class, jars, isDaemon, log)) {
         // ServiceLoader also finds the providers of the program itself.
         if (providers.stream().noneMatch(own -> own.getClass() == loaded.provider().getClass())) {
           register(proxy, loaded.provider(), loaded.name(), log);

@@ -228,7 +228,7 @@ class EtcdCommandTest {
   }
 
   @Test
-  void asksAgainIfNoNodeAnswers() {
+  void repeatsTheQueryIfNoNodeResponds() {
     try (FakeFleet fleet = new FakeFleet().holds("node2", 900).ignoresOneQuery()) {
       assertThat(run(v3("PUT", "/shop/db", "12", OK), fleet.option()).out())
           .isEqualTo("propagated\n");
@@ -344,7 +344,7 @@ class EtcdCommandTest {
   }
 
   @Test
-  void signsForTheFleetOfTheNodes() throws IOException {
+  void signsWithTheClusterIdentityOfTheNodes() throws IOException {
     Path key = Files.writeString(temp.resolve("key"), SigningKey.generate("ops").text());
     Optional<String> identity = FleetIdentity.of("production").known();
     ConfigStatus status = new ConfigStatus(List.of(), false, Optional.empty(), identity, false);
@@ -360,7 +360,7 @@ class EtcdCommandTest {
    * signature.
    */
   @Test
-  void signsForNoFleetIfNobodyNamesOne() throws IOException {
+  void signsWithoutAClusterIdentityIfNoneIsKnown() throws IOException {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path key = Files.writeString(temp.resolve("key"), pair.text());
     try (FakeFleet fleet = new FakeFleet().holds("node1", 11)) {

@@ -270,7 +270,7 @@ class LocalServiceCommandsTest {
   }
 
   @Test
-  void drainThatCannotBeSavedCountsOnlyInARunningAgent() throws Exception {
+  void drainThatCannotBeSavedAppliesOnlyInARunningDaemon() throws Exception {
     LocalServices services = registered(conf);
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false);
         HttpServer server = socket(services)) {
@@ -434,7 +434,7 @@ class LocalServiceCommandsTest {
    */
   @Test
   @Tag("slow")
-  void drainAsksASilentUserAgainOnceItAnswersSomethingElse() {
+  void drainQueriesASilentConsumerAgainOnceItRespondsToAnotherQuery() {
     agent.members(
         FakeMember.named("fake").withTag("svc", "shop/web:80"),
         FakeMember.named("lb1").withTag("products", "shop"));
@@ -511,7 +511,7 @@ class LocalServiceCommandsTest {
   }
 
   @Test
-  void drainWaitsForANodeWithOnlySerfOnceItAnswers() throws IOException {
+  void drainWaitsForASerfOnlyNodeOnceItResponds() throws IOException {
     knowNoHandlerOnLb1(Long.MAX_VALUE);
     agent.members(
         FakeMember.named("fake").withTag("svc", "shop/web:80"),
@@ -595,7 +595,7 @@ class LocalServiceCommandsTest {
 
   @Test
   @Tag("slow")
-  void undrainCountsAlsoWithoutSerf() {
+  void undrainAppliesEvenWithoutSerf() {
     assertThat(run("drain").status()).isZero();
     agent.close();
     assertThat(succeeds("shop/web"))

@@ -473,7 +473,7 @@ class ChecksTest {
   }
 
   @Test
-  void checksTheStatusOfTheResidentAgent() throws IOException {
+  void checksTheStatusOfTheDaemon() throws IOException {
     assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .containsExactly("ok resident agent: none has run with this directory");
     Path file = Files.createDirectory(directory.resolve(".serf-handler")).resolve("status.json");
@@ -504,7 +504,7 @@ class ChecksTest {
    * With a Serf agent, {@code doctor} queries the whole cluster; ClusterProblemsIT tests that case.
    */
   @Test
-  void showsTheProblemsOfTheResidentAgentWithoutSerf() throws IOException {
+  void showsTheProblemsOfTheDaemonWithoutSerf() throws IOException {
     Path folder = Files.createDirectory(directory.resolve(".serf-handler"));
     Files.writeString(folder.resolve("status.json"), status("agent-away", "[]"));
     Problem file =

@@ -29,7 +29,7 @@ class SettingsCheckTest {
   }
 
   @Test
-  void warnsOfADirectoryThatCannotBeFollowed() throws IOException {
+  void warnsOfADirectoryThatCannotBeWatched() throws IOException {
     Path store = folder.resolve("config");
     assertThat(warnings(store))
         .containsExactly(" does not exist; create or mount it, or name another directory");

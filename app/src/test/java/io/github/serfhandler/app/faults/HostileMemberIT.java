@@ -151,7 +151,7 @@ class HostileMemberIT {
   }
 
   @Fault("a member repeats an update that was signed for another fleet")
-  void rejectsWhatWasSignedForAnotherFleet(Trial trial) {
+  void rejectsWhatWasSignedForAnotherCluster(Trial trial) {
     Path seen = temp.resolve("seen");
     SerfNode other =
         serf.start(

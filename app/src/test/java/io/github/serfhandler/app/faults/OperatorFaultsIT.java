@@ -261,7 +261,7 @@ class OperatorFaultsIT {
   @Fault("there is no network between the load balancer and one web server")
   @Order(3)
   @FullRunOnly
-  void namesACutBetweenTwoMachines(Trial trial) {
+  void reportsANetworkPartitionBetweenTwoMachines(Trial trial) {
     Named reach =
         new Named(
             ProblemCode.INSTANCE_UNREACHABLE,
@@ -414,7 +414,7 @@ class OperatorFaultsIT {
   @Fault("etcd is away")
   @Order(10)
   @FullRunOnly
-  void namesAnEtcdThatIsAway(Trial trial) {
+  void reportsThatEtcdIsUnavailable(Trial trial) {
     cause(
         trial,
         fleet.etcd()::stop,
@@ -717,7 +717,7 @@ class OperatorFaultsIT {
   @Fault("a value in turns lets the application listen on loopback")
   @Order(30)
   @FullRunOnly
-  void takesBackAValueWithLoopback(Trial trial) {
+  void rollsBackAValueWithLoopback(Trial trial) {
     takesBack(trial, new Place("127.0.0.1:8080", "", 8080), "it works at localhost alone");
     new Reading().await();
   }
@@ -725,7 +725,7 @@ class OperatorFaultsIT {
   @Fault("a value in turns moves it to a port that the firewall closes")
   @Order(31)
   @FullRunOnly
-  void takesBackAValueWithAClosedPort(Trial trial) {
+  void rollsBackAValueWithAClosedPort(Trial trial) {
     fleet.webs().forEach(web -> web.host().drop("ipproto tcp dport 8082"));
     try {
       moves(trial, new Place("8082", "", 8082));
@@ -737,7 +737,7 @@ class OperatorFaultsIT {
   @Fault("a value in turns moves it to an address that only its own node reaches")
   @Order(32)
   @FullRunOnly
-  void takesBackAValueWithAPrivateAddress(Trial trial) {
+  void rollsBackAValueWithAPrivateAddress(Trial trial) {
     fleet.webs().forEach(web -> shell(web.host(), "ip addr add 172.17.0.2/32 dev lo"));
     moves(trial, new Place("172.17.0.2:8080", "172.17.0.2", 8080));
   }

@@ -49,7 +49,7 @@ class FileSettingTest {
    * exceptions are find and xargs, for which it has its own meaning.
    */
   @Test
-  void tellsTheReloadTheFile() throws IOException {
+  void passesTheFileToTheReloadCommand() throws IOException {
     List<FileSpec> files =
         files(
             "path: /a.cfg, reload: [load, '{}']",

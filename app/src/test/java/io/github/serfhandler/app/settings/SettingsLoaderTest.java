@@ -105,7 +105,7 @@ class SettingsLoaderTest {
   }
 
   @Test
-  void tellsProgramsWhereTheAgentAndTheSettingsAre() throws IOException {
+  void passesTheLocationOfTheAgentAndTheSettingsToPrograms() throws IOException {
     assertThat(SettingsLoader.load(Map.of(), Map.of()).variables()).isEmpty();
     Path file = write("rpc: {addr: '127.0.0.2:7373'}\n");
     assertThat(SettingsLoader.load(Map.of(), Map.of("--config", file.toString())).variables())
@@ -378,7 +378,7 @@ class SettingsLoaderTest {
   }
 
   @Test
-  void readsTheStoresToFollow() throws IOException {
+  void readsTheSourcesToWatch() throws IOException {
     Path file =
         write(
             """

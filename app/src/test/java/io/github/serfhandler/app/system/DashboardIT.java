@@ -103,7 +103,7 @@ class DashboardIT {
   }
 
   @Test
-  void showsEachNodeAndFollowsItsChanges() throws IOException {
+  void showsEachNodeAndTracksItsChanges() throws IOException {
     List<SerfNode> nodes = serf.startJoined(List.of(node("web1"), node("web2"), node("web3")));
     open(nodes.get(0).rpcAddr(), "--config-fleet=shop-eu", "--uses=shop/cache");
     browser.awaitText("shop-eu All is well", "web1", "web2", "web3", "web:8080", "3 nodes");
@@ -424,7 +424,7 @@ class DashboardIT {
   }
 
   @Test
-  void showsAChangeInTurns() throws IOException {
+  void showsARollingUpdate() throws IOException {
     String rollout =
         "{\"about\": \"shop/db\", \"version\": 13, \"having\": %d, \"nodes\": 4, \"from\": \"lb1\", \"isReturn\": %s}";
     CannedDashboard page =
@@ -468,7 +468,7 @@ class DashboardIT {
   }
 
   @Test
-  void keepsTheLastStateWhileSomethingIsAway() {
+  void keepsTheLastStateWhileAComponentIsUnavailable() {
     SerfNode node = serf.start(node("web1"));
     PackagedProgram agent = open(node.rpcAddr());
     browser.awaitText("All is well", "web1");

@@ -99,7 +99,7 @@ class DocsIT {
       for (String line : block.lines().toList()) {
         // Files that a reader keeps under /etc are in the folder of this test.
         String command = line.replace(" /etc/", " " + temp + "/etc/");
-        if (isResident(command)) {
+        if (isDaemon(command)) {
           run(script);
           startResident(command);
         } else if (NOT_RUN.keySet().stream().noneMatch(command::startsWith)) {
@@ -114,7 +114,7 @@ class DocsIT {
     }
   }
 
-  private static boolean isResident(String command) {
+  private static boolean isDaemon(String command) {
     return command.startsWith(RESIDENT)
         && !command.contains("--once")
         && !command.contains("--help");

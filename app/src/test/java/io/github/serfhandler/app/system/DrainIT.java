@@ -153,7 +153,7 @@ class DrainIT {
   }
 
   @Test
-  void saysThatAllInstancesStayInUse() {
+  void reportsThatTheServiceFailsOpen() {
     assertThat(run(nodes.get(0), "drain", "shop/web").status()).isZero();
     awaitUse(
         "user: shop/web:81 stays in use, because all its instances are out of service",

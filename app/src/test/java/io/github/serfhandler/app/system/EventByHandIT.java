@@ -77,7 +77,7 @@ class EventByHandIT {
   }
 
   @Test
-  void printsTheExactBytesOfAnAnswer() throws IOException {
+  void printsTheExactBytesOfAResponse() throws IOException {
     Path answer = temp.resolve("answer");
     PackagedProgram program =
         run(query("bytes").andThen(child -> child.redirectOutput(answer.toFile())));
@@ -91,7 +91,7 @@ class EventByHandIT {
   }
 
   @Test
-  void printsTheFirstAnswerInTheOrderOfTheRoles() {
+  void printsTheFirstResponseInTheOrderOfTheRoles() {
     Consumer<ProcessBuilder> load =
         env("SERF_EVENT", "query", "SERF_QUERY_NAME", "load", "SERF_TAG_ROLE", "mysql:web");
     assertThat(run(load).out()).isEqualTo("from mysql");
@@ -120,7 +120,7 @@ class EventByHandIT {
   }
 
   @Test
-  void printsNoErrorThatCouldBeReadAsAnAnswer() {
+  void printsNoErrorThatCouldBeReadAsAResponse() {
     for (String option : List.of("--handler-timeout=soon", "--odd")) {
       PackagedProgram program = run(query("load"), option);
       assertThat(program.status()).as(option).isEqualTo(2);
@@ -133,7 +133,7 @@ class EventByHandIT {
   }
 
   @Test
-  void answersThatTheHandlersCannotBeLoaded() {
+  void respondsThatTheHandlersCannotBeLoaded() {
     PackagedProgram program = run(query("load"), "--handlers=/nowhere.jar");
     assertThat(program.status()).as("Serf drops the answer of a failed process").isZero();
     assertThat(program.out()).startsWith("error: load failed on ").endsWith("; its log says why");

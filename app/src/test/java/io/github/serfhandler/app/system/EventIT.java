@@ -168,7 +168,7 @@ class EventIT {
     "wordy, '', error: the answer of 2000 bytes is longer than Serf's limit of 970"
   })
   @Tag("smoke")
-  void answersAQueryWithOnlyTheReturnValue(String query, String payload, String answer)
+  void respondsToAQueryWithOnlyTheReturnValue(String query, String payload, String answer)
       throws IOException {
     // Only for this query: on a slow machine the others could time out too.
     if (query.equals("slow") || query.equals("stubborn")) {
@@ -195,7 +195,7 @@ class EventIT {
    * The generated files are written first, then the commands run, and the response is sent last.
    */
   @Test
-  void answersWhenTheFilesAndCommandsOfAChangeAreDone(@TempDir Path temp) throws IOException {
+  void respondsWhenTheFilesAndCommandsOfAChangeAreDone(@TempDir Path temp) throws IOException {
     Path settings = temp.resolve("settings.yml");
     String yaml =
         """
@@ -221,7 +221,7 @@ class EventIT {
   }
 
   @Test
-  void answersWhetherAServiceIsInUse() {
+  void respondsWhetherAServiceIsInRotation() {
     PackagedProgram asking =
         ask("service_use", "'{\"node\":\"node1\",\"services\":[],\"use\":false}'");
     Waiting.until(
@@ -233,7 +233,7 @@ class EventIT {
   }
 
   @Test
-  void answersWhichMembersHaveFailed() {
+  void respondsWithTheFailedMembers() {
     PackagedProgram asking = ask("members_failed", "");
     Waiting.until(
         "the answer",
@@ -254,7 +254,7 @@ class EventIT {
   }
 
   @Test
-  void sendsNoAnswerToAnUnknownQuery() {
+  void sendsNoResponseToAnUnknownQuery() {
     PackagedProgram asking = ask("unknown", "");
     awaitLog("query unknown: event not handled by Web, ConsumerHandler, ConfigHandler\n");
     // Once the next query has a response, a late response to this one would have arrived.
@@ -264,7 +264,7 @@ class EventIT {
   }
 
   @Test
-  void sendsTheLongestPossibleAnswer() throws IOException {
+  void sendsTheLongestPossibleResponse() throws IOException {
     // The limit is computed; here Serf confirms it.
     Path fitting =
         new UserJar(shared)
@@ -292,7 +292,7 @@ class EventIT {
   }
 
   @Test
-  void sendsNoAnswerWithInvalidSettings() throws IOException {
+  void sendsNoResponseWithInvalidSettings() throws IOException {
     install("--handler-timeout=soon");
     PackagedProgram asking = ask("load", "x");
     node().awaitLog("exit status 2");

@@ -88,7 +88,7 @@ class MemoryIT {
 
   /** Other threads may run out of memory first; Java itself then prints the error of the thread. */
   @Test
-  void aResidentAgentExitsCompletely() {
+  void theDaemonExitsCompletely() {
     agent.members(members(3));
     PackagedProgram program = start("agent");
     program.awaitErr("updated services.json");

@@ -75,7 +75,7 @@ class ReloadIT {
   }
 
   @Test
-  void reportsFormerNamesOnceAtTheStartOfAResidentCommand() throws IOException {
+  void reportsFormerNamesOnceAtTheStartOfTheDaemon() throws IOException {
     settings("products: p\netcd.lock: on\n");
     String[] options = {"--rpc-addr=" + agent.rpcAddr(), "--config=" + file};
     Consumer<ProcessBuilder> old =
@@ -226,7 +226,7 @@ class ReloadIT {
   }
 
   @Test
-  void followsAStoreWithTheNewSettings() throws IOException {
+  void watchesASourceWithTheNewSettings() throws IOException {
     settings("");
     PackagedProgram program =
         start("watch", "dir", Files.createDirectory(temp.resolve("dir")).toString());

@@ -147,7 +147,7 @@ class RootBesideServiceIT {
   }
 
   @Test
-  void followsADrainByRootAndByTheService() throws IOException {
+  void appliesADrainByRootAndByTheService() throws IOException {
     SerfNode node =
         serf.start(SerfOptions.named("a").withTag("products", "p").withTag("svc", "p/web:80"));
     ConfDir conf = new ConfDir(conf(node));

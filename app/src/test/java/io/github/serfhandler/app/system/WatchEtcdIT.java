@@ -56,7 +56,7 @@ class WatchEtcdIT {
   }
 
   @Test
-  void followsEtcdAndADirectoryWithoutInvalidValues() throws IOException {
+  void syncsFromEtcdAndADirectoryWithoutInvalidValues() throws IOException {
     Path tree = temp.resolve("tree");
     Path unused =
         Files.writeString(

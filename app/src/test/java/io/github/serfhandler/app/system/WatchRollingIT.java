@@ -190,7 +190,7 @@ class WatchRollingIT {
   }
 
   @Test
-  void anotherFollowerContinuesIfTheLeaderIsKilled() throws Exception {
+  void anotherWatcherContinuesIfTheCoordinatorIsKilled() throws Exception {
     timing = program -> {}; // The coordinator must be killed within the default soak time.
     write("{\"n\": 1}");
     List<PackagedProgram> followers = List.of(follower(nodes.get(0)), follower(nodes.get(1)));

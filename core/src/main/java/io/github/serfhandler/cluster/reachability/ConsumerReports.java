@@ -310,11 +310,11 @@ public record ConsumerReports(
    * themselves. A node does not know what other consumers see, so its own reachability problems are
    * rated again. A problem is kept unchanged if the node's response does not cover the service.
    */
-  public List<Problem> mergeProblems(List<Problem> told) {
+  public List<Problem> mergeProblems(List<Problem> reported) {
     Map<String, List<ConsumerReport>> users = byService();
     List<Problem> problems = new ArrayList<>();
     Map<List<String>, Long> since = new HashMap<>();
-    for (Problem problem : told) {
+    for (Problem problem : reported) {
       List<String> others = new ArrayList<>(problem.nodes());
       if (problem.kind() == Kind.REACH) {
         others.forEach(node -> since.put(List.of(node, problem.about()), problem.since()));

@@ -48,7 +48,7 @@ public record BatchQuery(
     long updatedNodes,
     long nodes) {
   /** The name of the query in Serf. */
-  public static final String NAME = ConfigEvent.TURN.wireName();
+  public static final String NAME = ConfigEvent.BATCH.wireName();
 
   private static final int MAX_NAME = 128;
   private static final int MAX_BATCH = 10_000;

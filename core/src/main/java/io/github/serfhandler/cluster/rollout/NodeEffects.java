@@ -110,7 +110,7 @@ public final class NodeEffects {
       this.key = key;
       this.brokenBefore = brokenBefore;
       this.gate = gate;
-      files.takesTurns(key, true);
+      files.setRolling(key, true);
     }
 
     /**
@@ -131,7 +131,7 @@ public final class NodeEffects {
 
     /** Stops observing the change. */
     void end() {
-      files.takesTurns(key, false);
+      files.setRolling(key, false);
     }
 
     /**

@@ -293,7 +293,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       known.change = effects.resume(key, staged.brokenBefore());
     }
     keys.put(key, known);
-    if (known.participant.due(now) == Action.GIVE_BACK) {
+    if (known.participant.due(now) == Action.ROLL_BACK) {
       // Roll back before files are rendered from the version and programs are started with them.
       rollBack(key, known);
     }
@@ -468,7 +468,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       return new BatchResponse(State.FETCHING, place.startsWith(Window.FIRST), 0, -1, reason);
     } else if (action == Action.TAKE) {
       stage(known, query, together);
-    } else if (action == Action.GIVE_BACK) {
+    } else if (action == Action.ROLL_BACK) {
       rollBack(query.key(), known);
     }
     if (known.participant.isStaged()) {
@@ -606,7 +606,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     if (action == Action.NONE) {
       action = known.participant.due(nanoTime.getAsLong());
     }
-    if (action == Action.GIVE_BACK) {
+    if (action == Action.ROLL_BACK) {
       rollBack(key, known);
     }
     boolean isOver =

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * to the reason if the node rolls back.
  */
 final class ReachabilityGate {
-  private static final int QUESTIONS = 3;
+  private static final int QUERY_ATTEMPTS = 3;
   private static final long SLOW_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** The maximum result age for a query that should trigger no new connection. */
@@ -174,7 +174,7 @@ final class ReachabilityGate {
       trial.held = null;
       trial.isSlow = false;
     }
-    boolean needsProof = !seconds.isEmpty();
+    boolean needsVerification = !seconds.isEmpty();
     slow.forEach(trial -> seconds.put(trial.node, ANY_AGE));
     Set<String> alive = seconds.isEmpty() ? Set.of() : alive(members, serfOnly);
     if (!alive.isEmpty()) {
@@ -184,7 +184,7 @@ final class ReachabilityGate {
     slow.forEach(trial -> remember(trial, now));
     held.forEach(
         (trial, answer) -> {
-          String doubt = needsProof ? doubt(trial, alive, now, rollout) : "";
+          String doubt = needsVerification ? doubt(trial, alive, now, rollout) : "";
           if (doubt.isEmpty()) {
             trial.doubtedAt = null;
           } else if (trial.doubtedAt == null) {
@@ -245,7 +245,7 @@ final class ReachabilityGate {
     for (String name : alive) {
       User consumer = consumer(name);
       consumer.silences++;
-      if (consumer.silences <= QUESTIONS || consumer.doubts != null) {
+      if (consumer.silences <= QUERY_ATTEMPTS || consumer.doubts != null) {
         expected.add(name);
       }
     }
@@ -257,7 +257,7 @@ final class ReachabilityGate {
           User consumer = consumer(name);
           List<UnconfirmedTarget> doubts = Queries.REACHABILITY.response(name, answer).orElse(null);
           consumer.doubts = doubts == null ? consumer.doubts : doubts;
-          consumer.silences = doubts == null ? QUESTIONS : 0;
+          consumer.silences = doubts == null ? QUERY_ATTEMPTS : 0;
         });
     consumers.forEach(
         (name, consumer) -> consumer.doubts = isAlive(members, name) ? consumer.doubts : null);
@@ -276,7 +276,7 @@ final class ReachabilityGate {
       return doubts.get(0).getValue();
     }
     return alive.stream()
-        .filter(name -> consumer(name).silences > 0 && consumer(name).silences < QUESTIONS)
+        .filter(name -> consumer(name).silences > 0 && consumer(name).silences < QUERY_ATTEMPTS)
         .map(name -> name + " has not said yet whether it reaches its services")
         .findFirst()
         .orElse("");

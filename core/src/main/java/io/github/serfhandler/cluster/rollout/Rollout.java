@@ -44,10 +44,10 @@ public final class Rollout {
   public static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** How often silent nodes are queried, since a single query may not reach all nodes. */
-  private static final int QUESTIONS = 5;
+  private static final int QUERY_ATTEMPTS = 5;
 
   /** A node that has ignored this many queries runs an older release or no serf-handler. */
-  private static final int MAX_QUESTIONS = 10;
+  private static final int MAX_QUERIES = 10;
 
   /**
    * How often the initial query is sent if another publisher of this version may just have exited.
@@ -137,7 +137,7 @@ public final class Rollout {
 
   private enum Phase {
     ASKING,
-    LENDING,
+    STAGING,
     /** The rollback starts with the next step. */
     FAILED,
     RETURNING,
@@ -178,7 +178,7 @@ public final class Rollout {
   private final List<Batch> batches = new ArrayList<>();
 
   private Phase phase = Phase.ASKING;
-  private int questions;
+  private int queriesSent;
   private Window window = Window.STATUS_REQUEST;
   private int batch;
 
@@ -196,7 +196,7 @@ public final class Rollout {
   private int planned;
 
   /** Whether the last message was a status request in the middle of a batch. */
-  private boolean wasQuestion;
+  private boolean wasStatusRequest;
 
   /** The nodes of the next batch that were asked whether they are still running. */
   private List<Peer> quiet = List.of();
@@ -289,7 +289,7 @@ public final class Rollout {
         answer.state() == State.LENT
             || (isRollback() && (answer.state() == State.BUSY || isRollingBack(answer)));
     batch = peer.isOffered ? Math.max(batch, answer.batch()) : batch;
-    if (phase == Phase.LENDING) {
+    if (phase == Phase.STAGING) {
       switch (answer.state()) {
         case BUSY -> end(FailureKind.BUSY, "somebody else leads it now, or has ended it");
         case REJECTED -> {
@@ -371,7 +371,7 @@ public final class Rollout {
 
   private void fail(Failure found) {
     failure = failure == null ? found : failure;
-    if (phase == Phase.ASKING || phase == Phase.LENDING) {
+    if (phase == Phase.ASKING || phase == Phase.STAGING) {
       phase = Phase.FAILED;
     }
   }
@@ -428,7 +428,7 @@ public final class Rollout {
 
   /** Returns whether all updated nodes are healthy but an obstacle blocks the next batch. */
   private boolean isBlocked() {
-    return phase == Phase.LENDING
+    return phase == Phase.STAGING
         && blockedSince != null
         && peers.all().stream().filter(peer -> peer.isOffered).allMatch(this::hasSoaked);
   }
@@ -468,33 +468,33 @@ public final class Rollout {
     if (phase == Phase.ASKING) {
       List<Peer> open = peers.all().stream().filter(Peer::needsQuery).toList();
       boolean isBusy = !isRollback() && open.stream().anyMatch(Peer::takesPart);
-      if ((questions == 0 && !peers.all().isEmpty())
-          || (questions < (isBusy ? TAKEOVER_QUERIES : QUESTIONS) && !open.isEmpty())) {
-        questions++;
+      if ((queriesSent == 0 && !peers.all().isEmpty())
+          || (queriesSent < (isBusy ? TAKEOVER_QUERIES : QUERY_ATTEMPTS) && !open.isEmpty())) {
+        queriesSent++;
         return question(open);
       }
       begin();
-      if (phase == Phase.LENDING
+      if (phase == Phase.STAGING
           && isFromSource()
           && peers.participants().stream().allMatch(this::isUnused)) {
         phase = Phase.ENDED;
         return Step.of(Kind.PUBLISH);
       }
     }
-    if (phase == Phase.LENDING) {
+    if (phase == Phase.STAGING) {
       checkObstacle(now);
     }
-    if (phase == Phase.LENDING) {
+    if (phase == Phase.STAGING) {
       boolean hasSoaked = hasSoaked(now);
-      List<Peer> open = hasSoaked ? peers.silent(QUESTIONS) : unheard();
-      wasQuestion = !wasQuestion && !open.isEmpty();
-      if (wasQuestion) {
+      List<Peer> open = hasSoaked ? peers.silent(QUERY_ATTEMPTS) : unheard();
+      wasStatusRequest = !wasStatusRequest && !open.isEmpty();
+      if (wasStatusRequest) {
         return question(open);
       }
       soakedAt = !hasSoaked ? null : soakedAt == null ? (Long) now : soakedAt;
       quiet = soakedAt == null ? List.of() : quiet(soakedAt - RECENT_NANOS);
       if (!quiet.isEmpty()) {
-        wasQuestion = true;
+        wasStatusRequest = true;
         Window both = new Window(window.after(), quiet.get(quiet.size() - 1).position, null);
         quiet.addAll(current); // Another coordinator may have taken over the current batch.
         return question(quiet, both);
@@ -512,8 +512,8 @@ public final class Rollout {
     }
     if (phase == Phase.RETURNING) {
       List<Peer> others = rollBack(now);
-      wasQuestion = !wasQuestion && !others.isEmpty();
-      if (wasQuestion) {
+      wasStatusRequest = !wasStatusRequest && !others.isEmpty();
+      if (wasStatusRequest) {
         return question(others);
       }
     }
@@ -536,7 +536,7 @@ public final class Rollout {
    */
   boolean isAnswered() {
     return phase == Phase.ASKING
-        ? questions > 0 && peers.all().stream().noneMatch(Peer::needsQuery)
+        ? queriesSent > 0 && peers.all().stream().noneMatch(Peer::needsQuery)
         : !quiet.isEmpty() && quiet.stream().allMatch(peer -> peer.unansweredQueries == 0);
   }
 
@@ -558,7 +558,7 @@ public final class Rollout {
    * those of earlier batches that were not healthy in their last response.
    */
   private List<Peer> unheard() {
-    List<Peer> open = new ArrayList<>(peers.silent(MAX_QUESTIONS));
+    List<Peer> open = new ArrayList<>(peers.silent(MAX_QUERIES));
     for (Peer peer : peers.all()) {
       if (peer.isOffered && peer.isAlive && !current.contains(peer) && !hasSoaked(peer)) {
         open.add(peer);
@@ -577,7 +577,7 @@ public final class Rollout {
     boolean isChanged = false;
     for (Peer peer : peers.at(peers.choose())) {
       if (!peer.isFetching() && peer.heardAt - since < 0) {
-        if (peer.unansweredQueries < MAX_QUESTIONS) {
+        if (peer.unansweredQueries < MAX_QUERIES) {
           quiet.add(peer);
         } else {
           peer.answer = null;
@@ -594,7 +594,7 @@ public final class Rollout {
       phase = Phase.FAILED;
       return;
     }
-    phase = Phase.LENDING;
+    phase = Phase.STAGING;
     for (Peer peer : peers.participants()) {
       BatchResponse answer = peer.answer;
       if (answer != null && isFaulty(answer)) {
@@ -690,9 +690,9 @@ public final class Rollout {
     boolean hasSoaked = blockedSince == null;
     for (Peer peer : peers.all()) {
       if (peer.isOffered) {
-        boolean works = hasSoaked(peer);
-        hasSoaked &= works;
-        if (!works && isLate(peer.heardAt, now)) {
+        boolean isSoaked = hasSoaked(peer);
+        hasSoaked &= isSoaked;
+        if (!isSoaked && isLate(peer.heardAt, now)) {
           BatchResponse answer = peer.answer;
           if (answer != null && peer.isFetching()) {
             fail(FailureKind.NOT_NOW, describeFetching(peer.name, answer));
@@ -706,7 +706,7 @@ public final class Rollout {
         }
       }
     }
-    return hasSoaked && phase == Phase.LENDING;
+    return hasSoaked && phase == Phase.STAGING;
   }
 
   /** Starts the next batch; returns false if all nodes have the version. */

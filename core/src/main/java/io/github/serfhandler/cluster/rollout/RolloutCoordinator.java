@@ -405,12 +405,12 @@ public final class RolloutCoordinator {
   }
 
   private void ask(Step step) throws InterruptedException {
-    boolean isQuestion = step.window().equals(Window.STATUS_REQUEST);
+    boolean isStatusRequest = step.window().equals(Window.STATUS_REQUEST);
     Payload payload = message(step);
     int room =
         options.limits().roomInQuery(BatchQuery.NAME, agent.agentName())
             - MAX_NAMES
-            - (isQuestion ? MAX_GROWTH : 0);
+            - (isStatusRequest ? MAX_GROWTH : 0);
     if (payload.size() > room && !isOffered) {
       if (!agent.tags().containsKey(Publisher.PEER_TAG)) {
         throw new TooLongException(
@@ -423,7 +423,7 @@ public final class RolloutCoordinator {
     if (isOffered && step.window().needsContent()) {
       host.offer(update); // Offer it every time, because another publisher may have replaced it.
     }
-    boolean isForFew = isQuestion && String.join("   ", step.expected()).length() <= MAX_NAMES;
+    boolean isForFew = isStatusRequest && String.join("   ", step.expected()).length() <= MAX_NAMES;
     QueryRequest.Builder question =
         Queries.Config.BATCH
             .request(payload)

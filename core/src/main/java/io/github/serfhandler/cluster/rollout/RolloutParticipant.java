@@ -49,7 +49,7 @@ public final class RolloutParticipant {
     /** Stage the version from the message, then call {@link #onStaged} or {@link #rejected}. */
     TAKE,
     /** Roll back to the published version, then call {@link #onRolledBack}. */
-    GIVE_BACK
+    ROLL_BACK
   }
 
   /** The outcome of the last change; see {@link #observe}. */
@@ -187,7 +187,7 @@ public final class RolloutParticipant {
         reason = "";
         // A manual abort does not know the content, so it is sent as a deletion.
         fault = next.deleted() ? "somebody has taken it back" : "";
-        return Action.GIVE_BACK;
+        return Action.ROLL_BACK;
       }
       return Action.NONE;
     }
@@ -321,11 +321,11 @@ public final class RolloutParticipant {
       return Action.NONE;
     }
     fault = isJoint ? "" : what;
-    return Action.GIVE_BACK;
+    return Action.ROLL_BACK;
   }
 
   /**
-   * Returns {@code GIVE_BACK} if the publisher has been silent for too long, otherwise {@code
+   * Returns {@code ROLL_BACK} if the publisher has been silent for too long, otherwise {@code
    * NONE}.
    */
   public Action due(long now) {
@@ -334,7 +334,7 @@ public final class RolloutParticipant {
     }
     fault = "";
     reason = "no word from the publisher for %d minutes".formatted(PUBLISHER_TIMEOUT.toMinutes());
-    return Action.GIVE_BACK;
+    return Action.ROLL_BACK;
   }
 
   /**

@@ -48,7 +48,7 @@ public final class RolloutQueue implements AutoCloseable {
      * Called when the update is healthy on all nodes or needs no batches. The owner must sign and
      * publish it.
      */
-    void works(Update update) throws InterruptedException;
+    void succeeded(Update update) throws InterruptedException;
 
     /** Called when the update cannot be published. */
     void ended(Update update, FailureKind how, String reason) throws InterruptedException;
@@ -329,7 +329,7 @@ public final class RolloutQueue implements AutoCloseable {
     for (QueuedUpdate wanted : now.wanted) {
       boolean unused = remove(wanted);
       // Publish even if the source has a newer value by now.
-      wanted.owner.works(wanted.update.withNumber(number));
+      wanted.owner.succeeded(wanted.update.withNumber(number));
     }
     withdraw(now.coordinator);
   }

@@ -501,17 +501,17 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     }
     ConfigFreshness own = keys;
     Set<String> products = seen.subscription().products();
-    List<Problem> told = new ArrayList<>(problems.lastOwn());
+    List<Problem> reported = new ArrayList<>(problems.lastOwn());
     if (wasDisconnected) {
       // The query came through the Serf agent, so the agent is back, although the next poll has not
       // shown that yet.
-      told.removeIf(problem -> problem.code() == ProblemCode.SERF_UNAVAILABLE);
+      reported.removeIf(problem -> problem.code() == ProblemCode.SERF_UNAVAILABLE);
     }
-    told.addAll(reach.problems());
-    told.sort(Comparator.comparing(Problem::severity));
+    reported.addAll(reach.problems());
+    reported.sort(Comparator.comparing(Problem::severity));
     return NodeStatus.of(
             version,
-            told,
+            reported,
             seen.catalog(),
             nodes,
             own == null ? Map.of() : own.read(products),

@@ -17,7 +17,7 @@ public enum ConfigEvent {
   /** Requests a node's configuration status; see {@link ConfigStatus}. Only sent as a query. */
   STATUS("config_status"),
   /** Stages a version on a batch of nodes during a rolling update. Only sent as a query. */
-  TURN("config_turn"),
+  BATCH("config_turn"),
   /** Asks what an update would do; see {@link Preview}. Only sent as a query. */
   PREVIEW("config_preview");
 

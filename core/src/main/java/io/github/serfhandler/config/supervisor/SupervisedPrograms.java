@@ -78,7 +78,7 @@ public final class SupervisedPrograms implements KeyWatchers {
   }
 
   @Override
-  public synchronized void takesTurns(String key, boolean takes) {
+  public synchronized void setRolling(String key, boolean takes) {
     isWritten &= !(takes ? rollingKeys.add(key) : rollingKeys.remove(key));
     writeStatus();
   }

@@ -23,7 +23,7 @@ public interface KeyWatchers {
 
   /**
    * Records whether a key is being distributed by a rolling update; see {@link
-   * ManagedFiles#takesTurns}.
+   * ManagedFiles#setRolling}.
    */
-  default void takesTurns(String key, boolean takes) {}
+  default void setRolling(String key, boolean takes) {}
 }

@@ -253,9 +253,9 @@ public final class ManagedFiles implements AutoCloseable {
    * Records whether a key is being distributed by a rolling update. The commands for such a key run
    * immediately, because waiting for a time slot would delay all later nodes.
    */
-  public void takesTurns(String key, boolean takes) {
+  public void setRolling(String key, boolean takes) {
     groups.setRolling(key, takes);
-    readers.takesTurns(key, takes);
+    readers.setRolling(key, takes);
   }
 
   /** Returns the names of the programs that directly watch a key, given as {@code PRODUCT/KEY}. */

@@ -158,7 +158,7 @@ public final class Announcer {
     boolean isOut = isOut(one, report);
     boolean isFlapping = one.checks.updateHoldDown(isOut, fails, report.now());
     if (!fails && !isOut && !isFlapping) {
-      return TagPlan.State.WORKS;
+      return TagPlan.State.HEALTHY;
     } else if (isShadowed.test(one)) {
       // A shadowed service must not take another owner's instance out of rotation.
       return TagPlan.State.PENDING;
@@ -244,7 +244,7 @@ public final class Announcer {
     }
     if (found != null && registrations.sharesAddress(one)) {
       // The state of a shared address does not say which of its IDs is healthy.
-      one.earlierState = hasFailed ? TagPlan.State.FAILED : TagPlan.State.WORKS;
+      one.earlierState = hasFailed ? TagPlan.State.FAILED : TagPlan.State.HEALTHY;
     } else if (found != null) {
       registrations.checks.adopt(
           one,
@@ -552,7 +552,7 @@ public final class Announcer {
             one ->
                 withState(
                     entry(report, one, /* hasLabels= */ true),
-                    states.get(one) == TagPlan.State.WORKS,
+                    states.get(one) == TagPlan.State.HEALTHY,
                     report.state(one)))
         .toList();
   }

@@ -106,7 +106,7 @@ final class CheckScheduler {
             same == null ? since(service.id(), HealthStatus.PASSING) : same.added,
             old == null ? null : old.checks,
             /* isDamped= */ service.configured() && !service.isActiveStandby());
-    boolean works = same != null && same.worst().compareTo(HealthStatus.WARNING) <= 0;
+    boolean isPassing = same != null && same.worst().compareTo(HealthStatus.WARNING) <= 0;
     List<String> ids = service.checks().stream().map(CheckSpec::id).toList();
     for (CheckSpec spec : service.checks()) {
       CheckTracker known = same == null ? null : same.find(spec.id());
@@ -116,14 +116,14 @@ final class CheckScheduler {
                 && known == null
                 && same.all().stream().allMatch(check -> ids.contains(check.spec.id()));
         CheckTracker next = create(spec, service.id(), isRestored);
-        next.isAdded = works;
+        next.isAdded = isPassing;
         next.isNew = isNew;
         if (next.isTtl()
             && next.status() == HealthStatus.PENDING
             && !isRestored
             && !service.configured()
             && !service.isNode()
-            && (known != null || !works)) {
+            && (known != null || !isPassing)) {
           begin(next, known);
         }
         known = next;
@@ -246,7 +246,7 @@ final class CheckScheduler {
     }
     return service.checks.isDelayed()
         ? new HealthGate.Result(false, service + " is still announced as down")
-        : HealthGate.Result.WORKS;
+        : HealthGate.Result.HEALTHY;
   }
 
   /**

@@ -37,7 +37,7 @@ public final class HealthGate {
    *     everything is healthy
    */
   public record Result(boolean isFailure, String reason) {
-    static final Result WORKS = new Result(false, "");
+    static final Result HEALTHY = new Result(false, "");
   }
 
   /**
@@ -53,6 +53,6 @@ public final class HealthGate {
    * run every few seconds.
    */
   public synchronized Result result() {
-    return since.isEmpty() ? Result.WORKS : services.gateResult(since.get(), brokenBefore);
+    return since.isEmpty() ? Result.HEALTHY : services.gateResult(since.get(), brokenBefore);
   }
 }

@@ -599,7 +599,7 @@ public final class LocalServices {
         return result;
       }
     }
-    return HealthGate.Result.WORKS;
+    return HealthGate.Result.HEALTHY;
   }
 
   /** Returns the checks of the node itself. */

@@ -67,7 +67,7 @@ record SharedAddress(
       return new SharedAddress(all, stateOf(all.get(0), states), all.get(0), all);
     }
     List<Registration> healthy =
-        all.stream().filter(one -> stateOf(one, states) == TagPlan.State.WORKS).toList();
+        all.stream().filter(one -> stateOf(one, states) == TagPlan.State.HEALTHY).toList();
     List<Registration> down =
         all.stream()
             .filter(one -> stateOf(one, states).isDown())
@@ -95,7 +95,7 @@ record SharedAddress(
     Registration oldest = all.get(0);
     return healthy.stream()
         .min(Comparator.comparing(one -> one.checks.worst()))
-        .map(best -> new SharedAddress(all, TagPlan.State.WORKS, best, healthy))
+        .map(best -> new SharedAddress(all, TagPlan.State.HEALTHY, best, healthy))
         .orElseGet(() -> new SharedAddress(all, oldest.earlierState, oldest, List.of()));
   }
 

@@ -156,7 +156,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** Number of messages still to receive before this node sends an ordinary query. */
   private final AtomicInteger untilQuery = new AtomicInteger(MESSAGES_PER_QUERY);
 
-  private final AtomicBoolean works = new AtomicBoolean();
+  private final AtomicBoolean isAvailable = new AtomicBoolean();
 
   /**
    * Since when self-tests have been failing although the Serf agent is neither busy nor
@@ -240,14 +240,14 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   @Override
-  public boolean works() {
-    return works.get();
+  public boolean isAvailable() {
+    return isAvailable.get();
   }
 
   @Override
   public boolean hasFailed() {
     Long since = failingSince;
-    return !works()
+    return !isAvailable()
         && since != null
         && failureClock.getAsLong() - since > FAILURE_GRACE_PERIOD.toNanos();
   }
@@ -258,7 +258,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Adds a listener that runs when the result of {@link #works} changes. The listener must not
+   * Adds a listener that runs when the result of {@link #isAvailable} changes. The listener must not
    * block.
    */
   public void onChange(Runnable listener) {
@@ -277,7 +277,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
                   "the Serf agent delivers no events while a script in its event_handlers runs")
               .fix("move the script to handlers.scripts"));
     }
-    return works() || reason.isEmpty()
+    return isAvailable() || reason.isEmpty()
         ? List.of()
         : List.of(
             Problem.warning(
@@ -290,7 +290,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /**
    * Sends a payload to members, in one UDP packet each or over TCP if it is too long. This method
-   * never waits for a member and does not report delivery. It does nothing while {@link #works} is
+   * never waits for a member and does not report delivery. It does nothing while {@link #isAvailable} is
    * false. If the same payload is sent again within half a second, only members that missed it
    * receive it.
    */
@@ -305,7 +305,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   private void send(Collection<Member> members, byte[] payload, boolean overTcp) {
-    if (!works() || members.isEmpty()) {
+    if (!isAvailable() || members.isEmpty()) {
       return;
     }
     long now = System.nanoTime();
@@ -343,11 +343,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     synchronized (this) {
       known = time;
     }
-    if (works() && !members.isEmpty() && known >= 0) {
+    if (isAvailable() && !members.isEmpty() && known >= 0) {
       byte[] query = SerfMessage.query(NAME, payload, known);
       isKeyUrgent.set(true); // Set this before the worker can detect that the key has changed.
       transmit(addresses(members), query, /* overTcp= */ false);
-      isKeyUrgent.set(!works());
+      isKeyUrgent.set(!isAvailable());
       long behind = lamportTime() - known;
       synchronized (this) {
         last =
@@ -379,7 +379,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * Forwards a user event to members. Their Serf agents drop it if they have already received it.
    */
   public void forward(Collection<Member> members, UserEvent event) {
-    if (works() && !members.isEmpty()) {
+    if (isAvailable() && !members.isEmpty()) {
       transmit(addresses(members), SerfMessage.userEvent(event), /* overTcp= */ false);
     }
   }
@@ -605,7 +605,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** Enables or suspends sending, and returns whether the state changed. */
   @CanIgnoreReturnValue
   private boolean setEnabled(boolean now) {
-    if (works.getAndSet(now) == now) {
+    if (isAvailable.getAndSet(now) == now) {
       return false;
     }
     log.log(Level.DEBUG, "direct messages " + (now ? "work" : "are suspended"));

@@ -178,7 +178,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     int maxPacket();
 
     /** Returns whether messages can currently be delivered. */
-    boolean works();
+    boolean isAvailable();
 
     /**
      * Returns whether repeated self-tests show that messages have not been delivered for minutes.
@@ -652,7 +652,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (isWoken.getAndSet(false)) {
       source.run();
     }
-    long next = sender.works() ? sendAll(now) : WorkerThread.NEVER;
+    long next = sender.isAvailable() ? sendAll(now) : WorkerThread.NEVER;
     return Math.min(next, save(now)); // Save last, so that no message waits for the disk.
   }
 

@@ -49,7 +49,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   public enum State {
     /** The service has no check result yet and is therefore not announced. */
     PENDING,
-    WORKS,
+    HEALTHY,
     /** Out of rotation, but expected to return. */
     OUT,
     /** Out of rotation because its checks fail. A healthy service may evict it from the tags. */
@@ -73,8 +73,8 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
 
     /** Returns whether this service is evicted from the tags if the other one does not fit. */
     private boolean isEvictedBy(Candidate other) {
-      return other.state == State.WORKS
-          && (state == State.FAILED || (state == State.WORKS && !isTrusted && other.isTrusted));
+      return other.state == State.HEALTHY
+          && (state == State.FAILED || (state == State.HEALTHY && !isTrusted && other.isTrusted));
     }
   }
 
@@ -134,7 +134,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
           plan = next;
           wanted = others;
           leaving.stream()
-              .filter(each -> each.state() == State.WORKS)
+              .filter(each -> each.state() == State.HEALTHY)
               .forEach(each -> left.add(each.service().toString()));
           leaving.clear();
         }
@@ -190,7 +190,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   /** Returns the number of healthy services that do not fit. */
   private long countMissingHealthy(List<Candidate> services) {
     return services.stream()
-        .filter(one -> one.state() == State.WORKS && missing.contains(one.service().toString()))
+        .filter(one -> one.state() == State.HEALTHY && missing.contains(one.service().toString()))
         .count();
   }
 
@@ -237,7 +237,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
     ServiceTags tags =
         present.removeIf(
             ServiceTags.SVC, entry -> own.services().contains(entry) && !wanted.containsKey(entry));
-    Set<String> out = outOfService(tags, wanted, drained);
+    Set<String> out = outOfRotation(tags, wanted, drained);
     tags =
         tags.removeIf(
             ServiceTags.DOWN, entry -> isStaleDownEntry(entry, own, present, wanted.keySet(), out));
@@ -263,7 +263,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
       for (ServiceRegistration service : next.node().services()) {
         if (!service.down()
             && ManagedTags.entries(service).contains(entry)
-            && outOfService(next, wanted, drained).contains(service.toString())) {
+            && outOfRotation(next, wanted, drained).contains(service.toString())) {
           next = next.append(ServiceTags.DOWN, ",", service.toString());
         }
       }
@@ -288,7 +288,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
   }
 
   /** Returns the entries of the node's services that are out of service. */
-  private static Set<String> outOfService(
+  private static Set<String> outOfRotation(
       ServiceTags tags, Map<String, Boolean> wanted, Set<String> drained) {
     Node node = tags.node();
     Set<String> out = new LinkedHashSet<>();

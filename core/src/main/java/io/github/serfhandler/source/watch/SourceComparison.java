@@ -99,7 +99,7 @@ final class SourceComparison {
     /** The update is published and overwrites a version that did not come from this source. */
     REPLACED,
     /** The update is published as a rolling update. */
-    IN_TURNS,
+    ROLLING,
     /**
      * The value is empty and the nodes do not have the key, so it is a folder marker or a
      * placeholder.
@@ -226,8 +226,8 @@ final class SourceComparison {
         .map(reason -> Decision.of(Outcome.LEFT_OUT, rolloutFailure(update.key(), reason)))
         .orElse(
             new Decision(
-                Outcome.IN_TURNS, decision.value(), decision.update(), "", decision.hints()))
-        .withValue(decision.value().orElseThrow().with(SourceValue.State.IN_TURNS));
+                Outcome.ROLLING, decision.value(), decision.update(), "", decision.hints()))
+        .withValue(decision.value().orElseThrow().with(SourceValue.State.ROLLING));
   }
 
   /** Returns the message, with remedy, for a value whose rolling update failed. */

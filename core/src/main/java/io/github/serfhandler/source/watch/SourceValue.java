@@ -32,7 +32,7 @@ record SourceValue(State state, String sha256, String order) {
      */
     SORTED,
     /** A rolling update to the value is in progress or has failed. */
-    IN_TURNS
+    ROLLING
   }
 
   static final SourceValue UNKNOWN = new SourceValue(State.UNKNOWN, "", "");
@@ -78,7 +78,7 @@ record SourceValue(State state, String sha256, String order) {
   /** Returns whether a version with the given field order matches this value. */
   boolean matches(Version version, String itsOrder) {
     return switch (state) {
-      case UNKNOWN, ELSEWHERE, IN_TURNS -> false;
+      case UNKNOWN, ELSEWHERE, ROLLING -> false;
       case DELETED -> version.deleted();
       case AS_WRITTEN -> sha256.equals(version.sha256()) && order.equals(itsOrder);
       case SORTED -> sha256.equals(version.sha256()) && itsOrder.isEmpty();

@@ -497,7 +497,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       }
       Decision decision = decide(entry, feed);
       applyDecision(key, decision, feed);
-      if (decision.outcome() == Outcome.IN_TURNS) {
+      if (decision.outcome() == Outcome.ROLLING) {
         settings.rollouts().orElseThrow().add(decision.update().orElseThrow(), feed.isFirst, this);
       } else {
         decision.update().ifPresent(updates::add);
@@ -575,7 +575,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     decision.value().ifPresent(value -> record(key, value));
     decision.hints().forEach(log::hint);
     switch (decision.outcome()) {
-      case NOTHING, CHANGED, IN_TURNS -> {}
+      case NOTHING, CHANGED, ROLLING -> {}
       case UNCHANGED -> {
         count("unchanged");
         log.resolved(name);
@@ -653,7 +653,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
   }
 
   @Override
-  public synchronized void works(Update update) throws InterruptedException {
+  public synchronized void succeeded(Update update) throws InterruptedException {
     // Nodes sort the fields of signed content.
     String order = settings.key().isPresent() ? "" : update.order();
     snapshot.put(update.key(), SourceValue.published(update.version(), order));

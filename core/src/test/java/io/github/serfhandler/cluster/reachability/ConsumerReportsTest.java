@@ -53,7 +53,7 @@ class ConsumerReportsTest {
   }
 
   @Test
-  void saysWhoReachesHowManyAndWhy() {
+  void reportsHowManyInstancesEachConsumerReachesAndWhy() {
     assertThat(sent("[]", List.of(use("lb1", "web1", "web2", "web3"))).mergeProblems(List.of()))
         .singleElement()
         .returns(ProblemCode.INSTANCE_UNREACHABLE, Problem::code)
@@ -86,7 +86,7 @@ class ConsumerReportsTest {
   }
 
   @Test
-  void replacesWhatANodeSaysOfItselfOnlyIfItsAnswerHasCome() {
+  void replacesTheOwnReportOfANodeOnlyIfItsResponseHasArrived() {
     ConsumerReport use = use("lb1", "web2");
     Problem told = use.problem(List.of()).found(1234);
     assertThat(ConsumerReports.NONE.mergeProblems(List.of(told))).containsExactly(told);
@@ -98,7 +98,7 @@ class ConsumerReportsTest {
   }
 
   @Test
-  void answersWhatIsWrongAndWhatIsAskedForFirstOfManyServices() {
+  void listsFailingAndRequestedServicesFirst() {
     List<ConsumerReport> many = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
       many.add(certain("lb1", "HAProxy", "shop/s" + i, 3, new TreeMap<>()));
@@ -127,7 +127,7 @@ class ConsumerReportsTest {
         "{\"uses\": [[\"a/b\", \"\", 99999999999]]}",
         "{\"uses\": [[\"a/b\", \"\", 1, 0, \"\", []]]}"
       })
-  void ignoresWhatIsNoAnswer(String text) {
+  void ignoresInvalidResponses(String text) {
     assertThat(ConsumerReports.parse(Map.of("x", Payload.ofText(text))))
         .isEqualTo(ConsumerReports.NONE);
   }
@@ -142,7 +142,7 @@ class ConsumerReportsTest {
   }
 
   @Test
-  void tellsOfAConnectionThatIsOnItsWayOrHasJustFailed() {
+  void reportsAConnectionThatIsInProgressOrHasJustFailed() {
     ConsumerReport doubt =
         new ConsumerReport("lb1", "", "shop/web", 3, 3, new TreeMap<>(), false, true);
     ConsumerReports uses =

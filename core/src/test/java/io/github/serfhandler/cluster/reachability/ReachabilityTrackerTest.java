@@ -200,7 +200,7 @@ public class ReachabilityTrackerTest {
   }
 
   @Test
-  void servesWhoWaitsBeforeTheManyInstancesOfAStart() {
+  void servesAWaitingCallerBeforeTheManyProbesAtStartup() {
     Member[] all = new Member[200];
     for (int i = 0; i < all.length; i++) {
       all[i] = web(i + 1);
@@ -212,7 +212,7 @@ public class ReachabilityTrackerTest {
   }
 
   @Test
-  void findsAPortThatWasClosedLaterWhenSomebodyWantsAProof() {
+  void findsAPortThatWasClosedLaterWhenARecheckIsRequested() {
     follow(NGINX, web(1), web(2));
     List<String> unused = run(60);
     closed.add("web2");

@@ -37,7 +37,7 @@ class BatchPlannerTest {
   }
 
   @Test
-  void aTurnAtMostDoublesAndStopsAtAQuarter() {
+  void aBatchAtMostDoublesAndStopsAtAQuarter() {
     List<NodePosition> places = IntStream.range(0, 20).mapToObj(i -> place(i, "web")).toList();
     assertThat(turns(places)).extracting(List::size).containsExactly(1, 2, 4, 5, 5, 3);
   }
@@ -55,7 +55,7 @@ class BatchPlannerTest {
   }
 
   @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
-  void noTurnHasMoreThanAQuarterOfAService(
+  void noBatchHasMoreThanAQuarterOfAService(
       @ForAll long seed,
       @ForAll @IntRange(min = 1, max = 60) int nodes,
       @ForAll @IntRange(min = 1, max = 12) int services) {

@@ -159,7 +159,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void usesAVersionAndSaysWhetherItWorks() throws Exception {
+  void stagesAVersionAndReportsWhetherItIsHealthy() throws Exception {
     assertThat(send(2, Window.STATUS_REQUEST).state()).isEqualTo(State.READY);
     assertThat(send(2, Window.STATUS_REQUEST).usesKey()).isTrue();
     assertShows(1);
@@ -199,7 +199,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void usesSeveralKeysTogetherAndGivesThemBackTogether() throws Exception {
+  void stagesAndRollsBackSeveralKeysTogether() throws Exception {
     Key web = new Key("shop", "web");
     replica.apply(Update.of(web, 1, JsonObject.EMPTY), "event");
     Update other = Update.of(web, 2, JsonObject.builder().put("a", 1).build());
@@ -232,7 +232,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void givesBackWhatBreaksAService() throws Exception {
+  void rollsBackAVersionThatBreaksAService() throws Exception {
     send(2, ALL);
     node.step();
     report(HealthStatus.PASSING);
@@ -249,7 +249,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void goesBackAsSoonAsItCanWrite() throws Exception {
+  void rollsBackAsSoonAsItCanWrite() throws Exception {
     send(2, ALL);
     node.step();
     report(HealthStatus.PASSING);
@@ -290,7 +290,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void tellsItsOwnPartInARollout() throws Exception {
+  void reportsItsOwnPartInARollout() throws Exception {
     sendProgress(2, OTHERS, 7);
     Place waiting = node.progress().get(0).place();
     assertThat(waiting.turn()).isEqualTo(Place.WAITS);
@@ -305,7 +305,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void knowsWhatIsOnItsWayUntilItIsPublished() throws Exception {
+  void tracksARolloutInProgressUntilItIsPublished() throws Exception {
     sendProgress(2, Window.STATUS_REQUEST, 0);
     assertThat(node.progress()).isEmpty();
     sendProgress(2, OTHERS, 7);
@@ -410,7 +410,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void tellsThatNobodyLeadsARolloutAndThatItWasTakenBack() throws Exception {
+  void reportsThatARolloutHasNoCoordinatorAndThatItWasRolledBack() throws Exception {
     sendProgress(2, ALL, 1);
     report(HealthStatus.PASSING);
     assertThat(node.problems()).isEmpty();
@@ -438,7 +438,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void aVersionThatWasTakenBackIsANoteOnceAllWorksAndEndsWithAnyPublication() throws Exception {
+  void aRolledBackVersionIsANoteOnceAllIsHealthyAndEndsWithAnyPublication() throws Exception {
     send(5, ALL);
     clock.advance(Duration.ofMinutes(3));
     node.step();
@@ -485,7 +485,7 @@ class NodeRolloutsTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void nothingElseBeginsUntilTheServiceWorksWithTheOldVersion(boolean restarts) throws Exception {
+  void nothingElseBeginsUntilTheServiceIsHealthyWithTheOldVersion(boolean restarts) throws Exception {
     send(2, ALL);
     node.step();
     report(HealthStatus.PASSING);
@@ -599,7 +599,7 @@ class NodeRolloutsTest {
 
   /** Any member can replay a signed message, even to a node that has joined since. */
   @Test
-  void takesNothingThatWasTakenBackFromAllNodes() throws Exception {
+  void stagesNothingThatWasRolledBackOnAllNodes() throws Exception {
     replica.apply(RollbackMarker.of(KEY, update(2).version()), "event");
     assertThat(send(2, Window.STATUS_REQUEST).state()).isEqualTo(State.RETURNED);
     assertThat(send(2, ALL).state()).isEqualTo(State.RETURNED);
@@ -623,7 +623,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void takesNothingTogetherThatWasTakenBackTogether() throws Exception {
+  void stagesNoChangeSetThatWasRolledBack() throws Exception {
     Update other = Update.of(new Key("shop", "web"), 2, JsonObject.EMPTY);
     List<Update> both = List.of(update(2), other);
     Update joint = new ChangeSet(both).asUpdate(2);
@@ -713,7 +713,7 @@ class NodeRolloutsTest {
   }
 
   @Test
-  void doesNotFetchAgainWhatIsPublishedAfterItsTurn() throws Exception {
+  void doesNotFetchAgainWhatIsPublishedAfterItsBatch() throws Exception {
     assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
     replica.announced(
         new Announcement(

@@ -46,7 +46,7 @@ class RolloutParticipantTest {
   }
 
   @Test
-  void aQuestionChangesNothing() {
+  void aStatusRequestChangesNothing() {
     assertThat(hear(NEW, Window.STATUS_REQUEST, "a", 0)).isEqualTo(Action.NONE);
     assertThat(answer(NEW, "a", 0).state()).isEqualTo(State.READY);
     node.rejected("/port: type");
@@ -67,7 +67,7 @@ class RolloutParticipantTest {
   @Test
   void remembersWhatDidNotWork() {
     take(0);
-    assertThat(node.observe(Effects.FAILED, "it is critical", SECOND)).isEqualTo(Action.GIVE_BACK);
+    assertThat(node.observe(Effects.FAILED, "it is critical", SECOND)).isEqualTo(Action.ROLL_BACK);
     node.onRolledBack(SECOND);
     RolloutParticipant restarted = new RolloutParticipant();
     restarted.restore(Objects.requireNonNull(node.stagedVersion()), 0, 2 * SECOND);
@@ -91,11 +91,11 @@ class RolloutParticipantTest {
   }
 
   @Test
-  void givesBackAtOnceWhatFails() {
+  void rollsBackAFailingVersionImmediately() {
     take(0);
     work(SECOND);
     assertThat(node.observe(Effects.FAILED, "it is critical", 2 * SECOND))
-        .isEqualTo(Action.GIVE_BACK);
+        .isEqualTo(Action.ROLL_BACK);
     node.onRolledBack(2 * SECOND);
     assertThat(answer(NEW, "a", SECOND).state()).isEqualTo(State.RETURNED);
     assertThat(answer(NEW, "a", SECOND).reason()).isEqualTo("it is critical");
@@ -119,7 +119,7 @@ class RolloutParticipantTest {
    * has exited.
    */
   @Test
-  void aMessageOfAnEarlierTurnChangesNothing() {
+  void aMessageOfAnEarlierBatchChangesNothing() {
     take(0);
     work(SECOND);
     BatchQuery old =
@@ -138,22 +138,22 @@ class RolloutParticipantTest {
     assertThat(node.isStaged()).isTrue();
     assertThat(node.remaining(100 * SECOND)).isEqualTo(260 * SECOND);
     Action ended = hear(Version.ofDeletion(13), NOBODY, "b", 100 * SECOND);
-    assertThat(ended).isEqualTo(Action.GIVE_BACK);
+    assertThat(ended).isEqualTo(Action.ROLL_BACK);
   }
 
   @Test
-  void givesBackWhatDoesNotWorkInTime() {
+  void rollsBackAVersionThatIsNotHealthyInTime() {
     take(0);
     assertThat(node.observe(Effects.PENDING, "critical", 60 * SECOND)).isEqualTo(Action.NONE);
-    assertThat(node.observe(Effects.PENDING, "critical", 61 * SECOND)).isEqualTo(Action.GIVE_BACK);
+    assertThat(node.observe(Effects.PENDING, "critical", 61 * SECOND)).isEqualTo(Action.ROLL_BACK);
   }
 
   @Test
-  void givesBackInItsTurnWhenThePublisherIsSilent() {
+  void rollsBackWithItsBatchWhenThePublisherIsSilent() {
     take(0);
     work(SECOND);
     assertThat(node.due(359 * SECOND)).isEqualTo(Action.NONE);
-    assertThat(node.due(360 * SECOND)).isEqualTo(Action.GIVE_BACK);
+    assertThat(node.due(360 * SECOND)).isEqualTo(Action.ROLL_BACK);
     node.onRolledBack(360 * SECOND);
     assertThat(answer(NEW, "b", 360 * SECOND).reason())
         .isEqualTo("no word from the publisher for 2 minutes");
@@ -162,7 +162,7 @@ class RolloutParticipantTest {
   @Test
   void neverTakesANumberTwice() {
     take(0);
-    assertThat(hear(NEW, NOBODY, "a", SECOND)).isEqualTo(Action.GIVE_BACK);
+    assertThat(hear(NEW, NOBODY, "a", SECOND)).isEqualTo(Action.ROLL_BACK);
     node.onRolledBack(SECOND);
     assertThat(hear(NEW, ALL, "a", SECOND)).isEqualTo(Action.NONE);
     Version same = SimulatedRollout.version(13, "another");
@@ -190,7 +190,7 @@ class RolloutParticipantTest {
     Version any = Version.ofDeletion(13);
     assertThat(hear(any, Window.STATUS_REQUEST, "c", 12 * SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(any, "c", 12 * SECOND).state()).isEqualTo(State.BUSY);
-    assertThat(hear(any, NOBODY, "c", 12 * SECOND)).isEqualTo(Action.GIVE_BACK);
+    assertThat(hear(any, NOBODY, "c", 12 * SECOND)).isEqualTo(Action.ROLL_BACK);
   }
 
   @Test
@@ -207,6 +207,6 @@ class RolloutParticipantTest {
     RolloutParticipant next = new RolloutParticipant();
     next.restore(Objects.requireNonNull(node.stagedVersion()), 0, 100 * SECOND);
     assertThat(next.due(119 * SECOND)).isEqualTo(Action.NONE);
-    assertThat(next.due(120 * SECOND)).isEqualTo(Action.GIVE_BACK);
+    assertThat(next.due(120 * SECOND)).isEqualTo(Action.ROLL_BACK);
   }
 }

@@ -89,7 +89,7 @@ class RolloutQueueTest {
     }
 
     @Override
-    public void works(Update update) {
+    public void succeeded(Update update) {
       results.add("published " + update.version().number());
       fleet.nodes.forEach(node -> node.publish(update.version()));
     }
@@ -139,7 +139,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void takesBackAtTheFirstNodeWhatItsUsersDoNotReach() throws Exception {
+  void rollsBackAtTheCanaryIfItsConsumersCannotReachIt() throws Exception {
     Follower web1 = new Follower("web1");
     Map<String, Long> since = new HashMap<>();
     usersSay(
@@ -192,7 +192,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void waitsOnlyForAWhileForUsersThatNeverAnswer() throws Exception {
+  void limitsTheWaitForConsumersThatNeverRespond() throws Exception {
     Follower web1 = new Follower("web1");
     web1.host.users = query -> Map.of();
     web1.finds("new");
@@ -224,7 +224,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void publishesWhatWorksOnAllNodes() throws Exception {
+  void publishesAVersionThatIsHealthyOnAllNodes() throws Exception {
     Follower web1 = new Follower("web1");
     web1.host.busy.add("node3"); // A busy node is queried again.
     web1.finds("new");
@@ -252,7 +252,7 @@ class RolloutQueueTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 12, 30})
-  void whoEndsBeforeItsTurnIsLeftOut(int second) throws Exception {
+  void aNodeThatStopsBeforeItsBatchIsLeftOut(int second) throws Exception {
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(second);
@@ -267,7 +267,7 @@ class RolloutQueueTest {
   @ParameterizedTest
   // If all instances are drained, consumers fail open and keep using all of them.
   @ValueSource(ints = {1, 2})
-  void aQuarterOfTheInstancesInUseRestartsTogether(int drained) throws Exception {
+  void aQuarterOfTheInstancesInRotationRestartsTogether(int drained) throws Exception {
     while (fleet.nodes.size() < 16) {
       SimulatedNode unused = fleet.join();
     }
@@ -317,7 +317,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void theNewestValueReplacesTheOneOnItsWay() throws Exception {
+  void theNewestValueReplacesTheRolloutInProgress() throws Exception {
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(40);
@@ -329,7 +329,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void aValueThatTheStoreHasNoMoreIsTakenBack() throws Exception {
+  void aValueThatTheSourceNoLongerHasIsRolledBack() throws Exception {
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(40);
@@ -342,15 +342,15 @@ class RolloutQueueTest {
   /** Nodes that join later must not accept the rolled-back version from a replayed message. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void publishesASignedEndOfWhatWasTakenBack(boolean works) throws Exception {
+  void publishesASignedRollbackMarker(boolean succeeded) throws Exception {
     SigningKey.Pair pair = SigningKey.generate("admin");
     signer = Optional.of(SigningKey.parse(pair.text()));
-    fleet.bad = node -> !works;
+    fleet.bad = node -> !succeeded;
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(200);
     List<Update> ends = web1.host.published;
-    if (works) {
+    if (succeeded) {
       assertThat(ends).isEmpty();
       return;
     }
@@ -384,7 +384,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void whatSomebodyHasTakenBackIsNotTriedAgain() throws Exception {
+  void aManuallyRolledBackValueIsNotRetried() throws Exception {
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(40);
@@ -399,7 +399,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void ofSeveralFollowersOneLeads() throws Exception {
+  void oneOfSeveralWatchersCoordinates() throws Exception {
     for (String name : List.of("web1", "web2", "web3")) {
       new Follower(name).finds("new");
     }
@@ -411,7 +411,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void whatAnotherFollowerHasPublishedByNowIsNotTriedAgain() throws Exception {
+  void aValueThatAnotherWatcherHasPublishedIsNotRetried() throws Exception {
     Follower web1 = new Follower("web1");
     web1.finds("new");
     assertThat(web1.replica.applyAll(List.of(update("new")), "gossip").values())
@@ -423,7 +423,7 @@ class RolloutQueueTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"new", "newer"})
-  void anotherFollowerContinuesWithTheNewestValue(String newest) throws Exception {
+  void anotherWatcherContinuesWithTheNewestValue(String newest) throws Exception {
     Follower killed = new Follower("web1");
     killed.finds("new");
     runFor(40);
@@ -440,7 +440,7 @@ class RolloutQueueTest {
    * coordinator is gone.
    */
   @Test
-  void whoFollowsALeaderTakesBackWhatHasFailed() throws Exception {
+  void theNextCoordinatorRollsBackAFailedVersion() throws Exception {
     Follower killed = new Follower("web1");
     killed.finds("new");
     while (fleet.tried.isEmpty()) {
@@ -479,7 +479,7 @@ class RolloutQueueTest {
   }
 
   @Test
-  void newKeysOfANewStoreNeedNoTurns() throws Exception {
+  void newKeysOfANewSourceNeedNoRollingUpdate() throws Exception {
     fleet.nodes.forEach(node -> node.published = Version.ofDeletion(1));
     fleet.mayOverlap = true;
     Follower web1 = new Follower("web1");

@@ -52,7 +52,7 @@ class RolloutSimulationTest {
   }
 
   @Test
-  void aVersionThatFailsOnOneNodeIsTakenBackInTurns() {
+  void aVersionThatFailsOnOneNodeIsRolledBackInBatches() {
     for (int seed = 0; seed < 20; seed++) {
       SimulatedRollout fleet = new SimulatedRollout(20, 2, seed);
       fleet.gossip = LOSSY;
@@ -94,7 +94,7 @@ class RolloutSimulationTest {
   }
 
   @Test
-  void aRollbackEndsItInTurns() {
+  void aRollbackEndsTheRolloutInBatches() {
     for (int second = 1; second < 150; second += 7) {
       SimulatedRollout fleet = new SimulatedRollout(20, 2, second);
       fleet.gossip = LOSSY;
@@ -193,7 +193,7 @@ class RolloutSimulationTest {
   }
 
   @Test
-  void aNodeWhoseDiskIsReplacedTakesItsTurnAgain() {
+  void aNodeWhoseDiskIsReplacedStagesTheVersionAgain() {
     for (int second = 1; second < 60; second += 3) {
       SimulatedRollout fleet = new SimulatedRollout(4, 1, second);
       fleet.mayOverlap = true; // The new node starts concurrently with the current batch.
@@ -209,7 +209,7 @@ class RolloutSimulationTest {
   }
 
   @Test
-  void publishesNothingWhileMoreThanAQuarterIsCutOff() {
+  void publishesNothingWhileMoreThanAQuarterIsPartitioned() {
     for (int second = 1; second < 100; second += 7) {
       SimulatedRollout fleet = new SimulatedRollout(12, 2, second);
       fleet.mayOverlap = true;
@@ -265,7 +265,7 @@ class RolloutSimulationTest {
 
   /** Such a node restarts to roll back while the nodes of a later batch are restarting. */
   @Test
-  void slowRestartsWaitForANodeThatFailsAfterItsTurn() {
+  void slowRestartsWaitForANodeThatFailsAfterItsBatch() {
     for (int seed = 0; seed < 20; seed++) {
       SimulatedRollout fleet = slowFleet(seed);
       int publisher = fleet.publish(SOAK);
@@ -300,7 +300,7 @@ class RolloutSimulationTest {
   }
 
   @Test
-  void theLastInstanceInUseDoesNotRestart() {
+  void theLastInstanceInRotationDoesNotRestart() {
     for (int seed = 0; seed < 10; seed++) {
       SimulatedRollout fleet = new SimulatedRollout(2, 1, seed);
       SimulatedNode drained = fleet.nodes.get(seed % 2);

@@ -64,14 +64,14 @@ class RolloutTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"web2", "web4"}) // These nodes come first and last in the update order.
-  void endsIfANodeHasLostTheContentInItsTurn(String loser) {
+  void endsIfANodeHasLostTheContentDuringItsBatch(String loser) {
     assertThat(secondsUntilItFails(loser, READY)).isBetween(80L, 100L);
   }
 
   /** An unresponsive node takes up room in a batch, wherever it is in the update order. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void makesAsManyTurnsAsItHasPlanned(boolean hasOnlySerf) {
+  void runsAsManyBatchesAsItHasPlanned(boolean hasOnlySerf) {
     Set<Integer> counts = new HashSet<>();
     for (int silent = 0; silent < 20; silent++) {
       Rollout one = new Rollout(new Key("shop", "db"), Duration.ZERO, Duration.ofMinutes(1));
@@ -93,7 +93,7 @@ class RolloutTest {
 
   /** The publisher of those keys has exited, and another publisher wants to change more keys. */
   @Test
-  void aNodeWithSomeOfTheKeysGivesThemBackFirst() {
+  void aNodeWithSomeOfTheKeysRollsThemBackFirst() {
     BatchResponse part = new BatchResponse(State.LENT, true, 0, -1, "");
     rollout.members(
         List.of(
@@ -112,7 +112,7 @@ class RolloutTest {
   }
 
   @Test
-  void aNodeThatLeavesInItsTurnHasProvedNothing() {
+  void aNodeThatLeavesDuringItsBatchDoesNotPassTheHealthGate() {
     List<Member> both =
         List.of(
             new Member("web3", true, List.of(), List.of()),

@@ -115,7 +115,7 @@ final class SimulatedNode {
   }
 
   private void giveBack(Action action) {
-    if (action == Action.GIVE_BACK) {
+    if (action == Action.ROLL_BACK) {
       turn.onRolledBack(fleet.now);
       show(published);
     }

@@ -279,7 +279,7 @@ class ClusterMonitorTest {
   }
 
   @Test
-  void remembersWhereSerfHandlerHasAnswered() {
+  void remembersWhereSerfHandlerHasResponded() {
     missed.set(1);
     look(Duration.ZERO, 1);
     look(Duration.ofSeconds(6), 1); // By the second round, the first responses have arrived.
@@ -291,7 +291,7 @@ class ClusterMonitorTest {
   }
 
   @Test
-  void savesWhoHasOnlySerfUntilSerfHandlerStartsThere() {
+  void savesSerfOnlyNodesUntilSerfHandlerStartsThere() {
     missed.set(Integer.MAX_VALUE);
     look(Duration.ZERO, 1);
     await().untilAsserted(() -> assertThat(savedSerfOnly()).containsExactly("web3"));
@@ -307,7 +307,7 @@ class ClusterMonitorTest {
   }
 
   @Test
-  void takesBackThatItWasRemoved() {
+  void deletesTheTagThatMarksItAsRemoved() {
     Member self =
         new Member(
             "web1",
@@ -323,7 +323,7 @@ class ClusterMonitorTest {
   }
 
   @Test
-  void showsAChangeInTurnsOfAnotherProductWhileTheAnswersAreNew() {
+  void showsARollingUpdateOfAnotherProductWhileTheResponsesAreFresh() {
     look(Duration.ZERO, 1);
     await().untilAsserted(() -> assertThat(watch.rollouts(List.of())).containsExactly(ROLLOUT));
     RolloutProgress own = new RolloutProgress(ROLLOUT.key(), 13, 2, 2, "web2", false);

@@ -190,7 +190,7 @@ class ClusterProblemsTest {
   }
 
   @Test
-  void tellsWhichServicesAFailedNodeHad() {
+  void reportsWhichServicesAFailedNodeHad() {
     Member web2 = node(2, FAILED, "svc=shop/web:80,shop/db:1");
     Member web3 = node(3, FAILED, "svc=shop/web:80");
     Member[] members = {
@@ -287,7 +287,7 @@ class ClusterProblemsTest {
   }
 
   @Test
-  void tellsManyServicesOfANodeInOneProblem() {
+  void reportsManyServicesOfANodeInOneProblem() {
     String services = "shop/a:1,shop/b:2,shop/c:3,shop/d:4,shop/e:5";
     Member web2 = node(2, ALIVE, "svc=" + services, "down=" + services);
     Map<String, String> down = new HashMap<>();
@@ -349,7 +349,7 @@ class ClusterProblemsTest {
 
   /** Consumers fail open: they never remove the last instances of a service from rotation. */
   @Test
-  void drainedInstancesThatStayInUseAreNoOutage() {
+  void drainedInstancesThatFailOpenAreNoOutage() {
     Member web1 = node(1, ALIVE, "svc=shop/web:80", "down=shop/web:80");
     Member web2 = node(2, ALIVE, "svc=shop/web:80", "down=shop/web:80");
     Map<String, String> drained = Map.of("shop/web:80", "drained since yesterday");

@@ -59,7 +59,7 @@ class ClusterStatusTest {
   }
 
   @Test
-  void namesNodesThatShouldHaveAnswered() {
+  void namesNodesThatShouldHaveResponded() {
     answer("web1", new Keys("a", 1, 0));
     assertThat(status("web2", "web3").problems(snapshot))
         .singleElement()
@@ -99,7 +99,7 @@ class ClusterStatusTest {
   }
 
   @Test
-  void tellsThatTheAgentOfThisNodeHangs() {
+  void reportsThatTheAgentOfThisNodeHangs() {
     answer("web2", new Keys("a", 1, 0));
     assertThat(status("web1", "web2").problems(snapshot))
         .singleElement()
@@ -136,7 +136,7 @@ class ClusterStatusTest {
   }
 
   @Test
-  void tellsTheProblemsOfOtherNodes() {
+  void reportsTheProblemsOfOtherNodes() {
     answer("web1", new Keys("a", 1, 0), FILE);
     answer("web2", new Keys("a", 1, 0), FILE);
     assertThat(status().problems(snapshot)).containsExactly(FILE.on(List.of("web2")));
@@ -207,7 +207,7 @@ class ClusterStatusTest {
   }
 
   @Test
-  void tellsOfAFailedNodeThatThisOneForgotWhenItsSerfRestarted() {
+  void reportsAFailedNodeThatTheLocalSerfAgentForgotOnRestart() {
     answers.put("web1", failed(List.of(), false));
     answers.put("web2", failed(List.of(), false));
     answers.put("web3", failed(List.of("db1"), false));
@@ -224,7 +224,7 @@ class ClusterStatusTest {
 
   /** This happens when a new machine gets the address of a machine from another cluster. */
   @Test
-  void findsNodesOfAnotherFleet() {
+  void findsNodesWithAnotherClusterIdentity() {
     FailedMembers none = new FailedMembers(List.of(), false);
     List.of("web1", "web2", "web3")
         .forEach(
@@ -247,7 +247,7 @@ class ClusterStatusTest {
   }
 
   @Test
-  void aVersionOnItsWayIsNoProblem() {
+  void aVersionInProgressIsNoProblem() {
     answers.put("web1", heard(new RolloutProgress(DB, 13, 3, 20, "web1", false)));
     answers.put("web2", heard(new RolloutProgress(DB, 13, 7, 20, "web1", false)));
     assertThat(status().problems(snapshot)).isEmpty();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfigFreshnessTest {
   /** Otherwise other nodes would report a new node as out of sync. */
   @Test
-  void tellsNoKeysInTheSecondsAfterTheStart(@TempDir Path folder) {
+  void reportsNoKeysInTheSecondsAfterTheStart(@TempDir Path folder) {
     Clock clock = Clock.systemUTC();
     ConfigStore store =
         new ConfigStore(folder, new FileStore(clock, notice -> {}), clock, 1, notice -> {});

@@ -72,7 +72,7 @@ class NodeStatusTest {
   }
 
   @Test
-  void alwaysFitsAnAnswerOfSerf() {
+  void alwaysFitsInASerfResponse() {
     List<Member> failed = new ArrayList<>();
     Map<String, Keys> keys = new TreeMap<>();
     for (int i = 0; i < 100; i++) {
@@ -190,7 +190,7 @@ class NodeStatusTest {
   }
 
   @Test
-  void readsAnswersOfLaterVersionsButNotOfOtherPrograms() {
+  void readsResponsesOfLaterVersionsButNotOfOtherPrograms() {
     String answer =
         "{\"version\":\"9\",\"new\":1,\"keys\":{},"
             + "\"problems\":[[\"fatal\",\"moon\",\"it\\nfell\",\"\",\"\",\"\",0,9999,1]]}";
@@ -206,7 +206,7 @@ class NodeStatusTest {
   }
 
   @Test
-  void tellsWhatItSeesOfOthersAsFarAsThatHasRoom() {
+  void reportsAsMuchAboutOtherNodesAsFits() {
     Map<String, Long> times = new LinkedHashMap<>();
     for (int i = 0; i < 50; i++) {
       times.put(Integer.toHexString(-1 - i), 1L << 41);

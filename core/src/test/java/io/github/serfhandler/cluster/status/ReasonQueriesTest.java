@@ -33,7 +33,7 @@ class ReasonQueriesTest {
   private final Semaphore changes = new Semaphore(0);
 
   @Test
-  void asksANodeWithoutAnAnswerAgainAfterAWhile() throws Exception {
+  void queriesASilentNodeAgainAfterADelay() throws Exception {
     try (FakeAgent agent = FakeAgent.start().members(FakeMember.named("test2"));
         ReasonQueries queries =
             new ReasonQueries(

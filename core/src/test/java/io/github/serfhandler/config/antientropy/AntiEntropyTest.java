@@ -232,7 +232,7 @@ class AntiEntropyTest implements GossipNetwork {
   }
 
   @Test
-  void answersAHashWithTheHashesOfItsParts() {
+  void respondsToAHashWithTheHashesOfItsParts() {
     for (int i = 0; i < 200; i++) {
       holds("key" + i, revision(1, "x"));
     }

@@ -55,7 +55,7 @@ class DigestTest {
   }
 
   @Example
-  void tellsTheOrdersOfTheMembersApart() {
+  void distinguishesFieldOrders() {
     Optional<KeySum> orders = Optional.of(new KeySum(-1, Integer.MAX_VALUE));
     Digest digest = new Digest("a", false, orders, "", false, false, List.of());
     assertThat(Digest.parse(digest.payload())).isEqualTo(digest);

@@ -88,7 +88,7 @@ class ManyDeletionsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aKeyDoesNotComeBackFromANodeThatWasAway(boolean pulls) {
+  void aKeyDoesNotComeBackFromANodeThatWasDown(boolean pulls) {
     start(5, pulls);
     SimNode away = simulation.nodes.get(4);
     for (int i = 0; i < 20; i++) {
@@ -122,7 +122,7 @@ class ManyDeletionsTest {
   }
 
   @Test
-  void aSmallFleetArchivesNothing() {
+  void aSmallClusterArchivesNothing() {
     start(4, false);
     use(20);
     awaitEqual();

@@ -15,7 +15,7 @@ class PersistentConflictsTest {
   private final PersistentConflicts conflicts = new PersistentConflicts(60);
 
   @Test
-  void answersAPersistentConflictRarely() {
+  void respondsToAPersistentConflictRarely() {
     for (int i = 0; i < PersistentConflicts.MAX_MESSAGES; i++) {
       assertThat(conflicts.received(THEIRS, i)).isEqualTo(Answer.NORMAL);
     }

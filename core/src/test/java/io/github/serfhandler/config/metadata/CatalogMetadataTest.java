@@ -82,7 +82,7 @@ class CatalogMetadataTest {
 
   /** Otherwise HAProxy would return 503 as soon as the last instance enters the warning state. */
   @Test
-  void keepsInstancesThatWarnInUseIfThereAreNoOthers() {
+  void keepsInstancesThatWarnInRotationIfThereAreNoOthers() {
     assertThat(weights(new Weights(10, 0), true)).containsExactly(0, 1);
     assertThat(weights(new Weights(10, 0), true, A)).containsExactly(1);
     assertThat(weights(new Weights(0, 0), true, A)).containsExactly(0);

@@ -85,7 +85,7 @@ class LocalPublisherTest {
   }
 
   @Test
-  void refusesWhatHasToGoInTurns() throws Exception {
+  void refusesAChangeThatRequiresARollingUpdate() throws Exception {
     publish("{\"a\": 1}");
     FileStore files = new FileStore(Clock.systemUTC(), notice -> {});
     Replica strict =

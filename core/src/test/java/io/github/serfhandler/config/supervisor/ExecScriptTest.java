@@ -27,7 +27,7 @@ class ExecScriptTest {
 
   @ParameterizedTest
   @CsvSource({"8388608, 2097152", "262144, 131072", "67108864, 6291456", "unlimited, 6291456"})
-  void theLimitFollowsTheStackSize(String stack, long total) {
+  void theLimitDependsOnTheStackSize(String stack, long total) {
     assertThat(ExecLimits.of("Max stack size            " + stack + "     unlimited   bytes\n"))
         .isEqualTo(new ExecLimits(total));
   }

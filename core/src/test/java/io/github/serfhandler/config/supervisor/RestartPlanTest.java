@@ -38,7 +38,7 @@ class RestartPlanTest {
   }
 
   @Test
-  void joinsChangesAndWaitsForTheSlotUnlessATurnBegins() {
+  void coalescesChangesAndWaitsForTheSlotUnlessABatchBegins() {
     assertThat(isDue(values("2", 5432, 5433), 0, 0)).isFalse();
     assertThat(isDue(values("3", 5432, 5433), 60, 1)).isFalse();
     assertThat(isDue(values("3", 5432, 5433), 60, 59)).isFalse();
@@ -73,7 +73,7 @@ class RestartPlanTest {
   }
 
   @Test
-  void followsANewInstanceOfAServiceThatCounts() {
+  void restartsForANewInstanceOfARelevantService() {
     assertThat(isDue(values("1", 5434), 0, 0)).isFalse();
     assertThat(isDue(values("1", 5434), 0, 1)).isTrue();
     assertThat(plan.isDue(values("1", 5434), name -> false, Duration.ZERO, 100 * SECOND)).isFalse();

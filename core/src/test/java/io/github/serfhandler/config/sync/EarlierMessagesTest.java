@@ -115,7 +115,7 @@ class EarlierMessagesTest {
 
   @ParameterizedTest
   @CsvSource({"first-format.txt, 6", "second-format.txt, 5"})
-  void givesTheSameAnswersAsBefore(String file, int count) throws Exception {
+  void givesTheSameResponsesAsBefore(String file, int count) throws Exception {
     List<Line> lines = lines(file);
     receive(lines);
     int questions = 0;
@@ -187,7 +187,7 @@ class EarlierMessagesTest {
   }
 
   @Test
-  void recognisesThatANodeKnowsOnlyQuestionsOfTheFirstFormat() throws Exception {
+  void recognisesThatANodeSupportsOnlyTheLegacyFormat() throws Exception {
     assertThat(lines("first-format.txt"))
         .filteredOn(line -> line.kind.equals("unknown"))
         .hasSize(1)

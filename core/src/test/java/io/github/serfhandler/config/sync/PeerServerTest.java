@@ -218,7 +218,7 @@ class PeerServerTest {
   }
 
   @Test
-  void passesOnWhoHasPublishedAndWhy() throws InterruptedException {
+  void forwardsTheAuthorship() throws InterruptedException {
     Authorship author = new Authorship("alice@web1", "a new password");
     node.store(update("db", 2, 10).with(author));
     try (PeerServer server = node.serve()) {

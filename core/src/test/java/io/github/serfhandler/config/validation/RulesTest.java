@@ -34,7 +34,7 @@ class RulesTest {
   }
 
   @Test
-  void theFirstRuleThatSaysItDecidesWhetherChangesGoInTurns() {
+  void theFirstRuleThatSetsRollingTakesPrecedence() {
     Rule flags = rolling("shop/flags", false);
     assertThat(requiresTurns("shop/db")).isFalse();
     assertThat(requiresTurns("shop/db", flags)).isFalse();

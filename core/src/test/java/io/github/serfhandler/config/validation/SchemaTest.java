@@ -186,7 +186,7 @@ class SchemaTest {
   }
 
   @Test
-  void limitsTheErrorToTheLengthOfAnAnswer() throws Exception {
+  void limitsTheErrorToTheLengthOfAResponse() throws Exception {
     String name = "n".repeat(150);
     Schema schema = schema("{\"properties\":{\"" + name + "\":{\"required\":[\"" + name + "\"]}}}");
     assertThat(schema.violation(object("{\"" + name + "\":{}}"), false).orElseThrow())

@@ -199,7 +199,7 @@ class ChangeCommandsTest {
   }
 
   @Test
-  void waitsForItsSlotUnlessTheNodesTakeTurns() throws Exception {
+  void waitsForItsSlotExceptDuringARollingUpdate() throws Exception {
     Catalog catalog =
         Catalog.of(
             Stream.of("a", "b")
@@ -221,11 +221,11 @@ class ChangeCommandsTest {
     for (String self : List.of("a", "b")) {
       Commands commands = commands(spread);
       commands.files.submit(new Snapshot(self, catalog, View.EMPTY, Map.of()));
-      commands.files.takesTurns("shop/db", true);
+      commands.files.setRolling("shop/db", true);
       commands.changed(new Key("shop", "db"), version(1));
       pass(commands, Duration.ofSeconds(1));
       assertThat(runs).hasSize(1);
-      commands.files.takesTurns("shop/db", false);
+      commands.files.setRolling("shop/db", false);
       commands.changed(new Key("shop", "db"), version(2));
       long changed = Duration.ofNanos(now - START).toSeconds();
       pass(commands, Duration.ofSeconds(2));

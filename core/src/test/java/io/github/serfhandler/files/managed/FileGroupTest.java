@@ -349,7 +349,7 @@ class FileGroupTest {
 
   /** A rolling update would attribute a failure with a new reason to its own change. */
   @Test
-  void aReloadThatWorksAgainNeverFailsForAnotherReason() {
+  void aReloadThatSucceedsAgainNeverFailsForAnotherReason() {
     FileSpec spec =
         FileSpec.of(path, new TextRenderer(Set.of("shop/db")))
             .reload(TextRenderer.program("control", "reload"))

@@ -201,7 +201,7 @@ class ManagedFilesIT {
   }
 
   @Test
-  void doesNotDisturbAResidentProcess() throws Exception {
+  void doesNotDisturbARunningDaemon() throws Exception {
     FileSpec spec =
         TextRenderer.file(path)
             .check(checkProgram())

@@ -74,7 +74,7 @@ class SlowFileTest {
    * the change.
    */
   @Test
-  void aFileIsNotDoneIfItsRenderingBeginsDuringTheQuestion() {
+  void aFileIsNotDoneIfItsRenderingBeginsWhileItsProgressIsRead() {
     TextRenderer text = new TextRenderer(Set.of("shop/db"));
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch answered = new CountDownLatch(1);
@@ -171,7 +171,7 @@ class SlowFileTest {
   }
 
   @Test
-  void warnsOnceOfADiskThatDoesNotAnswer() {
+  void warnsOnceOfADiskThatDoesNotRespond() {
     FileGroupFixture[] fixture = new FileGroupFixture[1];
     Slow slow =
         new Slow(

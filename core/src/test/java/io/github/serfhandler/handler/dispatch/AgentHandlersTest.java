@@ -511,7 +511,7 @@ class AgentHandlersTest {
   }
 
   @Test
-  void answersAQueryThatWasDropped() throws InterruptedException {
+  void respondsToAQueryThatWasDropped() throws InterruptedException {
     begin("");
     event("hold", "1");
     all.awaitHeld();
@@ -523,7 +523,7 @@ class AgentHandlersTest {
   }
 
   @Test
-  void anotherHandlerCanAnswerADroppedQuery() throws InterruptedException {
+  void anotherHandlerCanRespondToADroppedQuery() throws InterruptedException {
     begin("web");
     event("hold", "1");
     web.awaitHeld();
@@ -540,7 +540,7 @@ class AgentHandlersTest {
   }
 
   @Test
-  void sendsOnlyTheFirstAnswer() throws InterruptedException {
+  void sendsOnlyTheFirstResponse() throws InterruptedException {
     begin("web");
     query("hold", "x");
     web.awaitHeld();
@@ -554,7 +554,7 @@ class AgentHandlersTest {
   }
 
   @Test
-  void answersAQueryWithTheFailure() throws InterruptedException {
+  void respondsToAQueryWithTheFailure() throws InterruptedException {
     begin("");
     query("throw", "");
     assertThat(answer()).isEqualTo("all error: throw failed on self; its log says why");
@@ -565,7 +565,7 @@ class AgentHandlersTest {
   }
 
   @Test
-  void sendsNoAnswerIfTheHandlerReturnsNone() throws InterruptedException {
+  void sendsNoResponseIfTheHandlerReturnsNone() throws InterruptedException {
     begin("");
     query("none", "");
     query("echo", "");
@@ -748,7 +748,7 @@ class AgentHandlersTest {
 
   /** Otherwise a user who publishes configuration would get no response from the node. */
   @Test
-  void answersThatTheHandlerOfTheConfigurationHangs() throws InterruptedException {
+  void respondsThatTheHandlerOfTheConfigurationHangs() throws InterruptedException {
     CountDownLatch end = new CountDownLatch(1);
     ConfigHandler hanging =
         new ConfigHandler() {
@@ -866,7 +866,7 @@ class AgentHandlersTest {
   }
 
   @Test
-  void answersWhetherAServiceIsInUseWithoutAHandler() throws InterruptedException {
+  void respondsWhetherAServiceIsInRotationWithoutAHandler() throws InterruptedException {
     passed(member("self"));
     String question = new String(new DrainAckQuery("web1", List.of(), false).payload(), UTF_8);
     query(DrainAckQuery.NAME, question);
@@ -878,7 +878,7 @@ class AgentHandlersTest {
   }
 
   @Test
-  void aServiceIsInUseUntilTheHandlersOfLoadBalancersHaveSucceeded() throws InterruptedException {
+  void aServiceIsInRotationUntilTheHandlersOfLoadBalancersHaveSucceeded() throws InterruptedException {
     CountDownLatch reloading = new CountDownLatch(1);
     restart(
         new BalancedConsumerHandler() {
@@ -929,7 +929,7 @@ class AgentHandlersTest {
   }
 
   @Test
-  void passesEachQueryOfOtherNodesToWhoKnowsTheAnswer() {
+  void passesEachQueryOfOtherNodesToItsResponder() {
     passed(member("self"));
     List<String> names =
         List.of("services_down", "node_status", "service_uses", "service_reach", "node_handlers");

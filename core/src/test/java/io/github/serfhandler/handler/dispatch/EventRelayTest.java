@@ -54,7 +54,7 @@ class EventRelayTest {
   }
 
   @Test
-  void leavesOutThoseWhoAreAway() {
+  void skipsFailedNodes() {
     List<Node> nodes =
         Catalog.of(
                 List.of(

@@ -167,7 +167,7 @@ class FakeStreamIT {
   }
 
   @Test
-  void answersAQueryOnce() {
+  void respondsToAQueryOnce() {
     query(7, "name", "");
     assertThat(answer(1)).isIn("web", "all");
     query(8, "echo", "x");
@@ -177,13 +177,13 @@ class FakeStreamIT {
   }
 
   @Test
-  void answersAQueryIfItsHandlersFail() {
+  void respondsToAQueryIfItsHandlersFail() {
     query(1, "throw", "");
     assertThat(answer(1)).isEqualTo("error: throw failed on fake; its log says why");
   }
 
   @Test
-  void answersAShortErrorIfTheAgentsLimitIsLower() {
+  void respondsWithAShortErrorIfTheAgentsLimitIsLower() {
     agent.once("respond", x -> x.error("response exceeds limit of 100 bytes"));
     query(1, "echo", "x".repeat(500));
     assertThat(answer(1)).hasSize(500);
@@ -191,13 +191,13 @@ class FakeStreamIT {
   }
 
   @Test
-  void answersAShortErrorIfNoRequestCanHaveTheAnswer() {
+  void respondsWithAShortErrorIfTheResponseFitsInNoRequest() {
     query(1, "long", "");
     assertThat(answer(1)).startsWith("error: ").contains("65536 bytes");
   }
 
   @Test
-  void reportsALateAnswer() {
+  void reportsALateResponse() {
     agent.once("respond", x -> x.error("response is past the deadline"));
     query(1, "echo", "x");
     awaitLog(WARNING, "did not reach the sender");
@@ -206,7 +206,7 @@ class FakeStreamIT {
   }
 
   @Test
-  void neverAnswersAQueryOnAnotherConnection() throws InterruptedException {
+  void neverRespondsToAQueryOnAnotherConnection() throws InterruptedException {
     query(1, "hold", "old");
     web.awaitHeld();
     all.awaitHeld();

@@ -28,7 +28,7 @@ class HandlerStatusTest {
   }
 
   @Test
-  void tellsWhatLastsAndNotASingleFailure() {
+  void reportsPersistentFailuresButNotASingleOne() {
     assertThat(problems(State.RUNNING, 2, false)).isEmpty();
     assertThat(problems(State.IDLE, 3, false))
         .containsExactly("handler_failing the handler deploy fails again and again: status 1");

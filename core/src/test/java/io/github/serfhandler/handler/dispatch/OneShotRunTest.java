@@ -145,7 +145,7 @@ class OneShotRunTest {
   }
 
   @Test
-  void returnsTheFirstAnswerAndRunsAllHandlers() throws Exception {
+  void returnsTheFirstResponseAndRunsAllHandlers() throws Exception {
     register("silent", () -> null);
     register("empty", answers(""));
     register("first", answers("1"));
@@ -157,7 +157,7 @@ class OneShotRunTest {
   }
 
   @Test
-  void answersEvenIfAnotherHandlerFails() throws Exception {
+  void respondsEvenIfAnotherHandlerFails() throws Exception {
     register("broken", OneShotRunTest::fail);
     register("good", answers("1"));
     OneShotRun.Report report = run(QUERY);
@@ -167,7 +167,7 @@ class OneShotRunTest {
   }
 
   @Test
-  void answersAQueryWithTheFailure() throws Exception {
+  void respondsToAQueryWithTheFailure() throws Exception {
     register("broken", OneShotRunTest::fail);
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer().text()).isEqualTo("error: load failed on node1; its log says why");
@@ -175,13 +175,13 @@ class OneShotRunTest {
   }
 
   @Test
-  void answersAQueryWithTheTimeout() throws Exception {
+  void respondsToAQueryWithTheTimeout() throws Exception {
     register("slow", OneShotRunTest::hang);
     assertThat(run(QUERY, SHORT, LONG).answer().text()).startsWith("error: load failed on node1");
   }
 
   @Test
-  void sendsNoAnswerForAFailedScriptLikeSerf() throws Exception {
+  void sendsNoResponseForAFailedScriptLikeSerf() throws Exception {
     proxy.register("web", new ScriptHandler(ScriptSpec.parse("exit 1")));
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer()).isEqualTo(Payload.EMPTY);
@@ -189,7 +189,7 @@ class OneShotRunTest {
   }
 
   @Test
-  void sendsNoAnswerToAnUnknownQuery() throws Exception {
+  void sendsNoResponseToAnUnknownQuery() throws Exception {
     register("other", OTHER);
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer()).isEqualTo(Payload.EMPTY);
@@ -214,13 +214,13 @@ class OneShotRunTest {
   }
 
   @Test
-  void answersOnlyQueries() throws Exception {
+  void respondsOnlyToQueries() throws Exception {
     register("chatty", answers("1"));
     assertThat(run(USER).answer()).isEqualTo(Payload.EMPTY);
   }
 
   @Test
-  void replacesATooLongAnswerWithAnError() throws Exception {
+  void replacesATooLongResponseWithAnError() throws Exception {
     register("wordy", answers("x".repeat(971)));
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer().text())
@@ -229,7 +229,7 @@ class OneShotRunTest {
   }
 
   @Test
-  void limitsAnswersToSerfsOutputBuffer() throws Exception {
+  void limitsResponsesToSerfsOutputBuffer() throws Exception {
     limit = 65_536;
     register("wordy", answers("x".repeat(8193)));
     assertThat(run(QUERY).answer().text()).startsWith("error: the answer of 8193 bytes");

@@ -32,7 +32,7 @@ class CatalogDataTest {
   }
 
   @Test
-  void keepsOtherAnswersIfTwoRequestsMakeTheSameOne() {
+  void keepsOtherResponsesIfTwoRequestsMakeTheSameOne() {
     ServerResponse answer =
         data.answer(
             key("web"),
@@ -46,7 +46,7 @@ class CatalogDataTest {
   }
 
   @Test
-  void keepsOnlySomeAnswersBeyondTwoMegabytes() {
+  void keepsOnlySomeResponsesBeyondTwoMegabytes() {
     ServerResponse first = data.answer(key("0"), () -> response(1_200_000));
     for (int i = 1; i < 20; i++) {
       ServerResponse unused = data.answer(key("" + i), () -> response(900_000));

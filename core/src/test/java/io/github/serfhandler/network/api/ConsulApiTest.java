@@ -168,7 +168,7 @@ class ConsulApiTest {
   }
 
   @Test
-  void tellsWhichServicesAreAskedFor() throws Exception {
+  void reportsWhichServicesAreRequested() throws Exception {
     List<String> asked = new CopyOnWriteArrayList<>();
     api.onServiceRequested(asked::add);
     show(snapshot(TEST1, TEST2));
@@ -293,7 +293,7 @@ class ConsulApiTest {
         "/v1/health/service/none | []",
         "/v1/health/service/web?tag=v1 | []",
       })
-  void answersAsConsul(String path, String expected) throws Exception {
+  void respondsAsConsul(String path, String expected) throws Exception {
     show(snapshot(TEST1, TEST2, TEST3, TEST4));
     assertThat(json(path)).isEqualTo(JsonValue.parse(expected.replace('\'', '"')));
   }
@@ -508,7 +508,7 @@ class ConsulApiTest {
   }
 
   @Test
-  void keepsAllInstancesInUseIfTheyFailButNotInMaintenance() throws Exception {
+  void failsOpenIfAllInstancesFailButNotInMaintenance() throws Exception {
     List<Member> members =
         List.of(
             member("test1", "10.0.0.1", ALIVE, "svc=shop/web:80", "down=shop/web"),
@@ -527,7 +527,7 @@ class ConsulApiTest {
   }
 
   @Test
-  void answersAsConsulWhereANameIsMissingOrUnknown() throws Exception {
+  void respondsAsConsulWhereANameIsMissingOrUnknown() throws Exception {
     show(snapshot(TEST1));
     assertThat(get("/v1/health/state/unknown").body()).isEqualTo("[]");
     assertThat(get("/v1/catalog/node-services/none").body())
@@ -578,7 +578,7 @@ class ConsulApiTest {
   }
 
   @Test
-  void tellsThatAnAnswerIsFromItsMemory() throws Exception {
+  void reportsThatAResponseIsCached() throws Exception {
     show(snapshot(TEST1));
     assertThat(get("/v1/catalog/services?cached").headers().firstValue("X-Cache")).contains("HIT");
     assertThat(get("/v1/catalog/services").headers().firstValue("X-Cache")).isEmpty();
@@ -715,7 +715,7 @@ class ConsulApiTest {
 
   /** Simulates a client that polls every few seconds. */
   @Test
-  void asksAgainForAReasonWhileTheAnswerStaysTheSame() throws Exception {
+  void queriesAgainForAReasonWhileTheResponseStaysTheSame() throws Exception {
     agent.on(
         "query",
         exchange -> {
@@ -896,7 +896,7 @@ class ConsulApiTest {
 
   @Test
   @SuppressWarnings("try") // The lock is held but never referenced.
-  void answersOtherRequestsWhileValuesAreRead() throws Exception {
+  void respondsToOtherRequestsWhileValuesAreRead() throws Exception {
     show(snapshot(TEST1));
     publish("limits", 1, "{'rate':5}");
     await().until(() -> get("/v1/kv/shop/limits").statusCode() == 200);
@@ -943,7 +943,7 @@ class ConsulApiTest {
 
   /** Clients interpret a 404 as a deleted key. */
   @Test
-  void servesTheConfigurationWhileTheSerfAgentIsAwaySinceTheStart() throws Exception {
+  void servesTheConfigurationWhileTheSerfAgentIsUnavailableSinceStartup() throws Exception {
     stop();
     publish("limits", 1, "{'rate':5}");
     open(false, true);

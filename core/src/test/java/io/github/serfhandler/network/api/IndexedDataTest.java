@@ -75,7 +75,7 @@ class IndexedDataTest {
   }
 
   @Test
-  void answersAtOnceOrAfterTheTimeout() {
+  void respondsAtOnceOrAfterTheTimeout() {
     data.update("a", Map.of("web", 1));
     assertThat(await("web", 0, LONG)).isCompletedWithValue(new IndexedPart<>("a", 1001));
     assertThat(await("web", 1000, LONG)).isCompletedWithValue(new IndexedPart<>("a", 1001));
@@ -85,7 +85,7 @@ class IndexedDataTest {
 
   /** The clock was ahead when the previous process started, and has since been corrected. */
   @Test
-  void answersSoonWhenTheIndexIsFromAnotherProcess() {
+  void respondsSoonWhenTheIndexIsFromAnotherProcess() {
     IndexedData<String> before = new IndexedData<>("old", 9_000_000, Runnable::run);
     before.update("old", Map.of("web", 1));
     data.update("new", Map.of("web", 2));

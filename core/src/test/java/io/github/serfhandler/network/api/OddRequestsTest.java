@@ -211,7 +211,7 @@ class OddRequestsTest {
 
   @Test
   @Tag("slow")
-  void othersGetTheirAnswersAfterThem() throws IOException, InterruptedException {
+  void othersGetTheirResponsesAfterThem() throws IOException, InterruptedException {
     InetSocketAddress asked = start();
     for (String path : PATHS) {
       for (String odd : ODD) {

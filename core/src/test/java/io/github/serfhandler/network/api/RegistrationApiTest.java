@@ -253,7 +253,7 @@ class RegistrationApiTest {
    * machine requires the token.
    */
   @Test
-  void followsAHostNameThatMoves() throws Exception {
+  void tracksAHostNameThatMoves() throws Exception {
     // Register directly instead of over HTTP, because the server would resolve the name
     // concurrently.
     LocalService service =
@@ -481,7 +481,7 @@ class RegistrationApiTest {
   }
 
   @Test
-  void answersTheHealthOfServicesAsAStatus() throws Exception {
+  void reportsTheHealthOfServicesAsAStatus() throws Exception {
     put("service/register", "{'Name':'web','ID':'a','Port':80,'Check':{'TTL':'30s'}}");
     put("service/register", "{'Name':'web','ID':'b','Port':81,'Check':{'TTL':'30s'}}");
     put("check/pass/service:a", "");

@@ -207,7 +207,7 @@ class DnsResponseTest {
   }
 
   @Test
-  void tellsWhichServicesAreAskedFor() throws IOException {
+  void reportsWhichServicesAreRequested() throws IOException {
     List<String> asked = new ArrayList<>();
     for (String name :
         List.of("main.WEB.service", "web.service.blog", "none.service", "test1.node")) {
@@ -417,7 +417,7 @@ class DnsResponseTest {
   }
 
   @Test
-  void answersEdnsOnlyWithEdnsAndIgnoresItsOptions() throws IOException {
+  void respondsWithEdnsOnlyToEdnsAndIgnoresItsOptions() throws IOException {
     Message query = query("web.service.serf.", Type.A);
     EDNSOption cookie = new GenericEDNSOption(10, new byte[8]);
     query.addRecord(new OPTRecord(1232, 0, 0, 0x8000, cookie), Section.ADDITIONAL);
@@ -461,7 +461,7 @@ class DnsResponseTest {
   }
 
   @Test
-  void doesNotAnswerResponses() throws IOException {
+  void doesNotRespondToResponses() throws IOException {
     Message response = ask("web.service.serf.", Type.A);
 
     assertThat(DnsResponse.to(response.toWire(), ZONE, false, service -> {})).isNull();
@@ -496,7 +496,7 @@ class DnsResponseTest {
   }
 
   @Test
-  void answersTheLongestNames() throws IOException {
+  void resolvesTheLongestNames() throws IOException {
     String label = "x".repeat(61) + ".";
     String name = label.repeat(4) + "serf.";
     assertThat(Name.fromString(name).length()).isBetween((short) 250, (short) 255);

@@ -117,7 +117,7 @@ class DnsServerIT {
   }
 
   @Test
-  void answersDig() throws Exception {
+  void respondsToDig() throws Exception {
     assertThat(dig("web.service.serf")).contains("status: SERVFAIL");
 
     show(DnsResponseTest.snapshot(DnsResponseTest.nodes(200)));
@@ -134,7 +134,7 @@ class DnsServerIT {
   }
 
   @Test
-  void haproxyFollowsTheInstances() throws Exception {
+  void haproxyTracksTheInstances() throws Exception {
     Member first = instance("first");
     Member second = instance("second");
     show(DnsResponseTest.snapshot(first));
@@ -249,7 +249,7 @@ class DnsServerIT {
   }
 
   @Test
-  void answersAllQueriesOfAConnectionThatReadsSlowly() throws Exception {
+  void respondsToAllQueriesOfAConnectionThatReadsSlowly() throws Exception {
     show(DnsResponseTest.snapshot(DnsResponseTest.nodes(1000)));
     try (Socket slow = connect()) {
       ask(slow, 500); // The responses total 8 MB, more than the socket buffers can hold.
@@ -297,7 +297,7 @@ class DnsServerIT {
   }
 
   @Test
-  void answersAfterEachDamagedPacket() throws Exception {
+  void respondsAfterEachDamagedPacket() throws Exception {
     show(DnsResponseTest.snapshot(DnsResponseTest.nodes(1000)));
     Random random = new Random(1);
     Name name = Name.fromString("_web._tcp.service.shop.serf.");

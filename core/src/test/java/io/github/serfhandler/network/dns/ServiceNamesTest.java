@@ -117,7 +117,7 @@ class ServiceNamesTest {
   }
 
   @Test
-  void makesTheRecordsOfAServiceOnceAndOnlyForAQuestion() {
+  void buildsTheRecordsOfAServiceOnceAndOnlyForAQuery() {
     ServiceNames copy = new ServiceNames().with(names);
     assertThat(names.find("none")).isEmpty();
     assertThat(names.isEmptyNonTerminal("none")).isFalse();

@@ -82,7 +82,7 @@ class MetricsTest {
   }
 
   @Test
-  void hasNoClusterMetricsBeforeTheFirstAnswer() {
+  void hasNoClusterMetricsBeforeTheFirstResponse() {
     assertThat(lines())
         .contains("serf_handler_agent_up 0.0", "serf_handler_agent_losses_total 0.0")
         .noneMatch(line -> line.startsWith("serf_handler_members"))

@@ -272,7 +272,7 @@ class DashboardTest {
   }
 
   @Test
-  void showsWhatIsWrongBeforeTheSerfAgentHasEverAnswered() throws Exception {
+  void showsWhatIsWrongBeforeTheSerfAgentHasEverResponded() throws Exception {
     found =
         List.of(Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer"));
     List<Problem> unused = problems.evaluate("");
@@ -531,7 +531,7 @@ class DashboardTest {
   }
 
   @Test
-  void showsWhoseTurnItIs() throws Exception {
+  void showsTheNodesOfTheCurrentBatch() throws Exception {
     String status = "{\"version\":\"1\",\"problems\":[],\"keys\":{},\"rollouts\":[%s]}";
     RolloutProgress db = new RolloutProgress(new Key("shop", "db"), 13, 1, 4, "a", false);
     RolloutProgress other = new RolloutProgress(new Key("mail", "db"), 2, 1, 1, "a", false);
@@ -558,7 +558,7 @@ class DashboardTest {
   }
 
   @Test
-  void tellsWhichInstancesStayInUseThoughTheyAreOutOfService() throws Exception {
+  void showsWhichInstancesFailOpen() throws Exception {
     String[] down = {"svc=shop/web:80,shop/api:1", "down=shop/web,shop/api"};
     show(
         member("a", ALIVE, "svc=shop/api:1"),

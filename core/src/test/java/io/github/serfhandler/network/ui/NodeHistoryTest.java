@@ -37,7 +37,7 @@ class NodeHistoryTest {
     "a=1 svc=shop/web:80, a=2 svc=shop/db:1, 'web1 changed a from 1 to 2, web1 removed shop/web:80,"
         + " web1 added shop/db:1'",
   })
-  void tellsChangesInWordsOfUsers(String before, String now, String text) {
+  void describesChangesInPlainLanguage(String before, String now, String text) {
     show(before);
     show(now);
     List<String> texts = new ArrayList<>();

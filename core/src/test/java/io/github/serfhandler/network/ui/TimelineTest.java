@@ -57,7 +57,7 @@ class TimelineTest {
   }
 
   @Test
-  void countsEachNodeOfALargeFleetOnce() {
+  void countsEachNodeOfALargeClusterOnce() {
     for (int time = 0; time < 3; time++) {
       for (int node = 0; node < 10_000; node++) {
         timeline.add(Kind.TAGS, "node" + node + ".example.net", "changed the tag v", time * 1000);

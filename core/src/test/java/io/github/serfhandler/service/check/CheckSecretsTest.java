@@ -109,7 +109,7 @@ class CheckSecretsTest {
           500 Error: password hunter2 fails, password expired | 500 Error: password *** fails, password expired | 500 Error: password *** fails, password expired
           503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down | 503 Service Unavailable: the database db1:5432 is down
           """)
-  void hidesValuesOfAnAnswer(String answer, String here, String elsewhere) {
+  void hidesValuesOfAResponse(String answer, String here, String elsewhere) {
     String shown = hide(CheckKind.HTTP, answer, "http://127.0.0.1:80/");
     assertThat(shown).isEqualTo(here);
     assertThat(CheckSecrets.withoutValues(shown)).isEqualTo(elsewhere);

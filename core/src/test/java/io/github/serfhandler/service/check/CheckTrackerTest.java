@@ -57,7 +57,7 @@ class CheckTrackerTest {
 
   /** An application may register a second before it starts listening. */
   @Test
-  void aNewServiceIsInUseAfterItsFirstSuccess() {
+  void aNewServiceIsInRotationAfterItsFirstSuccess() {
     assertThat(record(FAILURE, 0)).isEqualTo(HealthStatus.CRITICAL);
     assertThat(check.dueIn(0)).isEqualTo(SECOND);
     assertThat(record(SUCCESS, 1)).isEqualTo(HealthStatus.PASSING);

@@ -36,7 +36,7 @@ class GrpcCheckTest {
   }
 
   @Test
-  void waitsForTheRestOfAnAnswer() {
+  void waitsForTheRestOfAResponse() {
     String whole = HEAD + "000007 00 00 00000001 0000000002 0801";
     byte[] bytes = HexFormat.of().parseHex(whole.replace(" ", ""));
     for (int length = 0; length < bytes.length; length++) {

@@ -30,7 +30,7 @@ class HttpCheckTest {
         "GET;  HTTP/1.1 103 Early Hints|Link: a||HTTP/1.1 500 No|Content-Length: 0||;"
             + " CRITICAL; 500 No"
       })
-  void findsTheEndOfAnAnswer(String method, String text, HealthStatus status, String reason) {
+  void findsTheEndOfAResponse(String method, String text, HealthStatus status, String reason) {
     HttpCheck check =
         new HttpCheck(URI.create("http://a/"), new CheckOptions.Request(method, Map.of(), ""), 0);
     String answer = text.replace("|", "\r\n");

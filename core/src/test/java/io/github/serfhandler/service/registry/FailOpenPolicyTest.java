@@ -339,7 +339,7 @@ class FailOpenPolicyTest {
   }
 
   @Test
-  void theGracePeriodOfATtlCheckFollowsItsReports() {
+  void theGracePeriodOfATtlCheckDependsOnItsReports() {
     peer(HEALTHY);
     define(Map.of(), check("{'TTL': '10m'}"));
     for (HealthStatus status : List.of(PASSING, PASSING, CRITICAL, CRITICAL)) {

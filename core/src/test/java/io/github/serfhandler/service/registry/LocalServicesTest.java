@@ -172,7 +172,7 @@ class LocalServicesTest {
   }
 
   @Test
-  void aTwinOfAnotherUserDoesNotTurnOffTheChecksOfTheFirst() {
+  void anotherUserAtTheSameAddressDoesNotDisableTheChecksOfTheFirst() {
     Owner alice = new Owner(false, "alice");
     Owner bob = new Owner(false, "bob");
     services.registrar().register(web(80, ttl("hers", TTL, Duration.ZERO)), alice);
@@ -374,7 +374,7 @@ class LocalServicesTest {
   }
 
   @Test
-  void aServiceThatWorksStaysInUseWhenItGetsAnotherCheck() {
+  void aHealthyServiceStaysInRotationWhenItGetsAnotherCheck() {
     services.registrar().register(web(8080, ttl("ttl", TTL, Duration.ZERO)));
     services.registrar().addCheck("web-8080", ttl("early", TTL, Duration.ZERO), Owner.TRUSTED);
     assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
@@ -403,7 +403,7 @@ class LocalServicesTest {
 
   /** Nomad, for example, registers a service, and then its checks one by one. */
   @Test
-  void theFirstResultOfACheckThatIsAddedLaterCountsAtOnce() {
+  void theFirstResultOfACheckThatIsAddedLaterAppliesImmediately() {
     services.registrar().register(web(8080));
     ServiceTags announced = services.next(EMPTY);
     assertThat(announced.all()).containsEntry("svc", "shop/web:8080");
@@ -414,7 +414,7 @@ class LocalServicesTest {
   }
 
   @Test
-  void aFailedCheckOfTheNodeTakesAllServicesOutOfUse(@TempDir Path folder) {
+  void aFailedNodeCheckTakesAllServicesOutOfRotation(@TempDir Path folder) {
     ServiceTags present = EMPTY.with("svc", "shop/db:1");
     LocalServices first = open(folder);
     first.adopt(present);
@@ -454,7 +454,7 @@ class LocalServicesTest {
 
   /** Without a token, any local user can register a node check. */
   @Test
-  void aCheckOfTheNodeWithoutATokenCountsForSuchServicesOnly() {
+  void aNodeCheckWithoutATokenAppliesOnlyToServicesWithoutAToken() {
     services.adopt(EMPTY);
     services.registrar().register(web(80));
     services.registrar().register(web(81), Owner.ANYBODY);
@@ -908,7 +908,7 @@ class LocalServicesTest {
    * unhealthy.
    */
   @Test
-  void anAliasFollowsTheServiceThatItNames(@TempDir Path folder) {
+  void anAliasMirrorsTheServiceThatItNames(@TempDir Path folder) {
     LocalServices node = open(folder);
     node.adopt(EMPTY);
     node.registrar()
@@ -972,7 +972,7 @@ class LocalServicesTest {
 
   /** Otherwise services whose aliases form a cycle would never become healthy. */
   @Test
-  void aliasesOfEachOtherFollowTheOtherChecks() {
+  void mutualAliasesMirrorTheOtherChecks() {
     String json = "{'ID': '%s', 'Name': '%s', 'Port': 80, 'Checks': [{'AliasService': '%s'}%s]}";
     services.registrar().register(body(json.formatted("a", "a", "b", "").replace('\'', '"')));
     services
@@ -986,7 +986,7 @@ class LocalServicesTest {
 
   /** Consul's manual shows an alias as a node check. */
   @Test
-  void theNodeCanFollowAService() {
+  void aNodeCheckCanMirrorAService() {
     services.registrar().register(web(80, ttl("ttl", TTL, Duration.ZERO)));
     services.registrar().register(web(81));
     services
@@ -1121,7 +1121,7 @@ class LocalServicesTest {
   }
 
   @Test
-  void aFailureInMaintenanceCountsAfterARestart(@TempDir Path folder) throws IOException {
+  void aFailureInMaintenanceAppliesAfterARestart(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
     first.registrar().register(web(80, ttl("a", TTL, Duration.ZERO)));
     assertThat(first.registrar().report("a", PASSING, "")).isTrue();
@@ -1136,7 +1136,7 @@ class LocalServicesTest {
   }
 
   @Test
-  void aFailureOfTheNodeCountsAfterARestart(@TempDir Path folder) throws IOException {
+  void aFailureOfTheNodeAppliesAfterARestart(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
     first.registrar().register(web(80));
     first.registrar().register(web(81, ttl("a", TTL, Duration.ZERO)));
@@ -1156,7 +1156,7 @@ class LocalServicesTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aFailedCheckOfTheNodeCountsUntilItHasRunAgain(boolean canRun, @TempDir Path folder)
+  void aFailedNodeCheckAppliesUntilItHasRunAgain(boolean canRun, @TempDir Path folder)
       throws IOException {
     LocalServices first = open(folder);
     first.registrar().register(web(80));
@@ -1194,7 +1194,7 @@ class LocalServicesTest {
 
   @ParameterizedTest
   @CsvSource({"PASSING, 20, PASSING", "PASSING, 40, PENDING", "CRITICAL, 40, CRITICAL"})
-  void aReportCountsWithinItsTtlIfSerfHasRestartedAsWell(
+  void aReportAppliesWithinItsTtlIfSerfHasRestartedAsWell(
       HealthStatus reported, int seconds, HealthStatus next, @TempDir Path folder)
       throws IOException {
     LocalServices first = open(folder);
@@ -1342,7 +1342,7 @@ class LocalServicesTest {
   }
 
   @Test
-  void onlyTheMaintenanceOfTheApiCountsForTheLastInstances(@TempDir Path folder) {
+  void onlyMaintenanceThroughTheApiPreventsFailOpen(@TempDir Path folder) {
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       ServiceTags present = EMPTY.with("svc", "shop/db:1");
       services.registrar().register(web(80));
@@ -1785,7 +1785,7 @@ class LocalServicesTest {
   }
 
   @Test
-  void aNodeThatSignsTellsNoTagsOfLocalUsers(@TempDir Path folder) {
+  void aNodeThatSignsPublishesNoTagsOfLocalUsers(@TempDir Path folder) {
     try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
       services.signs(true);
       services.registrar().register(tagged(1, 5), Owner.TRUSTED);

@@ -241,7 +241,7 @@ class ServiceMonitorIT {
 
   /** Otherwise clients would keep using an application that has just been replaced. */
   @Test
-  void announcesWithinASecondWhatIsOutOfUse() throws Exception {
+  void announcesWithinASecondWhatIsOutOfRotation() throws Exception {
     Map<String, String> unused = tags();
     services.onChange(() -> {});
     long second = Duration.ofSeconds(1).toNanos();

@@ -55,7 +55,7 @@ final class ServiceRecordFixture implements RecordExchange.Sender, AutoCloseable
   }
 
   @Override
-  public boolean works() {
+  public boolean isAvailable() {
     return true;
   }
 

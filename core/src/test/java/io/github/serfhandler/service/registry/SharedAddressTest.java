@@ -250,7 +250,7 @@ class SharedAddressTest {
   }
 
   @Test
-  void theMaintenanceOfAnIdFollowsItsRestartAndEndsWithItsDeregistration() {
+  void theMaintenanceOfAnIdSurvivesItsRestartAndEndsWithItsDeregistration() {
     registerRoles(PASSING, PASSING);
     services.drainer().setMaintenance("primary", true, "", Owner.TRUSTED);
     LocalService restarted = service("next", "'Tags': ['primary'], " + TTL);

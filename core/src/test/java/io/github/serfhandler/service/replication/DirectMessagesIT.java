@@ -91,7 +91,7 @@ class DirectMessagesIT {
     }
 
     void awaitWorking() {
-      await("the test of " + log.lines()).until(messages::works);
+      await("the test of " + log.lines()).until(messages::isAvailable);
     }
 
     @Override
@@ -177,7 +177,7 @@ class DirectMessagesIT {
                       .contains("event_handlers"));
       a.clock.addAndGet(Duration.ofHours(1).toNanos());
       assertThat(a.messages.hasFailed()).isFalse();
-      assertThat(a.messages.works()).isTrue();
+      assertThat(a.messages.isAvailable()).isTrue();
 
       Files.createFile(done);
       await().untilAsserted(() -> assertThat(a.messages.problems()).isEmpty());
@@ -283,7 +283,7 @@ class DirectMessagesIT {
       cluster.awaitAllAlive(agents.toArray(SerfNode[]::new));
       awaitWay(a, b);
       awaitWay(b, a);
-      assertThat(b.messages.works()).isTrue();
+      assertThat(b.messages.isAvailable()).isTrue();
     }
   }
 }

@@ -64,11 +64,11 @@ class DirectMessagesTest {
     messages.connected();
     byte[] test = next();
     assertThat(messages.received("node_test forged".getBytes(ISO_8859_1))).isFalse();
-    assertThat(messages.works()).isFalse();
+    assertThat(messages.isAvailable()).isFalse();
     messages.send(client.members(), new byte[] {1});
     assertThat(messages.received(test)).as("is for others").isFalse();
     changed.await();
-    assertThat(messages.works()).isTrue();
+    assertThat(messages.isAvailable()).isTrue();
     messages.send(client.members(), new byte[] {2});
     assertThat(next()).containsExactly(2);
   }
@@ -79,7 +79,7 @@ class DirectMessagesTest {
   void sendAChangeAgainIfItsTimeWasTooOld() throws Exception {
     messages.connected();
     messages.received(next());
-    await().until(messages::works);
+    await().until(messages::isAvailable);
     List<Member> members = client.members();
     agent.serfStat("query_time", "1000");
     AtomicInteger number = new AtomicInteger();
@@ -100,20 +100,20 @@ class DirectMessagesTest {
     agent.members(FakeMember.named("fake").withAddr("192.0.2.1").withPort(port.number()));
     messages.connected();
     messages.received(next());
-    await().until(messages::works);
+    await().until(messages::isAvailable);
   }
 
   @Test
   @Tag("slow")
-  void failFiveMinutesAfterTheFirstFailedTestAndTellWhy() throws Exception {
+  void failFiveMinutesAfterTheFirstFailedTestAndReportWhy() throws Exception {
     messages.connected();
     messages.received(next());
-    await().until(messages::works);
+    await().until(messages::isAvailable);
     now.addAndGet(Duration.ofHours(1).toNanos()); // An idle node runs no self-tests.
     port.answersPings = false;
     messages.connected();
     await().until(() -> !messages.problems().isEmpty());
-    assertThat(messages.works()).isFalse();
+    assertThat(messages.isAvailable()).isFalse();
     assertThat(messages.problems())
         .singleElement()
         .returns(ProblemCode.DIRECT_MESSAGES_FAILING, Problem::code)
@@ -129,14 +129,14 @@ class DirectMessagesTest {
   void areTestedOverTcpIfPacketsDoNotArrive() throws Exception {
     messages.connected();
     messages.received(port.nextStream());
-    await().until(messages::works);
+    await().until(messages::isAvailable);
   }
 
   @Test
   void useTcpOnRequest() throws Exception {
     messages.connected();
     messages.received(next());
-    await().until(messages::works);
+    await().until(messages::isAvailable);
     messages.sendOverTcp(client.members(), new byte[] {4});
     await().until(() -> port.nextStream()[0] == 4);
   }
@@ -145,7 +145,7 @@ class DirectMessagesTest {
   void moveTheClocksOfSerfAfterMany() throws Exception {
     messages.connected();
     messages.received(next());
-    await().until(messages::works);
+    await().until(messages::isAvailable);
     byte[] any = {};
     for (int i = 0; i < 1000; i++) {
       assertThat(messages.received(any)).isTrue();
@@ -157,7 +157,7 @@ class DirectMessagesTest {
   void skipMembersWithoutAUsableAddress() throws Exception {
     messages.connected();
     messages.received(next());
-    await().until(messages::works);
+    await().until(messages::isAvailable);
     FakeMember self = FakeMember.named("fake").withPort(port.number());
     agent.members(
         FakeMember.named("none").withAddr("0.0.0.0"), FakeMember.named("zero").withPort(0), self);

@@ -83,7 +83,7 @@ class FrozenRecordMessagesTest {
           }
 
           @Override
-          public boolean works() {
+          public boolean isAvailable() {
             return true;
           }
 
@@ -106,7 +106,7 @@ class FrozenRecordMessagesTest {
   }
 
   @Test
-  void followsEachChangeAndWritesTheSameOne() {
+  void appliesEachChangeAndWritesTheSameOne() {
     NodeRecord record = firstRecord("m2");
     List<String> hashes = new ArrayList<>();
     List<RecordedService> services = new ArrayList<>();

@@ -119,7 +119,7 @@ class NodeRecordsTest {
    * Published metadata is needed while a node is being upgraded, or after it has been downgraded.
    */
   @Test
-  void whatANodeHasPublishedCountsUntilItsRecordIsThere() {
+  void whatANodeHasPublishedAppliesUntilItsRecordArrives() {
     CatalogMetadata published =
         new CatalogMetadata(
             new PublishedMetadata(
@@ -169,7 +169,7 @@ class NodeRecordsTest {
 
   /** While serf-handler is not running on a node, its service record does not change. */
   @Test
-  void whatPeopleChangeInTheTagsCounts() {
+  void manualChangesToTheTagsTakePrecedence() {
     records.put(record);
     assertThat(shown("svc", "shop/new:1", Node.RECORD, record.hash()))
         .contains("shop/new:1 []", "shop/mail:25 [v1]")
@@ -179,7 +179,7 @@ class NodeRecordsTest {
   }
 
   @Test
-  void aNewRecordCountsBeforeTheTagsFollow() {
+  void aNewRecordAppliesBeforeTheTagsAreUpdated() {
     records.put(record);
     NodeRecord next = record("shop/web:80", service(State.FAILS, true));
     records.put(next);

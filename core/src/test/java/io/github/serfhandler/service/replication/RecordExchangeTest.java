@@ -123,7 +123,7 @@ class RecordExchangeTest {
 
   /** Otherwise every node would publish the metadata of all its services as configuration keys. */
   @Test
-  void takesNoNodeForAnOlderOneThatIsSlowToStartInALargerFleet() {
+  void doesNotMistakeASlowlyStartingNodeForAnOlderReleaseInALargerCluster() {
     RecordFleet large = new RecordFleet(40, 1);
     for (Peer peer : large.peers) {
       peer.register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
@@ -222,7 +222,7 @@ class RecordExchangeTest {
 
   @Test
   @Tag("slow")
-  void smallQuestionsCauseLimitedAnswers() {
+  void smallRequestsCauseLimitedResponses() {
     Random random = new Random(1);
     for (int i = 0; i < 100; i++) {
       String tag = random.ints(1_000, 'a', 'z').mapToObj(Character::toString).collect(joining());
@@ -277,7 +277,7 @@ class RecordExchangeTest {
 
   /** Serf alternates between the two machines. */
   @Test
-  void ofTwoMachinesWithOneNameThatCountsWhichSerfShows() {
+  void ofTwoMachinesWithOneNameTheOneThatSerfListsTakesPrecedence() {
     third.leave();
     fleet.pass(Duration.ofSeconds(10));
     third.services.remove("shop/web:80");

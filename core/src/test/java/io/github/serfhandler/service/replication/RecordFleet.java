@@ -507,7 +507,7 @@ final class RecordFleet {
     }
 
     @Override
-    public boolean works() {
+    public boolean isAvailable() {
       return status == MemberStatus.ALIVE;
     }
 

@@ -93,7 +93,7 @@ class TagPlanTest {
     Map<String, State> wanted = new LinkedHashMap<>();
     for (String entry : text.split(" ")) {
       if (!entry.isEmpty()) {
-        wanted.put(entry.replace("!", ""), entry.endsWith("!") ? State.OUT : State.WORKS);
+        wanted.put(entry.replace("!", ""), entry.endsWith("!") ? State.OUT : State.HEALTHY);
       }
     }
     return wanted;
@@ -162,7 +162,7 @@ class TagPlanTest {
     "shop/web:80 shop/web:81, shop/web:81, shop/web",
     "shop/web:80, NONE, shop/web",
   })
-  void aServiceThatWorksIsNotDown(String wanted, String drained, String down) {
+  void aHealthyServiceIsNotDown(String wanted, String drained, String down) {
     Agent agent =
         new Agent(Map.of("products", "shop", "svc", "shop/web:80,shop/web:81", "down", "shop/web"));
     agent.update(wanted(wanted), Set.of(drained));
@@ -271,13 +271,13 @@ class TagPlanTest {
 
   /** Another instance of the service crashed earlier and left its registration behind. */
   @Test
-  void aFailedInstanceGivesWayToOneThatWorks() {
+  void aHealthyInstanceEvictsAFailedOne() {
     Agent agent = new Agent(full(66, Map.of("products", "shop")));
-    agent.update(Map.of("shop/web:8080", State.WORKS, "shop/api:81", State.WORKS), NOTHING);
+    agent.update(Map.of("shop/web:8080", State.HEALTHY, "shop/api:81", State.HEALTHY), NOTHING);
     Map<String, State> next = new LinkedHashMap<>();
     next.put("shop/web:8080", State.FAILED);
     next.put("shop/api:81", State.FAILED);
-    next.put("shop/web:8081", State.WORKS);
+    next.put("shop/web:8081", State.HEALTHY);
     agent.update(next, NOTHING);
     assertThat(agent.all().get("svc").split(",")).contains("shop/web:8081", "shop/api:81");
     assertThat(agent.all().get("svc")).doesNotContain("shop/web:8080");
@@ -286,14 +286,14 @@ class TagPlanTest {
 
   /** Even after many crashes have filled the tags, the healthy container must be announced. */
   @Test
-  void whatFailsGivesWayToWhatWorks() {
+  void healthyServicesEvictFailingOnes() {
     Agent agent = new Agent(full(66, Map.of("products", "shop")));
     agent.update(wanted("shop/web:8080 shop/api:81 shop/db:5432"), NOTHING);
     Map<String, State> next = new LinkedHashMap<>();
     for (String dead : List.of("shop/web:8080", "shop/api:81", "shop/db:5432")) {
       next.put(dead, State.FAILED);
     }
-    next.put("shop/new-service:1", State.WORKS);
+    next.put("shop/new-service:1", State.HEALTHY);
     agent.update(next, NOTHING);
     assertThat(agent.tags.inRotation()).containsExactly("shop/new-service:1");
     assertThat(agent.problem).isEmpty();
@@ -347,7 +347,7 @@ class TagPlanTest {
     boolean isOfOthers = before.getOrDefault("svc", "").contains(entry);
     if (state == State.PENDING) {
       assertThat(isOfOthers || seen.isEmpty()).isTrue();
-    } else if (state != State.WORKS
+    } else if (state != State.HEALTHY
         || DrainedServices.isAmong(
             drained, ServiceTags.parse(entry), agent.tags.node().products())) {
       assertThat(

@@ -14,7 +14,7 @@ class FolderWatchTest {
   @TempDir Path folder;
 
   @Test
-  void tellsWhichFilesWereWrittenInPlace() throws Exception {
+  void reportsWhichFilesWereWrittenInPlace() throws Exception {
     Path file = Files.writeString(folder.resolve("db.json"), "{}");
     try (FolderWatch watch = new FolderWatch()) {
       assertThat(watch.written()).isEmpty();

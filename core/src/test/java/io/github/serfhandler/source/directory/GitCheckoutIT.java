@@ -150,7 +150,7 @@ class GitCheckoutIT {
   }
 
   @Test
-  void followsTheBranchWhateverHappensToIt() throws Exception {
+  void tracksTheBranchWhateverHappensToIt() throws Exception {
     write("shop/db.yml", "host: db2\n");
     write("shop/limits.yml", "rate: 2\n");
     run("cd work; git commit -q -a --amend -m amended; git push -q --force");

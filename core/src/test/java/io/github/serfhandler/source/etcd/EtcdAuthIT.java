@@ -52,7 +52,7 @@ class EtcdAuthIT {
   }
 
   @Test
-  void followsTheProductsThatTheUserMayRead() throws Exception {
+  void syncsTheProductsThatTheUserMayRead() throws Exception {
     EtcdSettings settings = settings("shop", "secret2", "/config");
     try (EtcdWatchFixture run = new EtcdWatchFixture(settings).awaitListings(1)) {
       assertThat(run.values()).containsOnlyKeys("shop/db");

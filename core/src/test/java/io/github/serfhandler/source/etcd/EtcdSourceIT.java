@@ -123,7 +123,7 @@ class EtcdSourceIT {
   }
 
   @Test
-  void reportsLongNamesAndValuesAndFollowsTheOthers() {
+  void reportsLongNamesAndValuesAndSyncsTheOthers() {
     String mebibyte = "x".repeat(1024 * 1024);
     for (String key : List.of("a", "b", "c")) {
       EtcdWriter.put(etcd.endpoint(), "/big/app/" + key, mebibyte);
@@ -154,7 +154,7 @@ class EtcdSourceIT {
   }
 
   @Test
-  void tellsOfKeysWithoutTheFirstSlash() {
+  void reportsKeysWithoutTheFirstSlash() {
     etcd.put("/slash/app/main", "{}");
     etcd.put("slash/app/web", "{}");
     etcd.put("slash/readme", "{}");
@@ -206,7 +206,7 @@ class EtcdSourceIT {
   }
 
   @Test
-  void theFirstPatternThatHasAKeyCounts() {
+  void theFirstPatternThatHasAKeyTakesPrecedence() {
     etcd.put("/all/shop/db", "{\"of\":\"all\"}");
     etcd.put("/all/shop/mail", "{\"of\":\"all\"}");
     etcd.put("/all/site/shop/db", "{\"of\":\"site\"}");

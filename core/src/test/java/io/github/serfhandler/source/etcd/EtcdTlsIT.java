@@ -80,7 +80,7 @@ class EtcdTlsIT {
   }
 
   @Test
-  void followsOverTlsOnceItsFilesAreValid() throws Exception {
+  void watchesOverTlsOnceItsFilesAreValid() throws Exception {
     Path ca = Files.copy(wrong.ca(), folder.resolve("ca.pem"));
     EtcdSettings settings = settings(ca, right.clientCertificate(), right.clientKey());
     try (EtcdWatchFixture run = new EtcdWatchFixture(settings)) {

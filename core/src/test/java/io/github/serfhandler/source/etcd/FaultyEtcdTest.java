@@ -63,7 +63,7 @@ class FaultyEtcdTest {
         "{\"header\":{\"revision\":\"9223372036854775808\"}}",
         "{\"header\":{\"revision\":\"5\"},\"header\":{\"revision\":\"5\"}}"
       })
-  void reportsAnInvalidAnswerInOneLine(String answer) {
+  void reportsAnInvalidResponseInOneLine(String answer) {
     etcd.range(answer);
 
     assertFails().hasMessageContaining("not what etcd answers");
@@ -107,7 +107,7 @@ class FaultyEtcdTest {
 
   @Test
   @Tag("slow")
-  void reportsAMissingOrEndlessAnswerInOneLine() {
+  void reportsAMissingOrEndlessResponseInOneLine() {
     etcd.on("/v3/kv/range", exchange -> etcd.hold());
     assertFails().hasMessageContaining("no answer in time");
     etcd.on(

@@ -91,7 +91,7 @@ class WatchProgressTest {
   }
 
   @Test
-  void aChangeOnItsWayDoesNot() throws Exception {
+  void aChangeInTransitDoesNotMarkTheWatchAsDead() throws Exception {
     newest = 150;
     assertThat(isCurrent(keys(150, 4))).isTrue();
     watch.changed(0, 150, 1);

@@ -113,7 +113,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
   }
 
   @Test
-  void publishesAChangeOnceItWorks() throws Exception {
+  void publishesAChangeOnceTheNodesAreHealthy() throws Exception {
     store.put("shop/db", "{\"a\":1}");
     try (WatchingNode node = node(DeletePolicy.ON)) {
       node.receive("shop/db", 1, "{\"a\":0}");
@@ -136,7 +136,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
 
   /** Otherwise each node would restart its programs once per key, which could take hours. */
   @Test
-  void bringsChangesThatCameTogetherInOneTurnThroughTheNodes() throws Exception {
+  void rollsOutChangesThatArrivedTogetherInOneRollingUpdate() throws Exception {
     try (WatchingNode node = node(DeletePolicy.ON)) {
       offering = node;
       for (int i = 0; i < 50; i++) {
@@ -192,7 +192,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       RolloutQueue.Owner owner =
           new RolloutQueue.Owner() {
             @Override
-            public void works(Update update) {
+            public void succeeded(Update update) {
               ended.add(update);
             }
 
@@ -244,7 +244,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
   }
 
   @Test
-  void bringsAnotherOrderOfTheMembersInTurns() throws Exception {
+  void rollsOutAChangedFieldOrder() throws Exception {
     store.put("shop/db", "{\"b\":1,\"a\":2}");
     try (WatchingNode node = node(DeletePolicy.OFF)) {
       node.receive("shop/db", 1, "{\"a\":2,\"b\":0}");

@@ -150,7 +150,7 @@ class SourceWatcherTest {
   }
 
   @Test
-  void doesNotDisagreeForeverWithAFollowerOfTheLastVersion() throws Exception {
+  void doesNotDisagreeForeverWithAWatcherOfThePreviousRelease() throws Exception {
     InMemorySource unnumbered = new InMemorySource(false);
     unnumbered.put("shop/app", ValueFormat.YAML, "zip: 01067\n");
     try (WatchingNode node = new WatchingNode(directory, unnumbered, DeletePolicy.OFF)) {
@@ -235,7 +235,7 @@ class SourceWatcherTest {
   }
 
   @Test
-  void theValueThatChangedLastCountsIfTwoNodesFollowDifferentStores() throws Exception {
+  void theValueThatChangedLastAppliesIfTwoNodesWatchDifferentSources() throws Exception {
     InMemorySource one = new InMemorySource(false);
     InMemorySource two = new InMemorySource(false);
     one.put("shop/db", "{\"from\":0}");
@@ -270,7 +270,7 @@ class SourceWatcherTest {
   /** The JSON fields are in sorted order with "z", but not with "a". */
   @ParameterizedTest
   @ValueSource(strings = {"z", "a"})
-  void aValueThatHasGivenWayStaysAwayWhenTheHistoryDoesNotHaveItAnyMore(String last)
+  void aValueThatHasYieldedIsNotRepublishedAfterItLeavesTheHistory(String last)
       throws Exception {
     String value = "{\"from\":%d,\"" + last + "\":0}";
     InMemorySource one = new InMemorySource(false);
@@ -295,7 +295,7 @@ class SourceWatcherTest {
 
   /** The new watcher publishes before it can know which versions the other nodes have. */
   @Test
-  void aFollowerThatWasSetUpAgainPublishesItsNewerValue() throws Exception {
+  void aWatcherThatWasSetUpAgainPublishesItsNewerValue() throws Exception {
     InMemorySource old = new InMemorySource(false);
     InMemorySource now = new InMemorySource(false);
     now.put("shop/db", "{\"v\":\"new\"}");
@@ -1147,7 +1147,7 @@ class SourceWatcherTest {
   }
 
   @Test
-  void leavesOutNewKeysBeyondItsMemoryAndFollowsTheOthers() throws Exception {
+  void leavesOutNewKeysBeyondItsMemoryAndSyncsTheOthers() throws Exception {
     InMemorySource large = new InMemorySource(false);
     large.put("shop/a", "{}");
     try (WatchingNode node = node()) {

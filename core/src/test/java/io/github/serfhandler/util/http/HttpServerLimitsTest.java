@@ -120,7 +120,7 @@ class HttpServerLimitsTest {
 
   @Test
   @Tag("slow")
-  void answersWhileManyClientsSendHalfARequest() throws IOException {
+  void respondsWhileManyClientsSendHalfARequest() throws IOException {
     start(500, LONG);
     for (int i = 0; i < 1_500; i++) {
       Socket unused = send("GET /live HTTP/1.1\r\nHos");
@@ -131,7 +131,7 @@ class HttpServerLimitsTest {
   /** If each queued connection got its own timeout, this test would time out. */
   @Test
   @Tag("slow")
-  void answersWhileManyClientsKeepSendingHeadersSlowly() throws IOException {
+  void respondsWhileManyClientsKeepSendingHeadersSlowly() throws IOException {
     start(500, LONG);
     List<Socket> slow = new CopyOnWriteArrayList<>();
     ScheduledExecutorService sender = Executors.newSingleThreadScheduledExecutor();
@@ -149,7 +149,7 @@ class HttpServerLimitsTest {
   }
 
   @Test
-  void answersWhileAllPlacesAreTakenByClientsThatReadNothing() throws IOException {
+  void respondsWhileAllSlotsAreTakenByClientsThatReadNothing() throws IOException {
     start(4, LONG);
     for (int i = 0; i < 8; i++) {
       Socket unused = send("GET /large HTTP/1.1\r\nHost: a\r\n\r\n");
@@ -159,7 +159,7 @@ class HttpServerLimitsTest {
 
   @Test
   @Tag("slow")
-  void keepsClientsThatWaitForAnAnswer() throws IOException {
+  void keepsClientsThatWaitForAResponse() throws IOException {
     start(4, LONG);
     List<Socket> parked = List.of(send(WAIT), send(WAIT), send(WAIT));
     await().until(() -> waiting.size() == 3);

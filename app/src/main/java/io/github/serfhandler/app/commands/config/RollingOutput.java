@@ -29,7 +29,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   private final Optional<Version> before;
 
   /** Number of batches printed so far. */
-  private int turns;
+  private int printedBatches;
 
   /** Number of rolled-back nodes printed so far. */
   private int returned;
@@ -67,9 +67,9 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     Rollout rollout = lead.rollout();
     announce(lead.update(), rollout);
     List<Batch> all = rollout.batches();
-    all.subList(Math.min(turns, all.size()), all.size())
-        .forEach(turn -> printHealthy(lead.update(), turn));
-    turns = all.size();
+    all.subList(Math.min(printedBatches, all.size()), all.size())
+        .forEach(batch -> printHealthy(lead.update(), batch));
+    printedBatches = all.size();
     if (!hasFailed && rollout.failedBatch().isPresent()) {
       hasFailed = true;
       printFailed(lead.update(), rollout.failedBatch().get());
@@ -105,31 +105,31 @@ final class RollingOutput implements RolloutCoordinator.Observer {
                 seconds < 90 ? seconds + " s" : Math.round(seconds / 60.0) + " minutes"));
   }
 
-  private void printHealthy(Update update, Batch turn) {
-    long seconds = Duration.ofNanos(turn.took()).toSeconds();
-    Collection<String> nodes = new TreeSet<>(turn.nodes());
+  private void printHealthy(Update update, Batch batch) {
+    long seconds = Duration.ofNanos(batch.took()).toSeconds();
+    Collection<String> nodes = new TreeSet<>(batch.nodes());
     if (invocation.value(Rows.FORMAT)) {
       JsonObject.Builder line =
           result(update, "works")
-              .put("turn", turn.number())
+              .put("turn", batch.number())
               .put("nodes", JsonArray.ofTexts(List.copyOf(nodes)))
               .put("seconds", seconds);
-      print(turn.doubt().isEmpty() ? line : line.put("reason", turn.doubt()));
+      print(batch.doubt().isEmpty() ? line : line.put("reason", batch.doubt()));
     } else {
-      String doubt = turn.doubt().isEmpty() ? "" : "; but " + turn.doubt();
-      printBatch(turn.number(), nodes, "works after %d s%s".formatted(seconds, doubt));
+      String doubt = batch.doubt().isEmpty() ? "" : "; but " + batch.doubt();
+      printBatch(batch.number(), nodes, "works after %d s%s".formatted(seconds, doubt));
     }
   }
 
-  private void printFailed(Update update, FailedBatch turn) {
+  private void printFailed(Update update, FailedBatch batch) {
     if (invocation.value(Rows.FORMAT)) {
       print(
           result(update, "failed")
-              .put("turn", turn.batch())
-              .put("nodes", JsonArray.ofTexts(List.of(turn.node())))
-              .put("reason", turn.reason()));
+              .put("turn", batch.batch())
+              .put("nodes", JsonArray.ofTexts(List.of(batch.node())))
+              .put("reason", batch.reason()));
     } else {
-      printBatch(turn.batch(), List.of(turn.node()), "failed: " + turn.reason());
+      printBatch(batch.batch(), List.of(batch.node()), "failed: " + batch.reason());
     }
   }
 
@@ -177,8 +177,8 @@ final class RollingOutput implements RolloutCoordinator.Observer {
                     : reason));
   }
 
-  private static String failureLocation(FailedBatch turn) {
-    return "it failed on %s; see: journalctl -u serf-handler, there".formatted(turn.node());
+  private static String failureLocation(FailedBatch batch) {
+    return "it failed on %s; see: journalctl -u serf-handler, there".formatted(batch.node());
   }
 
   private static JsonObject.Builder result(Update update, String state) {

@@ -101,9 +101,9 @@ public final class DrainCommands {
             inUse,
             "by " + user(),
             /* mustExist= */ fault.isEmpty() && !(inUse && invocation.value(WAIT)));
-    Optional<Outcome> told = agent.order(order);
+    Optional<Outcome> fromDaemon = agent.order(order);
     Outcome outcome =
-        told.isPresent() ? told.get() : applyToFiles(order, fault.isEmpty(), hasDaemon);
+        fromDaemon.isPresent() ? fromDaemon.get() : applyToFiles(order, fault.isEmpty(), hasDaemon);
     if (!outcome.unsaved().isEmpty()) {
       invocation.warn("this counts only until serf-handler restarts: " + outcome.unsaved());
     }

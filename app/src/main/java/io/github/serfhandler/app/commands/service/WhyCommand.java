@@ -221,7 +221,7 @@ public final class WhyCommand {
         || settings.get(SettingsTable.API_SOCKET).isPresent()) {
       servers.add("the HTTP API");
     }
-    boolean isTold = shown.stream().anyMatch(file -> file.unused().isPresent());
+    boolean isExplained = shown.stream().anyMatch(file -> file.unused().isPresent());
     ServiceName wanted = new ServiceName(service.product(), service.service());
     boolean isMeantToReach =
         settings.get(SettingsTable.USES).map(uses -> uses.contains(wanted)).orElse(true);
@@ -231,7 +231,7 @@ public final class WhyCommand {
         silent,
         shown,
         servers,
-        isTold || !isMeantToReach
+        isExplained || !isMeantToReach
             ? Map.of()
             : connectionErrors(snapshot.view().instances(service.product(), service.service())),
         agentFault);

@@ -100,7 +100,7 @@ class CatalogCommandsTest {
   }
 
   @Test
-  void tellsThatTheLastInstancesStayInUse() {
+  void reportsThatTheLastInstancesFailOpen() {
     Map<String, String> tags = Map.of("svc", "p/web:80", "down", "p/web:80");
     Catalog catalog =
         Catalog.of(

@@ -307,7 +307,7 @@ class LocalCommandsTest {
   /** Node2 may be the only node with version 14, in which case version 13 is the good one. */
   @Test
   @Tag("slow")
-  void rollbackNeverTakesSilenceForAnAnswer() {
+  void rollbackNeverTreatsSilenceAsAResponse() {
     fleet.answer("config_status", "node2", "error: busy");
     run("rollback", "shop", "db", fleet.option())
         .assertFailed(
@@ -405,7 +405,7 @@ class LocalCommandsTest {
   }
 
   @Test
-  void doesNotTakeAVersionOnItsWayForAnEdit() throws InterruptedException {
+  void doesNotMistakeAStagedVersionForAnEdit() throws InterruptedException {
     Update next = Update.of(new Key("shop", "db"), 14, json("{'a': 1}"));
     new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {})
         .lend(next, new LentVersion(next.version(), 1, "0abc", "web1"));

@@ -168,7 +168,7 @@ class PublishCommandTest {
    * none.
    */
   @Test
-  void publishesTheSameContentOnceMoreAfterAChangeOfTheFleet() throws IOException {
+  void republishesTheSameContentAfterTheClusterIdentityChanges() throws IOException {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path file = Files.writeString(folder.resolve("ops.key"), pair.text());
     SigningKey key = SigningKey.parse(pair.text());
@@ -186,7 +186,7 @@ class PublishCommandTest {
   }
 
   @Test
-  void refusesToChangeAllNodesAtOnceIfOneWantsTurns() throws IOException {
+  void refusesToChangeAllNodesAtOnceIfOneRequiresARollingUpdate() throws IOException {
     // The other nodes agree with each other.
     fleet.holds("node1", 12).holds("node10", 12).missesOneQuery("node2");
     ConfigStatus.KeyStatus held = FakeFleet.status(12, "0123456789abcdef", "", Optional.empty());
@@ -219,7 +219,7 @@ class PublishCommandTest {
 
   /** Otherwise the version of the rolling update in progress would replace the published one. */
   @Test
-  void publishesAboveAVersionOnItsWay() throws IOException {
+  void publishesAboveAStagedVersion() throws IOException {
     fleet.key("node1", FakeFleet.status(12, "0123456789abcdef", "trying 14", Optional.empty()));
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 15 (");
   }
@@ -383,7 +383,7 @@ class PublishCommandTest {
   }
 
   @Test
-  void requiresAVersionIfNoNodeAnswers() throws IOException {
+  void requiresAVersionIfNoNodeResponds() throws IOException {
     publish().assertFailed(1, "cannot find the next version of shop/db", "give --version");
     assertThat(fleet.queries("config_status")).hasSize(4);
     fleet.assertNothingSent();
@@ -392,13 +392,13 @@ class PublishCommandTest {
   }
 
   @Test
-  void asksOnceMoreBeforeItFailsWithoutAnAnswer() throws IOException {
+  void repeatsTheQueryBeforeItFailsWithoutAResponse() throws IOException {
     fleet.holds("node1", 12).missesOneQuery("node1").missesOneQuery("node1");
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 13 (");
   }
 
   @Test
-  void requiresAVersionIfTheAnswersContainNone() throws IOException {
+  void requiresAVersionIfTheResponsesContainNone() throws IOException {
     for (String node : List.of("node1", "node2", "node10")) {
       fleet.answer("config_status", node, "error: config_status failed on " + node);
     }
@@ -528,7 +528,7 @@ class PublishCommandTest {
   }
 
   @Test
-  void theLastQuestionBeforeTheTimeoutCanBeAnswered() {
+  void theLastQueryBeforeTheTimeoutCanGetAResponse() {
     Duration timeout = Duration.ofSeconds(9);
     assertThat(NodeResults.limit(timeout, Duration.ZERO)).as("as long as Serf waits").isZero();
     assertThat(NodeResults.limit(timeout, Duration.ofSeconds(7))).hasSeconds(2);
@@ -761,7 +761,7 @@ class PublishCommandTest {
   }
 
   @Test
-  void signsForANewFleetIfTheNodesKnowNone() throws IOException {
+  void signsWithANewClusterIdentityIfTheNodesKnowNone() throws IOException {
     Path key = Files.writeString(folder.resolve("ops.key"), SigningKey.generate("ops").text());
     publish("--version=1", "--signing-key=" + key).assertDone();
     String first = FakeFleet.message(fleet.event()).update().signature().orElseThrow();
@@ -774,7 +774,7 @@ class PublishCommandTest {
 
   /** The nodes of a new product do not know the cluster identity yet. */
   @Test
-  void signsForTheFleetThatNodesOfOtherProductsName() throws IOException {
+  void signsWithTheClusterIdentityThatNodesOfOtherProductsReport() throws IOException {
     Path key = Files.writeString(folder.resolve("ops.key"), SigningKey.generate("ops").text());
     Optional<String> identity = FleetIdentity.of("production").known();
     fleet.status("other", new ConfigStatus(List.of(), false, Optional.empty(), identity, false));

@@ -62,7 +62,7 @@ class RollingPublicationIT {
   }
 
   @Test
-  void publishesWhatWorksOnAllNodes() throws IOException {
+  void publishesAVersionThatIsHealthyOnAllNodes() throws IOException {
     PackagedProgram program = publish("{\"port\": 1}", "--format=json");
     assertThat(program.status()).as(program.toString()).isZero();
     assertThat(program.out())
@@ -99,7 +99,7 @@ class RollingPublicationIT {
   }
 
   @Test
-  void aSignalTakesItBack() throws IOException {
+  void aSignalRollsTheUpdateBack() throws IOException {
     answer("node2", new BatchResponse(State.LENT, true, 1, -1, "restarting"));
     PackagedProgram program = start("{\"port\": 1}");
     Waiting.until(
@@ -116,7 +116,7 @@ class RollingPublicationIT {
   }
 
   @Test
-  void tellsWhereItFailedAndWhoHasTheOldVersionAgain() throws IOException {
+  void reportsWhereTheUpdateFailedAndWhichNodesRolledBack() throws IOException {
     answer("node2", new BatchResponse(State.LENT, true, 1, -1, "restarting"));
     PackagedProgram program = start("{\"port\": 1}", "--soak=1s");
     Waiting.until(

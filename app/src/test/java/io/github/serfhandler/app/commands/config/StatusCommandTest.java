@@ -59,7 +59,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void asksAgainWhoDidNotGetTheQuestion() {
+  void repeatsTheQueryForNodesThatMissedIt() {
     fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
     fleet.products("node2", shop(ONE, 0)).ignoresOneQuery();
     assertThat(status("shop").assertDone().out()).doesNotContain("silent");
@@ -67,7 +67,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void asksAllAgainIfTheirNamesHaveNoRoomInAQuestion() {
+  void queriesAllNodesAgainIfTheirNamesDoNotFitInAQuery() {
     fleet.silentNodes(100);
     assertThat(status("shop").err()).contains("silent nodes: 100 of 100");
     assertThat(fleet.queries("config_status"))
@@ -92,7 +92,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void reportsNodesThatDifferOrDoNotAnswer() {
+  void reportsNodesThatDifferOrDoNotRespond() {
     fleet.products("node2", shop(ONE, 0)).products("node10", shop(ONE, 1));
     Run run = status("shop");
     assertThat(run.status()).isEqualTo(1);
@@ -148,7 +148,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void requestsProductsMissingInATruncatedAnswer() {
+  void requestsProductsMissingInATruncatedResponse() {
     fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
     ConfigStatus cut =
         new ConfigStatus(
@@ -204,7 +204,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void saysThatAVersionIsOnItsWay() {
+  void reportsARollingUpdateInProgress() {
     fleet.key("node1", key(12, ONE));
     fleet.key("node2", FakeFleet.status(12, ONE, "trying 13", Optional.empty()));
     fleet.key("node10", key(12, ONE));
@@ -269,7 +269,7 @@ class StatusCommandTest {
 
   /** With {@code spread}, the nodes run the command one after the other. */
   @Test
-  void nothingIsToBeFixedWhileNodesWaitForTheirTurn() {
+  void suggestsNoFixWhileNodesWaitForTheirBatch() {
     String reason = "waiting for the reload of a.cfg, whose turn on this node is in 40 s";
     KeyStatus stored = key(13, ONE);
     KeyStatus waiting =
@@ -354,7 +354,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void reportsThatNoNodeAnsweredOrExists() {
+  void reportsThatNoNodeRespondedOrExists() {
     Run silent = status("shop");
     assertThat(silent.status()).isEqualTo(1);
     String summary = "silent nodes: 3 of 3; node1, node2, node10: no serf-handler answers there\n";

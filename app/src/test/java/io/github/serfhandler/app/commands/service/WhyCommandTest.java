@@ -127,7 +127,7 @@ class WhyCommandTest {
 
   /** Without a running daemon, the files keep the old port. */
   @Test
-  void findsFilesThatDoNotFollow() throws IOException {
+  void findsOutdatedFiles() throws IOException {
     assertThat(run("members").status()).isZero();
     members("shop/web:81");
     assertThat(out("why shop/web web2", 1))
@@ -143,7 +143,7 @@ class WhyCommandTest {
 
   /** Simulates a full disk, on which the status file keeps its last content. */
   @Test
-  void tellsWhatTheAgentKnowsNowAndNotWhatItsFileSays() throws Exception {
+  void reportsTheCurrentStateOfTheDaemonAndNotItsStatusFile() throws Exception {
     assertThat(run("members").status()).isZero();
     members("shop/web:81");
     String status =
@@ -192,7 +192,7 @@ class WhyCommandTest {
   }
 
   @Test
-  void tellsThatNobodyChecksAServiceWhereSerfHandlerHasEnded() throws IOException {
+  void reportsThatAServiceIsUncheckedWhereSerfHandlerHasExited() throws IOException {
     assertThat(run("members").status()).isZero();
     answer("fake", "web1");
     assertThat(out("why shop/web web2", 0))

@@ -99,7 +99,7 @@ class WhyInstanceTest {
   }
 
   @Test
-  void isUsedIfEveryPlaceFollows() {
+  void isInRotationIfEveryOutputIsCurrent() {
     servers = List.of("DNS");
     WhyInstance why = why(file(true, true, ""), haproxy());
     assertThat(why.answer()).isEqualTo(WEB + "is used");
@@ -139,7 +139,7 @@ class WhyInstanceTest {
   }
 
   @Test
-  void findsWhoUsesAServiceThatIsDrained() {
+  void findsOutputsThatKeepADrainedServiceInRotation() {
     tags = Map.of("svc", "shop/web:80", "down", "shop/web");
     reason = "drained since today";
     String out = WEB + "is out of use (drained since today), but ";
@@ -179,7 +179,7 @@ class WhyInstanceTest {
   }
 
   @Test
-  void namesPlacesThatDoNotFollow() {
+  void namesOutdatedOutputs() {
     String rejected = "its check rejects the new one: unknown keyword 'foo'";
     assertThat(why(file(false, false, rejected)).answer())
         .isEqualTo(WEB + "is not used: lb.cfg does not show it: " + rejected);

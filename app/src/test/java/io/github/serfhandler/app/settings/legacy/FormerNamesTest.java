@@ -103,7 +103,7 @@ class FormerNamesTest {
   }
 
   @Test
-  void commandsThatFollowEtcdTakeItsFormerFlags() {
+  void commandsThatWatchEtcdAcceptItsFormerFlags() {
     String change =
         "agent --check --prefix=/config --lock=off --endpoints=127.0.0.1:1 --rpc-addr=127.0.0.1:1 --conf-dir=/none";
     Run.of(change.split(" ")).assertDone();
