@@ -1,6 +1,5 @@
 package io.github.serfhandler.cluster;
 
-
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
@@ -38,7 +37,9 @@ public final class Queries {
   public static final QueryType<String, List<String>> HANDLER_NODES =
       reserve(QueryType.ofText(SerfOnlyNodes.QUERY, SerfOnlyNodes::parse));
   public static final QueryType<DrainAckQuery, Payload> DRAIN_ACK =
-      reserve(QueryType.of(DrainAckQuery.NAME, DrainAckQuery::payload, DrainAckQuery::parse, Payload::of));
+      reserve(
+          QueryType.of(
+              DrainAckQuery.NAME, DrainAckQuery::payload, DrainAckQuery::parse, Payload::of));
   public static final QueryType<DependencyQuery, ConsumerReports> DEPENDENCIES =
       reserve(
           new QueryType<>(

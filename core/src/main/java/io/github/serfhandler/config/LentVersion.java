@@ -3,8 +3,8 @@ package io.github.serfhandler.config;
 import java.util.Set;
 
 /**
- * A staged version: an unpublished version of a key that this node uses during a rolling update,
- * or has rolled back. Immutable.
+ * A staged version: an unpublished version of a key that this node uses during a rolling update, or
+ * has rolled back. Immutable.
  *
  * @param turn the batch in which the node staged the version, starting at 1; 0 if it has rolled the
  *     version back

@@ -71,11 +71,7 @@ class FileStoreMountIT {
     // StoreExceptionTest checks the remedy that follows the semicolon.
     assertThat(output.lines().map(line -> line.replaceFirst(";.*", "")))
         .containsExactly(
-            "UPDATED",
-            "refused: cannot write disk/f: No space left on device",
-            "f",
-            "1000",
-            "a");
+            "UPDATED", "refused: cannot write disk/f: No space left on device", "f", "1000", "a");
   }
 
   @Test

@@ -37,8 +37,8 @@ final class HandlerJars {
    * Returns the providers of one kind, in the order of the jars and of their service files.
    *
    * @param paths jars, and directories whose jars are all loaded in name order
-   * @param isDaemon whether the process is long-running, so that the jars may be overwritten
-   *     while in use
+   * @param isDaemon whether the process is long-running, so that the jars may be overwritten while
+   *     in use
    * @throws SettingsException if a jar or a provider cannot be used
    */
   static <T> List<Loaded<T>> providers(

@@ -218,16 +218,14 @@ class FilesTypeTest {
         "format: env\\nwait: 9s:2s|5: files.render: wait: a wait is two times, the second not",
         "format: env\\nwait: [2s]|5: files.render: wait: is one value",
         "format: env\\nrelaod: [x]|5: files.render: relaod: unknown key; did you mean reload?",
-        "format: haproxy\\n"
-            + "balance: static-rr|5: files.render: balance: \"static-rr\"",
+        "format: haproxy\\n" + "balance: static-rr|5: files.render: balance: \"static-rr\"",
         "format: haproxy\\nbalance: static-rr|roundrobin",
         "format: haproxy\\n"
             + "bind: 'web=*:80'|5: files.render: bind: web=*:80 is not a bind; write"
             + " PRODUCT/SERVICE=ADDR:PORT",
         "format: env\\nproduct: a,b|5: files.render: product: \"a,b\"",
         "format: haproxy\\nsocket: s.sock|5: files.render: socket: HAProxy's socket must be an",
-        "format: haproxy\\n"
-            + "protocol: udp|5: files.render: protocol: \"udp\"",
+        "format: haproxy\\n" + "protocol: udp|5: files.render: protocol: \"udp\"",
         "format: haproxy\\nprotocol: udp|tcp, http",
         "format: haproxy\\nservices: [web]|5: files.render: services: \"web\" is not a service of",
         "format: haproxy\\nservices: {a/b: {x: 1}}|5: files.render: services: x: unknown key",

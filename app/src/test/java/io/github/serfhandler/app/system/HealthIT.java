@@ -214,8 +214,7 @@ class HealthIT {
         "the note",
         () ->
             assertThat(Run.of("status", "--rpc-addr=" + second.rpcAddr()).out())
-                .containsPattern(
-                    "(?s)note .*shop/jobs.*since 2001-\\S+: by "));
+                .containsPattern("(?s)note .*shop/jobs.*since 2001-\\S+: by "));
   }
 
   /**

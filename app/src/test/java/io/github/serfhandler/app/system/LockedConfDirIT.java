@@ -92,8 +92,7 @@ class LockedConfDirIT {
     assertThat(second.err().lines().filter(line -> line.startsWith("serf-handler: ")))
         .singleElement()
         .asString()
-        .contains(
-            conf.folder().toString(), "process " + pid + ";");
+        .contains(conf.folder().toString(), "process " + pid + ";");
   }
 
   @Test

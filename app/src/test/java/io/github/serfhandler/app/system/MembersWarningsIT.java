@@ -66,8 +66,7 @@ class MembersWarningsIT {
     agent.members(FakeMember.named("node1"));
     PackagedProgram first = members();
     assertThat(first.out()).isEqualTo("updated\n");
-    assertThat(first.err())
-        .isEqualTo("serf-handler: warning: " + PassResult.NO_PRODUCTS + "\n");
+    assertThat(first.err()).isEqualTo("serf-handler: warning: " + PassResult.NO_PRODUCTS + "\n");
     PackagedProgram second = members();
     assertThat(second.out()).isEqualTo("unchanged\n");
     assertThat(second.err()).isEmpty();

@@ -117,9 +117,7 @@ class RenderIT {
     assertThat(folder.conf().folder()).doesNotExist();
     Run first = once(folder);
     assertThat(first.out()).isEqualTo("updated\n");
-    assertThat(first.err())
-        .contains(copy.toString())
-        .hasLineCount(1);
+    assertThat(first.err()).contains(copy.toString()).hasLineCount(1);
     assertThat(copy).hasContent("p/old 127.0.0.1:1\n");
     Run nothing = dryRun(folder);
     assertThat(nothing.status()).isZero();

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * Applies a function to all nodes of a catalog and caches the results by identity, since most
- * nodes are the same objects in the next catalog. Confined to one thread.
+ * Applies a function to all nodes of a catalog and caches the results by identity, since most nodes
+ * are the same objects in the next catalog. Confined to one thread.
  */
 final class NodeChanges {
   private final UnaryOperator<Node> change;

@@ -46,11 +46,11 @@ import org.jspecify.annotations.Nullable;
  * the primary key of the local agent ({@link SerfKey}). When that key changes, nothing is sent
  * until the new key is known.
  *
- * <p>Serf does not promise this interface. A self-test therefore sends a message to the local
- * agent and expects it on the event stream, before any message is sent to others, and again from
- * time to time while messages are sent. A script in Serf's {@code event_handlers} blocks that
- * stream. So if the agent still responds to a ping, and has scripts or has passed the test before,
- * it is considered busy: sending continues, and {@link #hasFailed} stays false.
+ * <p>Serf does not promise this interface. A self-test therefore sends a message to the local agent
+ * and expects it on the event stream, before any message is sent to others, and again from time to
+ * time while messages are sent. A script in Serf's {@code event_handlers} blocks that stream. So if
+ * the agent still responds to a ping, and has scripts or has passed the test before, it is
+ * considered busy: sending continues, and {@link #hasFailed} stays false.
  */
 public final class DirectMessages implements RecordExchange.Sender, AutoCloseable {
   /** The name of the Serf queries that carry direct messages. */
@@ -258,8 +258,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   /**
-   * Adds a listener that runs when the result of {@link #isAvailable} changes. The listener must not
-   * block.
+   * Adds a listener that runs when the result of {@link #isAvailable} changes. The listener must
+   * not block.
    */
   public void onChange(Runnable listener) {
     listeners.add(listener);
@@ -290,9 +290,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /**
    * Sends a payload to members, in one UDP packet each or over TCP if it is too long. This method
-   * never waits for a member and does not report delivery. It does nothing while {@link #isAvailable} is
-   * false. If the same payload is sent again within half a second, only members that missed it
-   * receive it.
+   * never waits for a member and does not report delivery. It does nothing while {@link
+   * #isAvailable} is false. If the same payload is sent again within half a second, only members
+   * that missed it receive it.
    */
   @Override
   public void send(Collection<Member> members, byte[] payload) {

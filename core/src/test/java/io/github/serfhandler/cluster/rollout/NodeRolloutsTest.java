@@ -485,7 +485,8 @@ class NodeRolloutsTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void nothingElseBeginsUntilTheServiceIsHealthyWithTheOldVersion(boolean restarts) throws Exception {
+  void nothingElseBeginsUntilTheServiceIsHealthyWithTheOldVersion(boolean restarts)
+      throws Exception {
     send(2, ALL);
     node.step();
     report(HealthStatus.PASSING);

@@ -419,10 +419,7 @@ class ChangeCommandsTest {
     first.changed(new Key("shop", "a"), version(1));
     pass(first, QUIET);
     first.close();
-    assertThat(log.lines(WARNING))
-        .last()
-        .asString()
-        .contains("shop/*, other/*", "pending");
+    assertThat(log.lines(WARNING)).last().asString().contains("shop/*, other/*", "pending");
     runs.clear();
     commands().close(); // Another process without rules uses the same directory.
     outcome = () -> exited(0);

@@ -878,7 +878,8 @@ class AgentHandlersTest {
   }
 
   @Test
-  void aServiceIsInRotationUntilTheHandlersOfLoadBalancersHaveSucceeded() throws InterruptedException {
+  void aServiceIsInRotationUntilTheHandlersOfLoadBalancersHaveSucceeded()
+      throws InterruptedException {
     CountDownLatch reloading = new CountDownLatch(1);
     restart(
         new BalancedConsumerHandler() {

@@ -270,8 +270,7 @@ class SourceWatcherTest {
   /** The JSON fields are in sorted order with "z", but not with "a". */
   @ParameterizedTest
   @ValueSource(strings = {"z", "a"})
-  void aValueThatHasYieldedIsNotRepublishedAfterItLeavesTheHistory(String last)
-      throws Exception {
+  void aValueThatHasYieldedIsNotRepublishedAfterItLeavesTheHistory(String last) throws Exception {
     String value = "{\"from\":%d,\"" + last + "\":0}";
     InMemorySource one = new InMemorySource(false);
     InMemorySource two = new InMemorySource(false);

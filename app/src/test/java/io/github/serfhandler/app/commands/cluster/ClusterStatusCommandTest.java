@@ -84,8 +84,7 @@ class ClusterStatusCommandTest {
       String option = "--config=" + file;
       Run status = Run.of("status", option);
       assertThat(status.status()).isEqualTo(1);
-      assertThat(status.out().replaceAll("\\s+", " "))
-          .contains("critical ", mistake);
+      assertThat(status.out().replaceAll("\\s+", " ")).contains("critical ", mistake);
       assertThat(problems(Run.of("status", option, "--format=json")))
           .filteredOn(problem -> problem.code() == ProblemCode.SETTINGS_INVALID)
           .singleElement()
