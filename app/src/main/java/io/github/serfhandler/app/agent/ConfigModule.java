@@ -59,7 +59,7 @@ final class ConfigModule implements AgentModule {
         context.store(),
         context.confDir(),
         System::nanoTime,
-        Context.log(ConfigSync.class));
+        System.getLogger("io.github.serfhandler.sync"));
   }
 
   @Override

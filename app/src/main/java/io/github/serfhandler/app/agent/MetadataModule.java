@@ -23,7 +23,7 @@ final class MetadataModule implements AgentModule {
             config.sync.orElse(null),
             Clock.systemUTC(),
             Math::random,
-            Context.log(MetadataPublisher.class));
+            System.getLogger("io.github.serfhandler.health"));
   }
 
   @Override

@@ -713,7 +713,7 @@ class PublishCommandTest {
   @Test
   void requiresAProductAndAKey() {
     Run.of("config", "publish", "shop").assertFailed(2, "KEY is missing");
-    Run.of("config", "publish", "../etc", "db").assertFailed(2, "../etc", NameRules.RULE);
+    Run.of("config", "publish", "../etc", "db").assertFailed(2, "product \"..\"", NameRules.RULE);
   }
 
   @ParameterizedTest

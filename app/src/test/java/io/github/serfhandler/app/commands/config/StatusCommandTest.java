@@ -375,7 +375,7 @@ class StatusCommandTest {
 
   @Test
   void requiresValidNames() {
-    status("../etc").assertFailed(2, "../etc", NameRules.RULE);
+    status("../etc").assertFailed(2, "product \"..\"", NameRules.RULE);
     status("shop", "a/b").assertFailed(2, "a/b", NameRules.RULE);
   }
 }
