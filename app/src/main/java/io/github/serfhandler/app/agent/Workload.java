@@ -50,7 +50,7 @@ public record Workload(
     System.Logger log = Context.log(Handlers.class);
     Optional<SerfHandlerProxy> proxy =
         settings.value(SettingsTable.EVENTS)
-            ? Optional.of(Handlers.load(settings, providers, /* isResident= */ true, log::log))
+            ? Optional.of(Handlers.load(settings, providers, /* isDaemon= */ true, log::log))
             : Optional.empty();
     return new Workload(Mode.AGENT, FileSetting.specs(settings), proxy, ConfigSources.of(settings));
   }

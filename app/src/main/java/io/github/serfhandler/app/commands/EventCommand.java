@@ -124,7 +124,7 @@ final class EventCommand implements Command.Work {
     OneShotRun.Report report;
     try {
       SerfHandlerProxy proxy =
-          Handlers.load(settings, providers, /* isResident= */ false, log::log);
+          Handlers.load(settings, providers, /* isDaemon= */ false, log::log);
       report =
           OneShotRun.run(
               proxy,

@@ -82,7 +82,7 @@ public final class ConfigSources {
         HandlerJars.providers(
             ConfigSourceProvider.class,
             settings.value(SettingsTable.HANDLERS_JARS),
-            /* isResident= */ true,
+            /* isDaemon= */ true,
             log::log)) {
       stores.put(
           HandlerJars.call(
