@@ -123,8 +123,7 @@ final class EventCommand implements Command.Work {
     OutputTail printed = captureOutput();
     OneShotRun.Report report;
     try {
-      SerfHandlerProxy proxy =
-          Handlers.load(settings, providers, /* isDaemon= */ false, log::log);
+      SerfHandlerProxy proxy = Handlers.load(settings, providers, /* isDaemon= */ false, log::log);
       report =
           OneShotRun.run(
               proxy,
