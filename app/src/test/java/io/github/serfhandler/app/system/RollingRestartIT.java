@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Restarts the instances of a service one at a time behind a real HAProxy, as described in {@code
- * docs/how-to/a-whole-example.md}, while clients continuously send requests.
+ * docs/how-to/complete-example.md}, while clients continuously send requests.
  */
 @Timeout(600)
 class RollingRestartIT {
-  private static final Path PAGE = Path.of("../docs/how-to/a-whole-example.md");
+  private static final Path PAGE = Path.of("../docs/how-to/complete-example.md");
 
   @RegisterExtension final SerfCluster serf = SerfCluster.create();
   @RegisterExtension final Programs programs = new Programs();
