@@ -16,7 +16,7 @@ build() {
     exec 9>&-
     return 0
   fi
-  say "building (the first time it also fetches libraries; a minute or two)"
+  say "building (this takes a minute or two; the first build also downloads libraries)"
   build_log=$target/build.log
   # Until the new build is complete, events and the services of other users start the last one.
   if [ -f "$stamp" ]; then

@@ -1,8 +1,8 @@
-# Installs Serf and serf-handler, and updates both:
+# Installs Serf and serf-handler, or upgrades them:
 #
 #   ansible-playbook -i inventory.yml playbook.yml
 #
-# One machine after another: the next one only when all is well again in the cluster.
+# It changes one machine at a time, and continues only when the cluster is healthy again.
 - name: Install or update Serf and serf-handler
   hosts: all
   become: true

@@ -1,6 +1,6 @@
 # Alerts for serf-handler. In prometheus.yml:
 #   rule_files: [/etc/prometheus/serf-handler.rules.yml]
-# Each node reports what is wrong, as serf-handler status does. Equal reports are one alert.
+# Each node reports the problems that serf-handler status shows. Identical reports form one alert.
 groups:
   - name: serf-handler
     rules:
@@ -12,7 +12,7 @@ groups:
           description: &details |-
             {{ range printf "topk(5, max by (nodes, cause, remedy) (serf_handler_problem_info{severity=%q, problem=%q}))" $labels.severity $labels.problem | query | sortByLabel "nodes" -}}
             {{ with .Labels.nodes }}{{ . }}: {{ end }}{{ with .Labels.cause }}{{ . }}; {{ end }}{{ .Labels.remedy }}
-            {{ else }}Where, why and what to do: serf-handler status{{ end }}
+            {{ else }}For the nodes, the cause and a remedy, run: serf-handler status{{ end }}
       - alert: SerfWarning
         expr: max by (severity, kind, problem) (serf_handler_problem{severity="warning"}) == 1
         for: 10m
@@ -24,5 +24,5 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "serf-handler of {{ $labels.instance }} does not follow the cluster"
-          description: "If it runs, restart it; if not, see why: systemctl status serf-handler"
+          summary: "serf-handler on {{ $labels.instance }} is down or has stale cluster data"
+          description: "If it is running, restart it. Otherwise, find the cause with: systemctl status serf-handler"

@@ -12,9 +12,10 @@ Requires: systemd
 Requires(pre): /usr/sbin/useradd
 
 %description
-Follows the local Serf agent and keeps files current that say which services
-run where: JSON, YAML, /etc/hosts, HAProxy, nginx, Prometheus and templates.
-Brings configuration to all nodes, and runs handlers for events and queries.
+Provides service discovery and health checks without central servers, through
+generated files, HAProxy, nginx, DNS and a subset of Consul's HTTP API.
+Distributes configuration with rolling updates, and runs handlers for Serf's
+events and queries.
 
 %install
 cp -a '%{staged}/.' '%{buildroot}'

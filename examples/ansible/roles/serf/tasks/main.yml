@@ -12,7 +12,7 @@
     state: directory
     mode: "0755"
 
-# Before Serf is installed: Debian starts it at once, and without a key everybody could join.
+# This precedes the installation, because Debian starts Serf at once, and anyone could join without a key.
 - name: Configure Serf
   ansible.builtin.copy:
     dest: /etc/serf/serf.json
@@ -88,7 +88,7 @@
 - name: Reload serf-handler if it has other settings
   ansible.builtin.meta: flush_handlers
 
-# Some problems show after seconds; the next machine would get the same fault.
+# Wait for problems that appear after a few seconds, so that the next machine does not get the same fault.
 - name: Wait until all stays well in the cluster
   ansible.builtin.command: serf-handler status --wait
   changed_when: false

@@ -33,7 +33,7 @@ tests:
           - exp_labels: {severity: critical, kind: service, problem: shop/web is down}
             exp_annotations:
               summary: shop/web is down
-              description: "Where, why and what to do: serf-handler status"
+              description: "For the nodes, the cause and a remedy, run: serf-handler status"
       - {alertname: SerfWarning, eval_time: 2m}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
