@@ -38,7 +38,7 @@ final class SurfaceList {
         .as(
             """
             Somebody may use these, and they do not work any more. Keep the old name beside the new \
-            one: see "What worked keeps working" in CONTRIBUTING.md\
+            one: see "Backward compatibility" in CONTRIBUTING.md\
             """)
         .isEmpty();
     Set<String> added = new TreeSet<>(today);
