@@ -90,7 +90,7 @@ final class Agent implements AutoCloseable {
       String error = String.valueOf(e);
       Daemon.LOG.log(
           error.equals(lastError) ? Level.DEBUG : Level.ERROR,
-          "internal error; files may be old, retrying",
+          "internal error; the generated files may be out of date; retrying",
           e);
       lastError = error;
       return context.timing().errorRetry();

@@ -38,7 +38,7 @@ final class ConfigModule implements AgentModule {
       try {
         replica.store().forgetBlocked().forEach(Context::warn);
       } catch (RejectedException | StoreException e) {
-        Context.warn("cannot look for keys that an unsigned version blocks: " + e.getMessage());
+        Context.warn("cannot check for keys that are blocked by an unsigned version: " + e.getMessage());
       }
     }
     boolean isSynchronized =
@@ -82,9 +82,7 @@ final class ConfigModule implements AgentModule {
       return true;
     }
     warnings.accept(
-        "this node does not synchronise its configuration, because no handler processes the"
-            + " messages: register a ConfigHandler beside your own for the role default, or set"
-            + " config.sync to off");
+        "this node does not synchronise its configuration, because no handler processes the messages: register a ConfigHandler for the role default in addition to your own handlers, or set config.sync to off");
     return false;
   }
 
@@ -97,7 +95,7 @@ final class ConfigModule implements AgentModule {
       Optional<SigningKey> key = Factories.ownSigningKey(settings);
       if (key.isEmpty() && Factories.trust(settings).requiresSignature()) {
         throw new RejectedException(
-            "config.trusted demands a signature; set config.signing_key_file on this node, or publish the key from another one");
+            "config.trusted requires a signature; set config.signing_key_file on this node, or publish the key from another node");
       }
       return key.isPresent() ? key.get().sign(update) : update;
     } catch (SettingsException e) {

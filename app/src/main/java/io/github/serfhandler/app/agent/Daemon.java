@@ -90,7 +90,7 @@ public final class Daemon {
         sink ->
             sink.gauge(
                 "serf_handler_build_info",
-                "Always 1; the labels tell the versions.",
+                "Always 1. The labels contain the versions of serf-handler and Java.",
                 1,
                 "version",
                 version,
@@ -162,7 +162,7 @@ public final class Daemon {
     if (!settings.formerNames().isEmpty()) {
       LOG.log(
           Level.WARNING,
-          "former names of settings still work, but should be changed: "
+          "deprecated setting names are still accepted, but should be replaced: "
               + String.join(
                   ", ", settings.formerNames().stream().map(FormerName::toString).toList()));
     }
@@ -170,9 +170,7 @@ public final class Daemon {
         && Factories.fleet(settings).known().isEmpty()) {
       LOG.log(
           Level.WARNING,
-          "config.fleet is not set, so other fleets that trust the same key also accept what this"
-              + " node signs; set it to the same name on all nodes and where people publish, then"
-              + " publish each value once more");
+          "config.fleet is not set, so other clusters that trust the same key also accept updates signed by this node; set the same cluster name on all nodes and publishing machines, then publish each value again");
     }
   }
 
@@ -200,7 +198,7 @@ public final class Daemon {
           settingsRejected(e);
           LOG.log(Level.ERROR, "cannot start with the new settings: " + oneLine(e));
           plan.work().close();
-          plan = plan(before, plan, Workload::prepared, "the old settings are in effect again");
+          plan = plan(before, plan, Workload::prepared, "the previous settings are in effect again");
           before = null;
           continue;
         }
@@ -286,12 +284,12 @@ public final class Daemon {
                   plan.settings(),
                   plan,
                   Workload::prepared,
-                  "somebody has removed the configuration directory; its files are written again");
+                  "the configuration directory was removed; writing its files again");
         }
       } else if (!finishing && stop.takeReload()) {
         next = reload(plan, "SIGHUP");
       } else if (!finishing && running.hasNewKey()) {
-        next = reload(plan, "the Serf agent has a new key");
+        next = reload(plan, "the RPC key has changed");
       }
       if (next != null) {
         boolean keepsStream = next.connection() == connection && next.work().proxy().isPresent();
@@ -299,7 +297,7 @@ public final class Daemon {
           return next;
         }
         if (!finishing) {
-          LOG.log(Level.INFO, "the new settings wait for running handlers and reloads");
+          LOG.log(Level.INFO, "waiting for running handlers and reloads before applying the new settings");
         }
       }
     }
@@ -329,7 +327,7 @@ public final class Daemon {
         logged = true;
         LOG.log(
             Level.INFO,
-            "waiting up to %d s for running handlers and reloads (handlers.timeout); files, DNS and API go on. To end them now, send the signal again"
+            "waiting up to %d s for running handlers and reloads (handlers.timeout); files, DNS and the API remain available. To stop immediately, send the signal again"
                 .formatted(limit.toSeconds()));
       }
       boolean unused = stop.await(shorter(running.step(), SHUTDOWN_POLL_INTERVAL));
@@ -341,7 +339,7 @@ public final class Daemon {
         logged = true;
         LOG.log(
             Level.INFO,
-            "waiting up to 10 s for a script in the Serf agent's event_handlers: the agent could crash if the event stream ended now. Move the script to handlers.scripts");
+            "waiting up to 10 s for a script in the Serf agent's event_handlers: the Serf agent could crash if the event stream were closed now. Move the script to handlers.scripts");
       }
       boolean unused = stop.await(shorter(running.step(), SHUTDOWN_POLL_INTERVAL));
     }
@@ -356,7 +354,7 @@ public final class Daemon {
         List.of(
             Problem.critical(ProblemCode.SETTINGS_REJECTED, "the new settings are not in effect")
                 .because(oneLine(e))
-                .fix("correct them, then run: systemctl reload serf-handler"));
+                .fix("correct the settings, then run: systemctl reload serf-handler"));
   }
 
   /** Reloads the settings and prepares their work. Returns null if they are rejected. */
@@ -381,7 +379,7 @@ public final class Daemon {
       return next;
     } catch (RuntimeException e) {
       settingsRejected(e);
-      LOG.log(Level.ERROR, "settings not reloaded, the old ones stay in effect: " + oneLine(e));
+      LOG.log(Level.ERROR, "settings not reloaded, the previous settings stay in effect: " + oneLine(e));
       return null;
     }
   }

@@ -109,7 +109,7 @@ public final class Lifecycle implements AutoCloseable {
       try {
         part.getValue().close();
       } catch (RuntimeException e) {
-        LOG.log(Level.ERROR, "internal error at the end of " + part.getKey(), e);
+        LOG.log(Level.ERROR, "internal error while stopping " + part.getKey(), e);
       }
     }
     finishes.clear();

@@ -108,7 +108,7 @@ public record Workload(
             work.proxy().isEmpty() ? SettingsTable.EVENTS : SettingsTable.CONFIG_SYNC;
         if (!settings.value(needed)) {
           throw new FailedException(
-              "a store is to be followed, but %s is off (%s); turn it on"
+              "a configuration source is set, but %s is off (%s); turn it on"
                   .formatted(needed, settings.origin(needed)));
         }
         Optional<SigningKey> unused = Factories.signingKey(settings);

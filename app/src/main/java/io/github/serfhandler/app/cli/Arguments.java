@@ -121,10 +121,10 @@ final class Arguments {
     boolean usesNext = value == null && next != null && isValueOf(flag, next);
     String text = usesNext ? next : value;
     if (text == null) {
-      throw new UsageException(name + " needs a value; write " + flag.usage());
+      throw new UsageException(name + " requires a value; write " + flag.usage());
     }
     if (flag.type().isList() && text.indexOf('\n') >= 0) {
-      throw new UsageException(name + " has a line break; repeat the flag for each line");
+      throw new UsageException(name + " contains a line break; repeat the option for each line");
     }
     Map<String, String> texts = option == null ? settings : optionTexts;
     String before = flag.type().isList() ? texts.get(name) : null;

@@ -34,8 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Cli {
   private static final String PROGRAM = "serf-handler";
   private static final String NO_THREAD =
-      "Java cannot start a thread: this user or service has too many processes; end some, or raise"
-          + " the limit (ulimit -u, TasksMax=)";
+      "Java cannot start a thread: this user or service has too many processes; stop some, or raise the limit (ulimit -u, TasksMax=)";
   private static final List<String> HELP = List.of("--help", "-h", "help");
 
   private final CommandTable table;
@@ -80,7 +79,7 @@ public final class Cli {
       return help(String.join(" ", List.of(args).subList(1, Math.min(3, args.length))));
     }
     if (first.startsWith("-")) {
-      return usageError("", "write the command first, its options behind it");
+      return usageError("", "the command must come before its options");
     }
     boolean isGroup = table.group(first).isPresent();
     if (first.isEmpty() || (isGroup && args.length == 1)) {
@@ -140,7 +139,7 @@ public final class Cli {
 
   private int run(Command command, String[] args, int from) {
     boolean traces = false;
-    String key = "put it in a file and use --rpc-auth-file, or rpc.auth_file in the settings";
+    String key = "put the key in a file and use --rpc-auth-file, or rpc.auth_file in the settings";
     try {
       Arguments arguments = new Arguments(command, args, from);
       if (arguments.help) {
@@ -149,7 +148,7 @@ public final class Cli {
       boolean isolated = command.isIsolated(arguments.options);
       Settings settings = settings(command, arguments.settings, isolated);
       if (settings.get(SettingsTable.RPC_AUTH).isPresent()) {
-        key = "the present one is from " + settings.origin(SettingsTable.RPC_AUTH);
+        key = "the current key comes from " + settings.origin(SettingsTable.RPC_AUTH);
       }
       traces = settings.value(SettingsTable.LOG_LEVEL) == System.Logger.Level.DEBUG;
       Invocation call = new Invocation(settings, arguments.options, arguments.rest, out, err);
@@ -158,7 +157,7 @@ public final class Cli {
       }
       if (!arguments.replacedFile.isEmpty() && command.name().equals("agent")) {
         call.warn(
-            "%s is not read: of several --config only the last one counts; write all settings into one file"
+            "%s is ignored: only the last --config option applies; put all settings in one file"
                 .formatted(arguments.replacedFile));
       }
       return flushed(command.run(call));
@@ -190,7 +189,7 @@ public final class Cli {
             WorkerThread.isLackOfThreads(e) || WorkerThread.isLackOfThreads(e.getCause());
         return failed(isThread ? NO_THREAD : outOfMemory(), e, traces);
       }
-      String hint = traces ? "" : "; run it again with --log-level=debug for the trace";
+      String hint = traces ? "" : "; run it again with --log-level=debug for a stack trace";
       return failed("unexpected error: " + FailedException.describe(e) + hint, e, traces);
     }
   }
@@ -247,9 +246,9 @@ public final class Cli {
    */
   private static String outOfMemory() {
     long mebibytes = Runtime.getRuntime().maxMemory() >> 20;
-    return "out of memory: Java may use "
+    return "out of memory: the Java heap is limited to "
         + mebibytes
-        + " MiB, too little for this cluster; set SERF_HANDLER_HEAP="
+        + " MiB, which is too small for this cluster; set SERF_HANDLER_HEAP="
         + 4 * mebibytes
         + "m in the environment";
   }

@@ -20,7 +20,7 @@ public final class Rows {
           "--format",
           ValueTypes.oneOf(List.of("table", "json"), List.of(false, true)),
           "table",
-          "how the result is printed");
+          "output format");
 
   private static final int GAP = 3;
 

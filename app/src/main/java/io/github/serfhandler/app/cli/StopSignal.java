@@ -87,11 +87,11 @@ public final class StopSignal {
         try {
           Object unused = replace(name, before);
         } catch (ReflectiveOperationException e) {
-          warn("this Java cannot handle SIG" + name + ": " + e);
+          warn("this Java runtime cannot handle SIG" + name + ": " + e);
         }
       };
     } catch (ReflectiveOperationException e) {
-      warn("this Java cannot handle SIG" + name + ": " + e);
+      warn("this Java runtime cannot handle SIG" + name + ": " + e);
       return () -> {};
     }
   }
@@ -127,7 +127,7 @@ public final class StopSignal {
       Class<?> type = Class.forName("sun.misc.SignalHandler");
       return !type.getField("SIG_IGN").get(null).equals(before);
     } catch (ReflectiveOperationException e) {
-      warn("this Java cannot handle SIG" + name + ": " + e);
+      warn("this Java runtime cannot handle SIG" + name + ": " + e);
       return true;
     }
   }

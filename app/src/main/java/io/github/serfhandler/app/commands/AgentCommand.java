@@ -45,14 +45,14 @@ final class AgentCommand {
   private static final Duration DEV_START_LIMIT = Duration.ofSeconds(20);
 
   private static final Setting<Boolean> DEV =
-      Setting.ofSwitch("--dev", "start private Serf agents, to try things out");
+      Setting.ofSwitch("--dev", "start a private development cluster on this machine");
   private static final Setting<Integer> NODES =
       Setting.option(
-          "--nodes", ValueTypes.integer(1, 9), "1", "number of agents that --dev starts");
+          "--nodes", ValueTypes.integer(1, 9), "1", "number of Serf agents that --dev starts");
   private static final Setting<Boolean> ONCE =
-      Setting.ofSwitch("--once", "make one full pass and end");
+      Setting.ofSwitch("--once", "update the generated files once and exit");
   private static final Setting<Boolean> CHECK =
-      Setting.ofSwitch("--check", "check the settings and end");
+      Setting.ofSwitch("--check", "validate the settings and exit");
 
   private AgentCommand() {}
 
@@ -62,7 +62,7 @@ final class AgentCommand {
   static Command command(List<HandlerProvider> providers) {
     return new Command(
             "agent",
-            "runs beside the Serf agent: files, handlers and configuration",
+            "runs the daemon: service discovery, configuration and event handlers",
             invocation -> run(invocation, providers))
         .options(DEV, NODES, ONCE, CHECK)
         .settings("*")
@@ -75,10 +75,10 @@ final class AgentCommand {
       throws IOException, InterruptedException {
     boolean isDev = invocation.value(DEV);
     if (!isDev && invocation.given(NODES).isPresent()) {
-      throw new UsageException("--nodes is for --dev alone; add --dev or leave it out");
+      throw new UsageException("--nodes requires --dev; add --dev or remove --nodes");
     }
     if (isDev && isFlag(invocation.settings(), SettingsTable.RPC_AUTH)) {
-      throw new UsageException("the private agents of --dev need no key; leave --rpc-auth out");
+      throw new UsageException("the Serf agents started by --dev use no RPC key; remove --rpc-auth");
     }
     if (invocation.value(CHECK)) {
       Workload work =
@@ -132,7 +132,7 @@ final class AgentCommand {
             now -> Workload.agent(now, providers),
             work -> Welcome.text(settings, cluster, false));
     if (cluster != null && !cluster.first().isAlive()) {
-      throw new FailedException("stopped, because the Serf agent dev1 ended; start it again");
+      throw new FailedException("stopped because the Serf agent dev1 exited; run the command again");
     }
     return status;
   }

@@ -108,9 +108,9 @@ public final class Commands implements CommandTable {
   @Override
   public Optional<String> group(String name) {
     return switch (name) {
-      case "config" -> Optional.of("shows and changes the configuration of the fleet");
-      case "watch" -> Optional.of("publishes what changes in etcd, a directory or your own store");
-      case "dns" -> Optional.of("sets up the resolver of this machine");
+      case "config" -> Optional.of("shows and changes the configuration that is published to nodes");
+      case "watch" -> Optional.of("syncs configuration from etcd, a directory or a custom source");
+      case "dns" -> Optional.of("helps to set up DNS forwarding on this machine");
       case "tags" -> Optional.of("shows and changes the services that this node announces");
       default -> Optional.empty();
     };
@@ -173,7 +173,7 @@ public final class Commands implements CommandTable {
     String name = "completion." + invocation.arguments().get(0);
     try (InputStream script = Commands.class.getResourceAsStream(name)) {
       if (script == null) {
-        throw new UsageException("name a shell: bash, zsh, fish");
+        throw new UsageException("unknown shell; use bash, zsh or fish");
       }
       invocation.out().writeBytes(script.readAllBytes());
     }

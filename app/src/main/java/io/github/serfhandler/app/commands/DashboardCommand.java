@@ -22,9 +22,7 @@ final class DashboardCommand {
   private static int run(Invocation invocation) {
     if (invocation.settings().get(SettingsTable.API_LISTEN).isEmpty()) {
       throw new FailedException(
-          "the dashboard is part of the HTTP API, which is off; set api.listen: 127.0.0.1:8500 in"
-              + " the settings of serf-handler agent, and restart it; agent --dev"
-              + " prints its address when it starts");
+          "the dashboard is part of the HTTP API, which is disabled; set api.listen: 127.0.0.1:8500 in the settings of serf-handler agent, and restart it; agent --dev prints its address when it starts");
     }
     Settings settings = invocation.settings();
     OptionalInt stranger =
@@ -32,7 +30,7 @@ final class DashboardCommand {
             settings.value(SettingsTable.API_LISTEN), settings.value(SettingsTable.CONF_DIR));
     if (stranger.isPresent()) {
       throw new FailedException(
-          "a program of user %d listens at %s, and not serf-handler; do not enter the token there; see: serf-handler doctor"
+          "a process of user %d, not serf-handler, is listening at %s; do not enter the token there; see: serf-handler doctor"
               .formatted(stranger.getAsInt(), settings.text(SettingsTable.API_LISTEN)));
     }
     invocation.print(url(settings));

@@ -38,7 +38,7 @@ final class DnsSetupCommand {
   static Command command() {
     return new Command(
             "dns setup",
-            "prints the configuration that lets this machine's resolver find services",
+            "prints the resolver configuration for forwarding DNS queries to serf-handler",
             DnsSetupCommand::run)
         .arguments("[" + String.join("|", RESOLVERS) + "]")
         .settings("dns.listen dns.domain");
@@ -48,8 +48,7 @@ final class DnsSetupCommand {
     String resolver = invocation.argument(0).or(() -> find(Path.of("/"))).orElse("");
     if (resolver.isEmpty()) {
       throw new FailedException(
-          "found no resolver on this machine that can forward a domain; install one (apt-get"
-              + " install dnsmasq), or name it: serf-handler dns setup dnsmasq");
+          "cannot find a local DNS resolver that supports forwarding; install one (apt-get install dnsmasq), or specify one: serf-handler dns setup dnsmasq");
     }
     if (!RESOLVERS.contains(resolver)) {
       throw new UsageException("unknown resolver; use " + String.join(", ", RESOLVERS));
@@ -58,7 +57,7 @@ final class DnsSetupCommand {
     Optional<InetSocketAddress> listen = settings.get(SettingsTable.DNS_LISTEN);
     if (listen.isEmpty()) {
       invocation.note(
-          "the DNS server of serf-handler is off; turn it on with: dns.listen: 127.0.0.1:8600");
+          "the DNS server of serf-handler is disabled; enable it with: dns.listen: 127.0.0.1:8600");
     }
     String domain = settings.value(SettingsTable.DNS_DOMAIN);
     invocation.out().print(text(resolver, listen.orElse(DEFAULT_LISTEN), domain));

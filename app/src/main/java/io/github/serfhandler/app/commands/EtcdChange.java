@@ -34,9 +34,7 @@ import java.util.Map;
 record EtcdChange(boolean isV3, String type, String rawKey, String revision, String rawValue) {
   private static final String PREFIX = "ETCD_WATCH_";
   private static final String HINT =
-      "etcdctl runs this command, as in: etcdctl watch --prefix / -- serf-handler etcd; or try it"
-          + " by hand: ETCD_WATCH_ACTION=set ETCD_WATCH_KEY=/product1/security"
-          + " ETCD_WATCH_MODIFIED_INDEX=1 ETCD_WATCH_VALUE='{\"user\":\"test\"}' serf-handler etcd";
+      "this command is meant to be run by etcdctl, for example: etcdctl watch --prefix / -- serf-handler etcd; or try it by hand: ETCD_WATCH_ACTION=set ETCD_WATCH_KEY=/product1/security ETCD_WATCH_MODIFIED_INDEX=1 ETCD_WATCH_VALUE='{\"user\":\"test\"}' serf-handler etcd";
 
   /**
    * Returns the raw environment of this process. It is read from {@code /proc}, because Java
@@ -106,8 +104,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
         byte[] value = isV3 ? unquote(rawValue) : bytes(rawValue);
         if (!isV3 && text(value).indexOf('\ufffd') >= 0) {
           throw new RejectedException(
-              "it has the character U+FFFD, which etcd's v2 writes for bytes that are not UTF-8;"
-                  + " set it as UTF-8 (this character itself as \\ufffd)");
+              "the value contains U+FFFD, which etcd v2 substitutes for invalid UTF-8; store the value as UTF-8 (write a literal U+FFFD as \\ufffd)");
         }
         JsonObject content = settings.value(SettingsTable.WATCH_VALUES).parse(value);
         return Update.of(key, version, content.without(Update.VERSION_MEMBER));
@@ -115,11 +112,11 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
       case "DELETE", "delete", "compareAndDelete", "expire" -> {
         if (settings.value(SettingsTable.WATCH_DELETES) == DeletePolicy.OFF) {
           throw new RejectedException(
-              "deletions stay in etcd; with --deletes=on it is deleted on the nodes, too");
+              "deletions are not propagated; use --deletes=on to delete the key on the nodes too");
         }
         return Update.ofDeletion(key, version);
       }
-      default -> throw new RejectedException("it is neither a new value nor a deletion");
+      default -> throw new RejectedException("the change is neither a new value nor a deletion");
     }
   }
 
@@ -145,7 +142,7 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
 
   /** Decodes a Go-quoted string ({@code %q}), as written by {@code etcdctl watch}. */
   private static byte[] unquote(String quoted) {
-    RejectedException notQuoted = new RejectedException("not in the quotes of etcdctl watch");
+    RejectedException notQuoted = new RejectedException("the key or value is not quoted as etcdctl watch quotes it");
     int end = quoted.length() - 1;
     if (end < 1 || quoted.charAt(0) != '"' || quoted.charAt(end) != '"') {
       throw notQuoted;

@@ -63,7 +63,7 @@ final class EtcdCommand implements Command.Work {
   static Command command(Supplier<Map<String, byte[]>> environment, Duration timeout) {
     return new Command(
             "etcd",
-            "publishes one change of etcd, for etcdctl watch",
+            "publishes a single etcd change; run by etcdctl watch",
             new EtcdCommand(environment, timeout))
         .settings(
             "rpc conf_dir products watch.keys watch.values watch.deletes"
@@ -104,12 +104,12 @@ final class EtcdCommand implements Command.Work {
         long left = deadline - System.nanoTime();
         if (left <= 0) {
           throw new FailedException(
-              "cannot publish %s within %s, it is lost unless it changes again: %s"
+              "cannot publish %s within %s, so the change is lost until the key changes again: %s"
                   .formatted(update, seconds, e.getMessage()),
               e);
         }
         if (pauses.isReset()) {
-          invocation.warn(e.getMessage() + "; trying again for " + seconds);
+          invocation.warn(e.getMessage() + "; retrying for " + seconds);
         }
         TimeUnit.NANOSECONDS.sleep(Math.min(left, pauses.next().toNanos()));
       }
@@ -130,7 +130,7 @@ final class EtcdCommand implements Command.Work {
         send(sign(numbered, answers, fleet, invocation.settings()), fleet);
         if (!numbered.version().equals(update.version())) {
           invocation.report(
-              "%s was published as %s, because the nodes had a newer one; was etcd rebuilt?"
+              "%s was published as %s, because the nodes had a newer version; was etcd rebuilt?"
                   .formatted(update, numbered.version()));
         }
       } finally {
@@ -152,7 +152,7 @@ final class EtcdCommand implements Command.Work {
       return LastChange.remember(confDir, update, LastChange.etcdctl());
     } catch (IOException e) {
       invocation.warn(
-          "cannot remember this change, so an older one may replace it: %s; let this user write to %s, or give another --conf-dir"
+          "cannot record this change, so an older one may replace it: %s; give this user write permission for %s, or use another --conf-dir"
               .formatted(FailedException.describe(e), confDir));
       return null;
     }
@@ -187,7 +187,7 @@ final class EtcdCommand implements Command.Work {
   private static ProductNodes.Answers ask(Key key, ProductNodes fleet, Invocation invocation) {
     List<String> nodes = new ArrayList<>(fleet.of(key.product()));
     if (nodes.isEmpty()) {
-      invocation.warn("no alive node has " + key.product() + " in its tag products");
+      invocation.warn("no alive node has " + key.product() + " in its products tag");
     }
     ProductNodes.Answers answers;
     int queries = 0;

@@ -59,7 +59,7 @@ final class EventCommand implements Command.Work {
   static Command command(List<HandlerProvider> providers) {
     return new Command(
             "event",
-            "runs the handlers for one event, as event handler of a Serf agent",
+            "runs the handlers for a single event; run by the Serf agent",
             new EventCommand(providers))
         .settings(
             "rpc conf_dir products observe files hosts guard handlers.jars"
@@ -80,7 +80,7 @@ final class EventCommand implements Command.Work {
       int status = handle(invocation, settings, log);
       IOException failure = file.failure();
       if (failure != null) {
-        invocation.warn("the event log cannot be written: " + FailedException.describe(failure));
+        invocation.warn("cannot write the event log: " + FailedException.describe(failure));
       }
       return status;
     } catch (UsageException e) {

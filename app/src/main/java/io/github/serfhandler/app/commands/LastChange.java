@@ -60,7 +60,7 @@ final class LastChange implements AutoCloseable {
       int length = Math.max(0, channel.read(bytes, 0));
       String last = new String(bytes.array(), 0, length, StandardCharsets.US_ASCII);
       if (isNewer(last, etcdctl, update.version().number())) {
-        throw new RejectedException("a newer change of it was faster");
+        throw new RejectedException("a newer change to this key arrived first");
       }
       channel.truncate(0);
       String line = etcdctl + " " + update.version().number() + "\n";

@@ -46,15 +46,15 @@ import java.util.function.Consumer;
  */
 final class OnceCommand {
   private static final Setting<Boolean> DRY_RUN =
-      Setting.ofSwitch("--dry-run", "print which node would run it; run nothing");
+      Setting.ofSwitch("--dry-run", "print which node would run the job, without running it");
   private static final Setting<Boolean> ALONE =
-      Setting.ofSwitch("--alone", "run it also if this node has lost all others");
+      Setting.ofSwitch("--alone", "run the job even if this node cannot reach any other node");
 
   private OnceCommand() {}
 
   static Command command() {
     return new Command(
-            "once", "runs a job that all nodes of a product start on only one", OnceCommand::run)
+            "once", "runs a job on only one of the nodes of a product", OnceCommand::run)
         .arguments("PRODUCT/JOB -- PROGRAM [ARGUMENT ...]")
         .options(DRY_RUN, ALONE, RunCommand.KILL_TIMEOUT)
         .settings("rpc conf_dir");
@@ -124,7 +124,7 @@ final class OnceCommand {
       boolean isDry = invocation.value(DRY_RUN);
       if (isDry ? nodes.isEmpty() : !nodes.contains(fleet.self())) {
         throw new FailedException(
-            "%s does not run here: %s is no alive node of %s by its tag products; see: serf-handler nodes"
+            "%s does not run here: %s is not an alive node with %s in its products tag; see: serf-handler nodes"
                 .formatted(job, fleet.self(), job.product()));
       }
       if (fleet.alive().size() == 1 && !invocation.value(ALONE)) {
@@ -133,7 +133,7 @@ final class OnceCommand {
       String chosen = Collections.max(nodes, Comparator.comparing(node -> rank(job, node)));
       if (isDry) {
         invocation.print(
-            "%s would run on %s, of %s".formatted(job, chosen, NodeReasons.names(nodes)));
+            "%s would run on %s (candidates: %s)".formatted(job, chosen, NodeReasons.names(nodes)));
         warnOfUnavailableNodes(invocation, fleet.ask(job, nodes, Duration.ZERO));
       } else if (!chosen.equals(fleet.self()) && StandardStreams.errIsTerminal()) {
         // Only on a terminal, because cron would mail the note.
@@ -184,11 +184,11 @@ final class OnceCommand {
     }
     if (!lost.isEmpty()) {
       throw new FailedException(
-          "%s does not run here: this node sees no other, and %s may run it; see: serf-handler status. To run it even then, add --alone"
+          "%s does not run here: this node cannot reach any other node, and %s may run it; see: serf-handler status. To run it anyway, add --alone"
               .formatted(job, Names.of(lost)));
     }
     invocation.warn(
-        "this node knows no other, so it runs %s; if there are others, join them; else add --alone"
+        "this node knows no other nodes, so it runs %s; join the cluster, or add --alone if this is the only node"
             .formatted(job));
   }
 
@@ -197,7 +197,7 @@ final class OnceCommand {
     nodes.addAll(answers.silent());
     if (!nodes.isEmpty()) {
       invocation.warn(
-          "a job that falls to one of these may not run, since serf-handler is older there or does not answer: "
+          "a job assigned to one of these nodes may not run, because serf-handler there is an older version or does not respond: "
               + NodeReasons.names(nodes));
     }
   }

@@ -36,21 +36,21 @@ import java.util.stream.Stream;
  */
 final class RenderCommand {
   private static final Setting<Boolean> ONCE =
-      Setting.ofSwitch("--once", "write what changed, run the checks and reloads, and end");
+      Setting.ofSwitch("--once", "update the files once, run their check and reload commands, and exit");
   private static final Setting<Boolean> DRY_RUN =
-      Setting.ofSwitch("--dry-run", "print what would change; write nothing and run nothing");
+      Setting.ofSwitch("--dry-run", "print what would change, without writing files or running commands");
 
   private RenderCommand() {}
 
   static Command command() {
-    return new Command("render", "writes the files without running handlers", RenderCommand::run)
+    return new Command("render", "keeps the generated files up to date, without running handlers", RenderCommand::run)
         .options(ONCE, DRY_RUN)
         .settings("rpc conf_dir products observe files hosts guard poll");
   }
 
   private static int run(Invocation invocation) throws IOException, InterruptedException {
     if (invocation.value(DRY_RUN) && invocation.value(ONCE)) {
-      throw new UsageException("--dry-run and --once exclude each other; choose one");
+      throw new UsageException("--dry-run and --once are mutually exclusive; use only one");
     }
     if (invocation.value(DRY_RUN)) {
       return showChanges(invocation);
@@ -107,10 +107,10 @@ final class RenderCommand {
       return List.of(path + " would be removed: " + preview.obsolete().get());
     }
     if (preview.hasSameContent()) {
-      return List.of(path + " would get another mode or owner");
+      return List.of(path + " would get different permissions or a different owner");
     }
     if (!preview.exists() && preview.after().length == 0) {
-      return List.of(path + " would be new and empty");
+      return List.of(path + " would be created as an empty file");
     }
     List<String> diff =
         LineDiff.of(
@@ -118,7 +118,7 @@ final class RenderCommand {
             lines(preview.before()),
             path,
             lines(preview.after()));
-    return diff.isEmpty() ? List.of(path + " differs, but in no text that can be shown") : diff;
+    return diff.isEmpty() ? List.of(path + " differs, but the difference cannot be shown as text") : diff;
   }
 
   /**

@@ -43,25 +43,25 @@ final class RunCommand {
       List.of("HUP", "INT", "QUIT", "USR1", "USR2", "TERM", "WINCH");
 
   private static final Setting<Boolean> ONCE =
-      Setting.ofSwitch("--once", "replace this process with the program; no restarts");
+      Setting.ofSwitch("--once", "replace this process with the program, and never restart it");
   private static final Setting<String> SIGNAL =
       Setting.option(
           "--signal",
           ValueTypes.text("NAME"),
           null,
-          "send this signal, as HUP, instead of a restart");
+          "send this signal, such as HUP, instead of restarting the program");
   private static final Setting<Duration> SPREAD =
       Setting.option(
           "--spread",
           ValueTypes.duration("1s", "24h"),
           null,
-          "the nodes restart one after the other within this time");
+          "stagger the restarts of all nodes over this period");
   private static final Setting<List<String>> SERVICES =
       Setting.option(
           "--services",
           ValueTypes.texts("NAME[,NAME...]", ","),
           null,
-          "only these services, or none (default: all that this node sees)");
+          "pass only these services, or none (default: all that this node sees)");
 
   /** How long a program has to exit after SIGTERM before it is killed. */
   static final Setting<Duration> KILL_TIMEOUT =
@@ -69,13 +69,13 @@ final class RunCommand {
           "--kill-timeout",
           ValueTypes.duration("100ms", "24h"),
           "30s",
-          "time from SIGTERM to SIGKILL for what has to end");
+          "grace period between SIGTERM and SIGKILL");
 
   private RunCommand() {}
 
   static Command command() {
     return new Command(
-            "run", "runs a program with configuration and services as variables", RunCommand::run)
+            "run", "runs a program with configuration and services in its environment", RunCommand::run)
         .arguments("PRODUCT/KEY ... -- PROGRAM [ARGUMENT ...]")
         .options(ONCE, SIGNAL, SPREAD, SERVICES, KILL_TIMEOUT)
         .settings("conf_dir");
@@ -89,7 +89,7 @@ final class RunCommand {
         child -> {
           if (!Files.isDirectory(confDir)) {
             throw new FailedException(
-                "there is no directory %s; give the --conf-dir of the serf-handler agent"
+                "the directory %s does not exist; set --conf-dir to the directory that the daemon uses"
                     .formatted(confDir.toAbsolutePath()));
           }
           try {
@@ -101,7 +101,7 @@ final class RunCommand {
           } catch (StoreException e) {
             throw e.isDenied()
                 ? new FailedException(
-                    "this user may not read the configuration in %s; give the files its group and config.mode \"0640\", or run this as their owner"
+                    "cannot read the configuration in %s: permission denied; assign the files to this user's group and set config.mode to \"0640\", or run this as their owner"
                         .formatted(confDir.toAbsolutePath()),
                     e)
                 : e;
@@ -113,7 +113,7 @@ final class RunCommand {
     List<KeySelector> keys = names(invocation, "KEY", KeySelector::parse);
     for (Setting<?> option : List.of(SIGNAL, SPREAD)) {
       if (invocation.value(ONCE) && invocation.given(option).isPresent()) {
-        throw new UsageException("--once and " + option + " exclude each other; leave out one");
+        throw new UsageException("--once and " + option + " are mutually exclusive; use only one");
       }
     }
     Optional<String> signal =
@@ -171,8 +171,8 @@ final class RunCommand {
       throw new UsageException(
           "write PRODUCT/"
               + what
-              + " before --, as shop/app"
-              + (what.equals("KEY") ? ", or a folder of Consul's keys, as mail/" : ""));
+              + " before --, such as shop/app"
+              + (what.equals("KEY") ? ", or a Consul key prefix, such as mail/" : ""));
     }
     try {
       return words.stream().map(parser).toList();

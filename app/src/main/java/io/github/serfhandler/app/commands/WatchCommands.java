@@ -39,7 +39,7 @@ final class WatchCommands {
   static Command etcd() {
     return command(
         "watch etcd",
-        "follows keys of etcd and publishes what changes",
+        "watches etcd and publishes changed keys",
         (settings, argument) -> ConfigSources.etcd(settings),
         "etcd.endpoints watch.keys watch.values etcd.user etcd.password"
             + " etcd.password_file etcd.ca_file etcd.cert_file etcd.key_file watch.deletes watch.rolling");
@@ -48,7 +48,7 @@ final class WatchCommands {
   static Command directory() {
     return command(
             "watch dir",
-            "follows a directory and publishes what changes",
+            "watches a directory and publishes changed files",
             WatchCommands::directory,
             "watch.deletes watch.rolling")
         .arguments("DIR");
@@ -63,7 +63,7 @@ final class WatchCommands {
   static Command store() {
     return command(
             "watch store",
-            "follows a store of your own and publishes what changes",
+            "watches a custom source and publishes changed keys",
             ConfigSources::custom,
             "handlers.jars watch.options watch.keys watch.values watch.deletes watch.rolling")
         .arguments("NAME");
@@ -80,7 +80,7 @@ final class WatchCommands {
         settings -> Workload.watch(shortName, opener.apply(settings, argument)),
         work -> {
           String store = SafeText.escape(work.sources().values().iterator().next().name());
-          return "The fleet of the Serf agent at %s follows %s\nStop with ctrl-c.\n"
+          return "Syncing the cluster of the Serf agent at %s from %s\nStop with ctrl-c.\n"
               .formatted(agent, store);
         });
   }

@@ -37,7 +37,7 @@ final class Welcome {
   static String text(Settings settings, @Nullable DevCluster cluster, boolean once) {
     List<String> lines = new ArrayList<>();
     if (!once) {
-      lines.add("serf-handler follows the Serf agent at " + settings.text(SettingsTable.RPC_ADDR));
+      lines.add("serf-handler is using the Serf agent at " + settings.text(SettingsTable.RPC_ADDR));
     }
     String before = "Files: ";
     if (settings.value(SettingsTable.FILES_RENDER).isEmpty()
@@ -53,13 +53,13 @@ final class Welcome {
       }
     }
     if (cluster != null) {
-      lines.add("Private Serf agents, each with a serf-handler, which stop with this command:");
+      lines.add("Private Serf agents, each with its own serf-handler (all stop when this command exits):");
       for (ChildAgent node : cluster.nodes()) {
         lines.add("  " + node.name() + "  RPC " + node.address() + "  log " + node.log());
       }
       if (!once) {
         lines.add("Dashboard: " + DashboardCommand.url(settings));
-        lines.add("\nTo try it, open a second terminal in this folder and type:");
+        lines.add("\nTo try it, open a second terminal in this directory and run:");
         commands(settings, cluster).forEach(command -> lines.add("  " + SafeText.escape(command)));
         lines.add("");
       }

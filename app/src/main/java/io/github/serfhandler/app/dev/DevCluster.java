@@ -211,13 +211,12 @@ public final class DevCluster implements AutoCloseable {
     if (!resolved.getAddress().isLoopbackAddress()) {
       throw new IOException(
           ChildAgent.address(resolved)
-              + " is not a loopback address; --dev starts agents only there. Leave --rpc-addr out");
+              + " is not a loopback address; --dev listens only on loopback addresses, so remove --rpc-addr");
     }
     if (!isFree(resolved)) {
       throw new IOException(
           ChildAgent.address(resolved)
-              + " is in use; --dev starts its own Serf agents and uses no other. Leave --rpc-addr"
-              + " out for a free port");
+              + " is in use; --dev starts its own Serf agents and cannot use an existing one. Remove --rpc-addr to use a free port");
     }
     return resolved;
   }
@@ -239,7 +238,7 @@ public final class DevCluster implements AutoCloseable {
         return address;
       }
     }
-    throw new IOException("%s has no free port from %d on".formatted(host.getHostAddress(), port));
+    throw new IOException("%s has no free port at or above %d".formatted(host.getHostAddress(), port));
   }
 
   static boolean isFree(InetSocketAddress address) {

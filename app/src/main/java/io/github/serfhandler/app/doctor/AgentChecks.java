@@ -27,9 +27,9 @@ final class AgentChecks {
   static Optional<Report> run(Settings settings, Findings found) {
     try (SerfClient client = SerfClient.connect(Factories.options(settings))) {
       Report report = new Report(client.stats(), client.members());
-      found.ok("agent", "answers at " + settings.text(SettingsTable.RPC_ADDR));
+      found.ok("agent", "responds at " + settings.text(SettingsTable.RPC_ADDR));
       boolean hasKey = settings.get(SettingsTable.RPC_AUTH).isPresent();
-      found.ok("rpc key", hasKey ? "the agent accepts the key" : "none is needed");
+      found.ok("rpc key", hasKey ? "the Serf agent accepts the key" : "not set, so anyone who can connect to the Serf agent's RPC port can change tags and send events; to prevent this, set rpc_auth in Serf and rpc.auth_file in serf-handler");
       state(report, found);
       RestartChecks.run(client, settings.value(SettingsTable.RPC_ADDR).getPort(), report, found);
       return Optional.of(report);
@@ -38,8 +38,8 @@ final class AgentChecks {
           "agent",
           String.valueOf(e.getMessage()),
           settings.get(SettingsTable.RPC_AUTH).isPresent()
-              ? "the present one is from " + settings.origin(SettingsTable.RPC_AUTH)
-              : "put it in a file and use --rpc-auth-file");
+              ? "the current key comes from " + settings.origin(SettingsTable.RPC_AUTH)
+              : "put the key in a file and use --rpc-auth-file");
     } catch (SerfException e) {
       // The message already includes the address, reason and remedy.
       found.fail("agent", String.valueOf(e.getMessage()), "");
@@ -63,9 +63,8 @@ final class AgentChecks {
     } else {
       found.warn(
           "gossip",
-          "not encrypted: everyone who reaches the gossip port of a node can join the cluster,"
-              + " send events and announce services",
-          "create a key with: serf keygen, and set it as encrypt_key on all agents");
+          "not encrypted: anyone who can reach the gossip port of a node can join the cluster, send events and announce services",
+          "create a key with: serf keygen, and set it as encrypt_key on all Serf agents");
     }
   }
 
@@ -86,7 +85,7 @@ final class AgentChecks {
       found.ok("own tags", room);
     } else {
       found.warn(
-          "own tags", room + ": little room is left", new ServiceTags(stats.tags()).spaceRemedy());
+          "own tags", room + ": little space is left", new ServiceTags(stats.tags()).spaceRemedy());
     }
     Optional<Node> self = catalog.node(stats.agentName());
     if (self.isPresent() && self.get().problems().isEmpty()) {
@@ -97,7 +96,7 @@ final class AgentChecks {
               .formatted(products.isEmpty() ? "none" : products, self.get().services().size()));
     }
     if (catalog.problems().isEmpty()) {
-      found.ok("tags of others", "all can be used");
+      found.ok("tags of others", "all are valid");
     }
   }
 }

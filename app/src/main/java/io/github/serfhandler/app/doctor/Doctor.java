@@ -55,8 +55,8 @@ public final class Doctor {
     if (FilePermissions.isRoot() && config.flatMap(FilePermissions::otherWriter).isPresent()) {
       found.fail(
           "settings",
-          "the other checks are left out: they would run as root what these settings name",
-          "correct the owner and the mode of the settings file, and run doctor again");
+          "the remaining checks were skipped, because they would run programs from these settings as root",
+          "correct the owner and permissions of the settings file, and run doctor again");
       return found.list();
     }
     run(
@@ -117,7 +117,7 @@ public final class Doctor {
       found.fail(subject, String.join("; ", e.problems()), "");
     } catch (RuntimeException e) {
       found.fail(
-          subject, "could not be checked: " + e, "this is a fault of serf-handler; report it");
+          subject, "could not be checked: " + e, "this is a bug in serf-handler; report it");
     }
   }
 }

@@ -48,15 +48,15 @@ final class FileChecks {
       } else {
         found.fail(
             CONF_DIR,
-            directory + " is not writable for this user",
-            "use sudo; only if the agent runs as this user, change its owner or mode");
+            directory + " is not writable by this user",
+            "use sudo, or, if the daemon runs as this user, change the directory's owner or permissions");
       }
       // Avoid Files.getFileStore, which cannot find the root's mount point in a chroot.
       long free = directory.toFile().getUsableSpace() >> 20;
       if (free >= MIN_MEBIBYTES) {
         found.ok("disk space", free + " MiB free");
       } else {
-        found.warn("disk space", free + " MiB free", "make room; a full disk keeps the old files");
+        found.warn("disk space", free + " MiB free", "free some space, because files cannot be updated on a full disk");
       }
       owners(directory, found);
     }
@@ -82,7 +82,7 @@ final class FileChecks {
       } else {
         found.fail(
             "file owners",
-            "%s, who owns %s, cannot use %s".formatted(user, directory, unusable.get()),
+            "%s, who owns %s, cannot access %s".formatted(user, directory, unusable.get()),
             "as root, run: chown -R --reference=%1$s %1$s".formatted(directory));
       }
     } catch (IOException | UncheckedIOException e) {
@@ -124,8 +124,8 @@ final class FileChecks {
     if (subscription.products().isEmpty() && subscription.observed().isEmpty()) {
       found.warn(
           "subscription",
-          "this node subscribes to nothing and observes nothing, so the files are empty",
-          "set the tag products of this node, or --products");
+          "this node neither subscribes to nor observes any product, so the generated files are empty",
+          "set this node's products tag, or --products");
     } else {
       found.ok("subscription", subscription.toString());
     }
@@ -134,8 +134,8 @@ final class FileChecks {
     if (held > 0) {
       found.warn(
           "guard",
-          "holds " + held + " instances in the files whose nodes are out of sight",
-          "see: serf-handler services; they stay until their nodes return or their time is over");
+          "retains " + held + " instances whose nodes have disappeared",
+          "see: serf-handler services; they stay in rotation until their nodes return or the retention time expires");
     }
     for (FileSpec file : files) {
       try {
@@ -160,7 +160,7 @@ final class FileChecks {
     } else if (preview.obsolete().isPresent() && !preview.exists()) {
       found.ok("files", file + " is removed: " + preview.obsolete().get());
     } else if (preview.isCurrent()) {
-      found.ok("files", file + " is current");
+      found.ok("files", file + " is up to date");
     } else if (found.isReported(
             file.getFileName() + " ",
             ProblemCode.FILE_OUTDATED,
@@ -174,8 +174,7 @@ final class FileChecks {
       found.warn(
           "files",
           file + " is out of date",
-          "does serf-handler agent run, with these settings? To update the file, run: serf-handler"
-              + " members");
+          "check that the daemon is running with these settings. To update the file, run: serf-handler members");
     }
   }
 }

@@ -57,7 +57,7 @@ final class MachineChecks {
       if (Files.isDirectory(group) && !isEnabled(root, unit)) {
         found.warn(
             "boot",
-            unit + " runs, but does not start when this machine boots",
+            unit + " is running, but is not enabled to start at boot",
             "run: systemctl enable " + unit);
       }
     }
@@ -77,14 +77,14 @@ final class MachineChecks {
   /** Checks the clock; Serf does not show the clocks of other nodes. */
   static void clock(Instant now, Path confDir, Findings found) {
     String remedy =
-        "set the clock and keep it set (for example: apt-get install systemd-timesyncd)";
+        "set the clock and keep it synchronised (for example: apt-get install systemd-timesyncd)";
     File file = confDir.resolve("services.json").toFile();
     if (now.isBefore(OLDEST)) {
       found.fail("clock", "shows " + now + ", which is in the past", remedy);
     } else if (file.lastModified() > now.toEpochMilli() + 1000) {
-      found.warn("clock", file + " is from the future: the clock was set back", remedy);
+      found.warn("clock", file + " has a modification time in the future: the clock was set back", remedy);
     } else {
-      found.ok("clock", "shows " + now + "; clocks of other nodes cannot be seen");
+      found.ok("clock", "shows " + now + "; the clocks of other nodes are not checked");
     }
   }
 
@@ -99,19 +99,19 @@ final class MachineChecks {
     if (stranger.isPresent()) {
       found.fail(
           "api",
-          "a program of user %d listens at %s, and not serf-handler; it gets the tokens and registrations that are sent there"
+          "a process of user %d, not serf-handler, is listening at %s; it receives the tokens and registrations that are sent there"
               .formatted(stranger.getAsInt(), place),
           "find it with: ss -ltnp; stop it, restart serf-handler agent, and change api.token");
       return;
     }
     boolean tls = settings.get(SettingsTable.API_CERT_FILE).isPresent();
     if (tls ? isOpen(listen) : get(place, "/health/live").startsWith("live")) {
-      found.ok("api", "answers at " + place);
+      found.ok("api", "responds at " + place);
     } else if (!found.isReported(place, ProblemCode.LISTEN_FAILED)) {
       found.warn(
           "api",
-          "serf-handler does not answer at " + place,
-          "start serf-handler agent; if it runs, its log says why");
+          "serf-handler does not respond at " + place,
+          "start serf-handler agent; if it is already running, check its log");
     }
   }
 
@@ -122,9 +122,9 @@ final class MachineChecks {
   static void network(Settings settings, Findings found) {
     List<String> open = new ArrayList<>();
     Map.of(
-            SettingsTable.API_LISTEN, "HTTP API, needs the token",
-            SettingsTable.PEER_LISTEN, "peer port, needs the secret",
-            SettingsTable.DNS_LISTEN, "DNS, answers everybody")
+            SettingsTable.API_LISTEN, "HTTP API, requires the token",
+            SettingsTable.PEER_LISTEN, "peer port, requires the secret",
+            SettingsTable.DNS_LISTEN, "DNS, no authentication")
         .forEach(
             (setting, what) ->
                 settings
@@ -148,7 +148,7 @@ final class MachineChecks {
     if (isExposed(settings, SettingsTable.DNS_LISTEN)) {
       found.warn(
           "network",
-          "the DNS server at %s is open to other machines, and tells any client the addresses of services and nodes"
+          "the DNS server at %s is open to other machines, and reveals the addresses of services and nodes to any client"
               .formatted(settings.text(SettingsTable.DNS_LISTEN)),
           "set dns.listen to a loopback address, or make sure that a firewall restricts the port");
     }
@@ -210,18 +210,18 @@ final class MachineChecks {
     } else if (!isOpen(listen)) {
       found.warn(
           "dns",
-          "no DNS server answers at " + place,
-          "start serf-handler agent; if it runs, its log says why");
+          "no DNS server responds at " + place,
+          "start serf-handler agent; if it is already running, check its log");
       return;
     }
     // This name always resolves to the local node.
     String name = "ns." + settings.value(SettingsTable.DNS_DOMAIN);
     if (resolves(name)) {
-      found.ok("dns", "answers at " + place + ", also through the resolver of this machine");
+      found.ok("dns", "responds at " + place + ", also through the resolver of this machine");
     } else {
       found.ok(
           "dns",
-          "listens at %s; the resolver of this machine does not find %s; if programs need that: serf-handler dns setup"
+          "listens at %s; the resolver of this machine cannot resolve %s; to set up forwarding, run: serf-handler dns setup"
               .formatted(place, name));
     }
   }

@@ -65,7 +65,7 @@ public final class MissingPrograms {
     }
     for (Rule rule : settings.value(SettingsTable.CONFIG_RULES)) {
       missing.check("check of the rule for " + rule, rule.check());
-      missing.check("run of the rule for " + rule, rule.run());
+      missing.check("run command of the rule for " + rule, rule.run());
     }
     try {
       for (FileSpec file : FileSetting.specs(settings)) {
@@ -128,7 +128,7 @@ public final class MissingPrograms {
     if (name.indexOf('/') < 0) {
       if (Executables.find(name, environment).isEmpty()) {
         problems.add(
-            prefix + "there is no program " + name + " in PATH; install it, or write its path");
+            prefix + "there is no program " + name + " in PATH; install it, or give its full path");
       }
     } else if (Files.notExists(file)) {
       problems.add(prefix + name + " does not exist" + fileHint(file));

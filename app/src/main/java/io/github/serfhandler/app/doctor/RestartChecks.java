@@ -46,9 +46,9 @@ final class RestartChecks {
       if (!client.listKeys().keys().containsKey(key.text())) {
         found.fail(
             "gossip",
-            "the cluster has another key than encrypt_key in %s: when Serf restarts, this node is alone"
+            "the cluster's gossip key differs from encrypt_key in %s: this node will be isolated when the Serf agent restarts"
                 .formatted(key.origin()),
-            "write the key there that serf keys -list shows");
+            "set encrypt_key to the key that serf keys -list shows");
       }
     } catch (SerfException e) {
       return; // Some nodes did not respond.
@@ -68,9 +68,9 @@ final class RestartChecks {
             entry ->
                 found.warn(
                     "join",
-                    "%s in %s names this machine (%s): if it boots before its network, Serf joins only itself, and stays alone"
+                    "%s in %s contains this machine's own address (%s): if Serf starts before the network is up, it joins only itself and stays isolated"
                         .formatted(entry.name(), entry.origin(), entry.text()),
-                    "remove this address there; Serf need not restart"));
+                    "remove this address from the list; the Serf agent does not need a restart"));
   }
 
   private static boolean isOwn(String text, Member self) {

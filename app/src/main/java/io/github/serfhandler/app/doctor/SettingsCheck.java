@@ -92,7 +92,7 @@ public final class SettingsCheck {
     if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
       throw new SettingsException(
           List.of(
-              "%s: conf_dir: cannot write to %s; allow this user to write there (with systemd, also by ReadWritePaths=), or use another directory"
+              "%s: conf_dir: cannot write to %s; give this user write permission (with systemd, also in ReadWritePaths=), or use another directory"
                   .formatted(next.origin(SettingsTable.CONF_DIR), existing)));
     }
   }
@@ -111,7 +111,7 @@ public final class SettingsCheck {
           .ifPresent(
               end ->
                   found.add(
-                      "%s: %s: the certificate in %s has expired at %s, so connections fail; renew it"
+                      "%s: %s: the certificate in %s expired at %s, so connections fail; renew it"
                           .formatted(settings.origin(setting), setting, file.orElseThrow(), end)));
     }
     return found;
@@ -147,15 +147,15 @@ public final class SettingsCheck {
 
   private static String problem(Path directory) {
     if (Files.notExists(directory)) {
-      return directory + " does not exist; create or mount it, or name another directory";
+      return directory + " does not exist; create or mount it, or specify another directory";
     } else if (Files.isRegularFile(directory)) {
-      return directory + " is a file; name a directory with a folder for each product";
+      return directory + " is a file; specify a directory with one subdirectory per product";
     }
     File[] entries = directory.toFile().listFiles(entry -> !entry.getName().startsWith("."));
     return entries != null
             && Stream.of(entries).noneMatch(File::isDirectory)
             && Stream.of(entries).anyMatch(SettingsCheck::isConfiguration)
-        ? "%s has files and no folder of a product; if it is that folder itself, name %s"
+        ? "%s contains files but no product subdirectories; if it is a product's directory, specify %s"
             .formatted(directory, directory.resolveSibling(""))
         : "";
   }

@@ -34,7 +34,7 @@ final class SettingsChecks {
   static void run(Settings settings, Map<String, String> environment, Findings found) {
     settings
         .problems()
-        .forEach(problem -> found.fail("settings", problem, "serf-handler does not start so"));
+        .forEach(problem -> found.fail("settings", problem, "serf-handler does not start until this is corrected"));
     boolean isDefault = true;
     for (Setting<?> setting : SettingsTable.ALL) {
       Origin origin = settings.origin(setting);
@@ -45,7 +45,7 @@ final class SettingsChecks {
         isDefault = false;
       }
     }
-    found.ok("settings", isDefault ? "all at their defaults" : "all others at default");
+    found.ok("settings", isDefault ? "all at their defaults" : "all others at their defaults");
     formerNames(settings, environment, found);
     for (String unknown : UnknownVariables.all(environment)) {
       found.warn("settings", unknown, "unset it if it was meant for serf-handler");
@@ -65,11 +65,11 @@ final class SettingsChecks {
     Set<String> used = new HashSet<>();
     for (FormerName former : settings.formerNames()) {
       used.add(former.name());
-      found.ok("settings", "a former name still works: " + former);
+      found.ok("settings", "a deprecated name is used: " + former);
     }
     for (FormerName former : FormerNames.all()) {
       if (!used.contains(former.name()) && !environment.getOrDefault(former.name(), "").isEmpty()) {
-        found.ok("settings", "a former name is overridden: " + former);
+        found.ok("settings", "a deprecated name is overridden: " + former);
       }
     }
   }
@@ -84,8 +84,8 @@ final class SettingsChecks {
             .equals(SettingsTable.RPC_AUTH.flag())) {
       found.warn(
           "rpc key",
-          "it is on the command line, where every user of this machine can read it",
-          "put it in a file and use --rpc-auth-file");
+          "the key is on the command line, where every user of this machine can read it",
+          "put the key in a file and use --rpc-auth-file");
     }
     Set<String> secretFiles = new HashSet<>();
     for (Setting<?> setting : SettingsTable.ALL) {
@@ -94,7 +94,7 @@ final class SettingsChecks {
         Path file = Path.of(settings.text(setting));
         if (FilePermissions.isReadableByOthers(file)) {
           found.warn(
-              "secrets", file + " is readable for other users", restrictRemedy(file, confDir));
+              "secrets", file + " is readable by other users", restrictRemedy(file, confDir));
         }
       }
     }
@@ -106,7 +106,7 @@ final class SettingsChecks {
     if (writer.isPresent()) {
       found.fail(
           "settings",
-          writer.get() + ", and with it start programs as the user of serf-handler",
+          writer.get() + ", and thereby run programs as serf-handler's user",
           serviceGroup(config, confDir)
               .map(group -> "run: chown root:%s %s; chmod g=r,o-w %2$s".formatted(group, config))
               .orElse("run: chmod go-w " + config + "; chown root " + config));
@@ -119,7 +119,7 @@ final class SettingsChecks {
           && FilePermissions.isReadableByOthers(config)) {
         found.warn(
             "secrets",
-            config + " contains " + secret.key() + " and is readable for other users",
+            config + " contains " + secret.key() + " and is readable by other users",
             restrictRemedy(config, confDir));
       }
     }
@@ -155,7 +155,7 @@ final class SettingsChecks {
     if (trusted.isEmpty()) {
       found.ok(
           "publishing",
-          "every member of the cluster may publish configuration (config.trusted is not set)");
+          "unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, set config.trusted");
       return;
     }
     found.ok(
@@ -165,10 +165,8 @@ final class SettingsChecks {
     if (settings.get(SettingsTable.CONFIG_FLEET).isEmpty()) {
       found.warn(
           "publishing",
-          "config.fleet is not set: a new node accepts the first signed update that it gets,"
-              + " also one for another cluster with the same key",
-          "set config.fleet to one name on all nodes and where people publish; then publish each"
-              + " value once more");
+          "config.fleet is not set: a new node accepts the first signed update that it receives, even one for another cluster that uses the same key",
+          "set config.fleet to the same cluster name on all nodes and publishing machines, then publish each value again");
     }
   }
 
@@ -181,7 +179,7 @@ final class SettingsChecks {
     String readable =
         settings.value(SettingsTable.API_KV) ? "read the configuration of these products, " : "";
     String finding =
-        "the API needs no token: every user of this machine can read the services, register instances of this node in its products, %sand drain what was registered so"
+        "the API requires no token: every local user can read the services, register instances of this node in its products, %sand drain instances registered through the API"
             .formatted(readable);
     boolean wantsSecrets =
         settings.get(SettingsTable.RPC_AUTH).isPresent()
@@ -191,8 +189,7 @@ final class SettingsChecks {
       found.warn(
           "api token",
           finding + "; their tags are not signed",
-          "to allow only programs with a secret, write one into a file and name it in"
-              + " api.token_file");
+          "to restrict access, write a token to a file and set api.token_file");
     } else {
       found.ok("api token", finding);
     }
@@ -206,8 +203,8 @@ final class SettingsChecks {
             "rpc address",
             settings.text(SettingsTable.RPC_ADDR)
                 + " is not on the loopback interface; RPC is not encrypted"
-                + (settings.get(SettingsTable.RPC_AUTH).isEmpty() ? " and asks for no key" : ""),
-            "let the agent listen on 127.0.0.1, or keep others out with a firewall and a key");
+                + (settings.get(SettingsTable.RPC_AUTH).isEmpty() ? " and requires no key" : ""),
+            "bind the Serf agent's RPC to 127.0.0.1, or restrict access with a firewall and an RPC key");
       }
     } catch (UnknownHostException e) {
       return; // The Serf agent check reports this error.

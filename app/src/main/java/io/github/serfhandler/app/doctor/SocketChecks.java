@@ -29,8 +29,8 @@ final class SocketChecks {
       if (!exists(name)) {
         found.warn(
             SUBJECT,
-            "api.allow names " + name + ", which this machine does not have",
-            "check the name; it counts as soon as it exists");
+            "api.allow contains " + name + ", which does not exist on this machine",
+            "check the name; the entry takes effect as soon as the user or group exists");
       }
     }
     Path folder = socket.getParent();
@@ -38,7 +38,7 @@ final class SocketChecks {
       found.warn(
           SUBJECT,
           "every user can create " + socket + " before serf-handler does",
-          "use a directory of the service: api.socket: /run/serf-handler/api.sock");
+          "use a directory that the service owns: api.socket: /run/serf-handler/api.sock");
     }
     connect(socket, settings.value(SettingsTable.CONF_DIR), found);
   }
@@ -49,7 +49,7 @@ final class SocketChecks {
       if (channel.isConnected() && PortOwner.isForeignUser(owner, confDir)) {
         found.fail(
             SUBJECT,
-            "a program of user %d listens at %s, and not serf-handler; it gets the registrations that are sent there"
+            "a process of user %d, not serf-handler, is listening at %s; it receives the registrations that are sent there"
                 .formatted(owner.getAsInt(), socket),
             "find it with: ss -lxp; stop it, remove the socket, and restart serf-handler agent");
       } else {
@@ -58,8 +58,8 @@ final class SocketChecks {
     } catch (IOException e) {
       found.warn(
           SUBJECT,
-          "serf-handler does not answer at " + socket + ": " + e.getMessage(),
-          "start serf-handler agent; if it runs, its log says why");
+          "serf-handler does not respond at " + socket + ": " + e.getMessage(),
+          "start serf-handler agent; if it is already running, check its log");
     }
   }
 

@@ -73,12 +73,12 @@ final class SourceCheck implements SourceFeed {
               ? String.valueOf(failed.getMessage())
               : source.name() + " cannot be read: " + e.getCause();
     } catch (TimeoutException e) {
-      problem = source.name() + " does not answer within " + SECONDS + " s";
+      problem = source.name() + " did not respond within " + SECONDS + " s";
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       problem = source.name() + " was not read";
     }
-    found.fail(SUBJECT, problem, "until then the nodes keep what they have");
+    found.fail(SUBJECT, problem, "the nodes keep their current configuration until the source can be read");
   }
 
   private SourceCheck list(ConfigSource source) throws SourceException, InterruptedException {
@@ -114,7 +114,7 @@ final class SourceCheck implements SourceFeed {
                   keysFound,
                   problems.size(),
                   String.join("; ", problems.subList(0, Math.min(MAX_LISTED, problems.size())))),
-          "correct them in the store");
+          "correct them in the configuration source");
     } else if (keys == 0) {
       found.warn(SUBJECT, store + ": no configuration found" + notRead, Sources.KEY_RULE);
     } else if (!hint.isEmpty()) {

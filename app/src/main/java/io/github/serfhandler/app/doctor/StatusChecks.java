@@ -56,7 +56,7 @@ final class StatusChecks {
     if (status.isPresent()) {
       daemon(status.get());
     } else if (!found.hasSubject(SUBJECT)) {
-      found.ok(SUBJECT, "none has run with this directory");
+      found.ok(SUBJECT, "the daemon has never run with this directory");
     }
   }
 
@@ -71,7 +71,7 @@ final class StatusChecks {
     }
     if (!isAlive.test(pid)) {
       found.warn(
-          SUBJECT, process + " ended unexpectedly; its state was " + state, "start it again");
+          SUBJECT, process + " exited unexpectedly; its state was " + state, "start it again");
       return;
     }
     String read = status.member("settings").map(JsonValue::asText).orElse("");
@@ -81,18 +81,18 @@ final class StatusChecks {
       found.warn(
           SUBJECT,
           settings + " was changed after " + process + " read it",
-          "run: systemctl reload serf-handler (or: kill -HUP %d); if that fails, its log says why"
+          "run: systemctl reload serf-handler (or: kill -HUP %d); if that fails, check its log"
               .formatted(pid));
     } else if (!state.equals("following")) {
       String error = status.required("lastError").asText();
-      String words = state.equals("agent-away") ? "without Serf" : state;
+      String words = state.equals("agent-away") ? "disconnected from the Serf agent" : state;
       found.warn(SUBJECT, "%s is %s since %s: %s".formatted(process, words, since, error), "");
     } else {
       String agent = status.required("agentAddr").asText();
       long instances = status.required("instances").asLong();
       found.ok(
           SUBJECT,
-          "%s follows %s since %s, %d instances in its files"
+          "%s has been connected to %s since %s, %d instances in its files"
               .formatted(process, agent, since, instances));
     }
   }

@@ -96,20 +96,19 @@ public final class ConfigSources {
     if (store == null) {
       throw new SettingsException(
           List.of(
-              "handlers.jars has no store %s; %s"
+              "no JAR in handlers.jars provides the configuration source %s; %s"
                   .formatted(
                       SafeText.quote(name),
                       stores.isEmpty()
-                          ? "add the jar with its provider (--handlers)"
-                          : "there are: " + SafeText.escape(String.join(", ", stores.keySet())))));
+                          ? "add the JAR that contains its provider (--handlers)"
+                          : "available sources: " + SafeText.escape(String.join(", ", stores.keySet())))));
     }
     List<KeyLayout> layouts = settings.value(SettingsTable.WATCH_KEYS);
     if (layouts.size() > 1) {
       throw new SettingsException(
           List.of(
               settings.origin(SettingsTable.WATCH_KEYS)
-                  + ": watch.keys: only etcd can have several patterns; write one for your own"
-                  + " store"));
+                  + ": watch.keys: only etcd supports several patterns; use a single pattern for a custom source"));
     }
     Map<String, String> options = new HashMap<>();
     for (String entry : settings.value(SettingsTable.WATCH_OPTIONS)) {
@@ -129,12 +128,12 @@ public final class ConfigSources {
                         Map.copyOf(options),
                         settings.value(SettingsTable.WATCH_VALUES),
                         layouts.get(0)),
-                "it opened nothing; return a ConfigSource");
+                "the provider returned null; return a ConfigSource");
           } catch (IllegalArgumentException e) {
             // By the provider's contract, this message is meant for the user, who can correct the
             // options.
             throw new SettingsException(
-                SafeText.escape("cannot open the store " + name + ": " + e.getMessage()), e);
+                SafeText.escape("cannot open the configuration source " + name + ": " + e.getMessage()), e);
           }
         });
   }

@@ -69,7 +69,7 @@ final class HandlerJars {
         && loader.findResource(SERVICES + ConfigSourceProvider.class.getName()) == null) {
       log.accept(
           System.Logger.Level.WARNING,
-          "no jar of handlers.jars has a provider, so they have no effect; name its class in "
+          "no JAR in handlers.jars declares a provider, so the setting has no effect; list the provider class in "
               + (SERVICES + kind.getName()));
     }
     List<Loaded<T>> loaded = new ArrayList<>();
@@ -94,13 +94,13 @@ final class HandlerJars {
     } catch (IOException e) {
       throw new SettingsException(
           jar
-              + ", of handlers.jars, cannot be read as a jar ("
+              + " (in handlers.jars) cannot be read as a JAR ("
               + e.getMessage()
-              + "); build it again",
+              + "); rebuild it",
           e);
     }
     throw new SettingsException(
-        List.of(jar + ", of handlers.jars, does not exist; correct the setting"));
+        List.of(jar + " (in handlers.jars) does not exist; correct the setting"));
   }
 
   /**
@@ -122,7 +122,7 @@ final class HandlerJars {
       throw e;
     } catch (UnsupportedClassVersionError e) {
       throw new SettingsException(
-          "%s was built for a newer Java than this one; build it with --release %d, or run serf-handler on that Java (SERF_HANDLER_JAVA_HOME)"
+          "%s was built for a newer Java version; build it with --release %d, or run serf-handler on that Java (SERF_HANDLER_JAVA_HOME)"
               .formatted(who, Runtime.version().feature()),
           e);
     } catch (Exception | Error e) {
@@ -134,7 +134,7 @@ final class HandlerJars {
       }
       String remedy =
           cause instanceof NoClassDefFoundError
-              ? "; put the libraries that it needs beside it"
+              ? "; add the libraries that it needs to handlers.jars"
               : "; fix it";
       throw new SettingsException(
           who + " failed to " + what + ": " + SafeText.escape(Messages.of(cause)) + remedy, cause);

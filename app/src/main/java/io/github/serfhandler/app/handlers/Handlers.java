@@ -32,7 +32,7 @@ public final class Handlers {
             && agent.section("event_handlers").values().stream()
                 .anyMatch(script -> EVENT_COMMAND.matcher(script).find())
         ? Optional.of(
-            "the Serf agent starts serf-handler for events, too, so they are handled twice, and queries may be answered late: remove \"serf-handler event\" from its event_handlers, or set events: off here")
+            "the Serf agent also starts serf-handler for each event, so events are handled twice and queries may be answered late: remove \"serf-handler event\" from its event_handlers, or set events: off in the settings")
         : Optional.empty();
   }
 
@@ -93,7 +93,7 @@ public final class Handlers {
     if (after == before) {
       log.accept(
           System.Logger.Level.WARNING,
-          name + " registered no handler; call proxy.register in its method register");
+          name + " registered no handler; call proxy.register in its register method");
     } else {
       log.accept(System.Logger.Level.DEBUG, name + " registered " + (after - before));
     }

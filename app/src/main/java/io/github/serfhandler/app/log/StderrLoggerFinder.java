@@ -39,7 +39,7 @@ public final class StderrLoggerFinder extends System.LoggerFinder {
 
   /** Adds the error and warning counters to the metrics. */
   public static void collect(MetricSink sink) {
-    String help = "Messages in the log, by level.";
+    String help = "Number of log messages, by level.";
     String name = "serf_handler_log_messages_total";
     sink.counter(name, help, StderrLogger.ERRORS.get(), "level", "error");
     sink.counter(name, help, StderrLogger.WARNINGS.get(), "level", "warning");

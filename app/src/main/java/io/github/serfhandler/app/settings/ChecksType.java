@@ -73,7 +73,7 @@ final class ChecksType extends MappingType<CheckSpec> {
     if (targets.size() != 1) {
       List<String> names = CheckKind.PROBING.stream().map(CheckKind::type).toList();
       throw new IllegalArgumentException(
-          "a check has exactly one of %s, run and ttl".formatted(String.join(", ", names)));
+          "a check must have exactly one of %s, run and ttl".formatted(String.join(", ", names)));
     }
     Map.Entry<CheckKind, List<String>> target = targets.firstEntry();
     CheckKind kind = target.getKey();
@@ -98,11 +98,11 @@ final class ChecksType extends MappingType<CheckSpec> {
   private static CheckOptions options(Fields fields, CheckKind kind) {
     for (Field<?> field : List.of(CheckFields.METHOD, CheckFields.HEADER, CheckFields.BODY)) {
       if (kind != CheckKind.HTTP && fields.get(field).isPresent()) {
-        throw fields.invalid(field, "only an http check has it");
+        throw fields.invalid(field, "applies only to an http check");
       }
     }
     if (kind != CheckKind.GRPC && fields.get(CheckFields.TLS).isPresent()) {
-      throw fields.invalid(CheckFields.TLS, "only a grpc check has it; write https:// for http");
+      throw fields.invalid(CheckFields.TLS, "applies only to a grpc check; for an http check, use an https:// URL");
     }
     // An http check can be redirected to HTTPS.
     boolean hasTls = kind == CheckKind.HTTP || fields.get(CheckFields.TLS).orElse(false);

@@ -52,8 +52,8 @@ final class Fields {
               String hint = NameSuggestions.hint(name, List.copyOf(types.keySet()));
               String rule =
                   nodes.size() == 1
-                      ? "; a text with a colon needs quotes"
-                      : "; there are " + String.join(", ", types.keySet());
+                      ? "; a string that contains a colon must be quoted"
+                      : "; valid keys are " + String.join(", ", types.keySet());
               throw new IllegalArgumentException("unknown key" + (hint.isEmpty() ? rule : hint));
             }
             values.put(name, type.read(node.requireValue()));
@@ -79,7 +79,7 @@ final class Fields {
    * missing.
    */
   <T> T require(Field<T> field, String example) {
-    return get(field).orElseThrow(() -> invalid(field, "is missing; write for example " + example));
+    return get(field).orElseThrow(() -> invalid(field, "is missing; use, for example, " + example));
   }
 
   /** Returns the program of a field with its arguments. */
@@ -113,7 +113,7 @@ final class Fields {
     @Override
     public List<String> parse(String text) {
       throw new IllegalArgumentException(
-          "is a list, the program and each of its arguments; write for example " + example);
+          "must be a list of the program and its arguments; use, for example, " + example);
     }
 
     @Override
@@ -125,7 +125,7 @@ final class Fields {
       for (YamlNode item : node.items()) {
         if (item.text() == null) {
           throw new InvalidValueException(
-              item.line(), "an entry is not a text; write it in quotes");
+              item.line(), "an entry is not a string; put it in quotes");
         }
         argv.add(item.text());
       }

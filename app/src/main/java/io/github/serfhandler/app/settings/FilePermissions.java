@@ -142,7 +142,7 @@ public final class FilePermissions {
     int others =
         isOwnGroup && ((mode & GROUP_WRITE) == 0 || !hasAcl(path)) ? WRITE & ~GROUP_WRITE : WRITE;
     return (mode & others) != 0 && !Files.getFileStore(path).isReadOnly()
-        ? Optional.of(path + " is writable for other users, who can change it")
+        ? Optional.of(path + " is writable by other users, who can change it")
         : Optional.empty();
   }
 

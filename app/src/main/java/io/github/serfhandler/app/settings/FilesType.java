@@ -111,7 +111,7 @@ final class FilesType extends MappingType<FileSetting> {
     if (check.isPresent() && !Program.takesFile(check.get())) {
       throw fields.invalid(
           FileFields.CHECK,
-          "has no argument for the new file; write %s in its place, for example %s"
+          "has no argument for the new file; use %s as the placeholder, for example %s"
               .formatted(Program.FILE, CHECK_EXAMPLE));
     }
     String owner = fields.get(FileFields.OWNER).orElse(":group");
@@ -119,18 +119,18 @@ final class FilesType extends MappingType<FileSetting> {
       throw fields.invalid(
           FileFields.OWNER,
           SafeText.quote(owner)
-              + " is not USER, USER:GROUP or :GROUP; write for example root:haproxy");
+              + " is not USER, USER:GROUP or :GROUP; use, for example, root:haproxy");
     }
     Map<ServiceName, Fields> services = services(fields);
     if (format == Format.NGINX
         && services.values().stream().anyMatch(service -> !service.names().isEmpty())) {
       throw fields.invalid(
-          FileFields.SERVICES, "has settings, which are for haproxy; write only names");
+          FileFields.SERVICES, "per-service settings apply only to haproxy; list only the service names");
     }
     if (format == Format.NGINX
         && fields.get(FileFields.BALANCE).equals(Optional.of(Balance.FIRST))) {
       throw fields.invalid(
-          FileFields.BALANCE, "nginx has no first; write roundrobin, leastconn, random or source");
+          FileFields.BALANCE, "nginx does not support first; use roundrobin, leastconn, random or source");
     }
     return new FileSetting(format, fields, haproxy(fields, services));
   }
@@ -147,8 +147,7 @@ final class FilesType extends MappingType<FileSetting> {
     }
     throw fields.invalid(
         fields.get(FileFields.FORMAT).isEmpty() ? FileFields.PATH : FileFields.FORMAT,
-        "has no format for a configuration; let the path end in .json, .yaml, .yml, .properties or"
-            + " .env, write for example format: env, or make other formats with a template");
+        "does not specify a format for configuration; use a path that ends in .json, .yaml, .yml, .properties or .env, set a format such as format: env, or use a template for other formats");
   }
 
   private static Format format(Fields fields) {
@@ -158,7 +157,7 @@ final class FilesType extends MappingType<FileSetting> {
     if (format == Format.PROPERTIES) {
       throw fields.invalid(
           FileFields.FORMAT,
-          "properties is only for configuration; write also config: PRODUCT/KEY");
+          "properties applies only to configuration; add config: PRODUCT/KEY");
     }
     if (format == Format.TEMPLATE) {
       Path unused = fields.require(FileFields.TEMPLATE, "template=app.conf.peb:/etc/app.conf");
@@ -166,7 +165,7 @@ final class FilesType extends MappingType<FileSetting> {
     for (Field<?> field : FileFields.ALL) {
       if (fields.names().contains(field.name()) && !format.allows(field.name())) {
         throw fields.invalid(
-            field, "has no meaning for the format " + format.word() + "; remove the line");
+            field, "does not apply to the format " + format.word() + "; remove the line");
       }
     }
     return format;
@@ -228,7 +227,7 @@ final class FilesType extends MappingType<FileSetting> {
       }
       throw fields.invalid(
           FileFields.SERVICES,
-          "%s is not a service of this file; write for example %s"
+          "%s is not a service of this file; use, for example, %s"
               .formatted(SafeText.quote(text), product.isPresent() ? "web" : "shop/web"));
     }
     return services;
@@ -297,7 +296,7 @@ final class FilesType extends MappingType<FileSetting> {
         if (service.getValue().fields() == null) {
           throw new InvalidValueException(
               service.getValue().line(),
-              "each name needs a mapping; write for example web: {balance: first}");
+              "each name needs a mapping; use, for example, web: {balance: first}");
         }
         services.put(service.getKey(), new Fields(service.getValue(), FileFields.PER_SERVICE));
       }

@@ -81,7 +81,7 @@ class ListType<E> extends ValueType<List<E>> {
     }
     if (text == null || text.isBlank()) {
       String what = item.items() == null ? "empty" : "a list";
-      throw new InvalidValueException(item.line(), "an entry is " + what + "; write a text");
+      throw new InvalidValueException(item.line(), "an entry is " + what + "; use a string");
     }
     // Do not split the entry: a script may span several lines.
     return separators.equals("\n") ? List.of(entry.parse(text.strip())) : parse(text);
@@ -93,7 +93,7 @@ class ListType<E> extends ValueType<List<E>> {
     }
     throw new InvalidValueException(
         mapping.line(),
-        "names with a colon are no list; write each after a dash and a blank, without the colon");
+        "expected a list, but found a mapping; start each entry with a dash and a space, and remove the colon");
   }
 
   private static <E> void add(E value, List<E> entries) {

@@ -29,7 +29,7 @@ abstract class MappingType<T> extends ValueType<T> {
 
   @Override
   public T parse(String text) {
-    throw new InvalidValueException(text, "cannot be used; write for example " + example);
+    throw new InvalidValueException(text, "cannot be used; use, for example, " + example);
   }
 
   @Override

@@ -46,7 +46,7 @@ final class RulesType extends MappingType<Rule> {
   }
 
   RulesType() {
-    super("RULE", "match: shop/* and below it schema:");
+    super("RULE", "a mapping with match: shop/* and schema: FILE");
   }
 
   @Override

@@ -34,7 +34,7 @@ public final class Secret {
       text = text.substring(0, text.length() - 1);
     }
     if (text.isEmpty()) {
-      throw new IllegalArgumentException(path + " is empty; write the secret into it");
+      throw new IllegalArgumentException(path + " is empty; write the secret to it");
     }
     return type.parse(text);
   }
@@ -55,12 +55,12 @@ public final class Secret {
     public Secret parse(String text) {
       if (!text.isEmpty() && text.length() < minLength) {
         throw new IllegalArgumentException(
-            "the value is shorter than %d characters; use a long one that nobody can guess"
+            "the value is shorter than %d characters; use a long random secret"
                 .formatted(minLength));
       }
       if (text.indexOf('\n') >= 0 && text.lines().count() > maxLines) {
         throw new IllegalArgumentException(
-            "the value has more lines than " + maxLines + "; is it the right file?");
+            "the value has too many lines, the maximum is " + maxLines + "; is it the right file?");
       }
       return new Secret(text);
     }

@@ -43,7 +43,7 @@ record ServicesDir(Map<String, String> texts, List<LocalService> services, List<
         if (isHcl && !Files.isReadable(file)) {
           LOG.log(
               Level.WARNING,
-              "services_dir: cannot read %s, which may have services; copy the JSON files with services to a directory of their own"
+              "services_dir: cannot read %s, which may define services; copy the JSON service definitions to a separate directory"
                   .formatted(SafeText.escape(file.toString())));
           continue;
         }
@@ -63,7 +63,7 @@ record ServicesDir(Map<String, String> texts, List<LocalService> services, List<
       }
     } catch (IOException e) {
       problems.add(
-          SafeText.escape(directory.toString()) + " is no directory that this user can read");
+          SafeText.escape(directory.toString()) + " is not a directory that this user can read");
     }
     ServiceDefinitions found = new ServiceDefinitions(configured, texts);
     found.warnings().forEach(line -> LOG.log(Level.WARNING, "services_dir: " + line));

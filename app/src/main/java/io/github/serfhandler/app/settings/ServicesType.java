@@ -46,7 +46,7 @@ final class ServicesType extends MappingType<LocalService> {
   private static InetAddress address(String text) {
     InetAddress address = Addresses.parse(text);
     if (address == null) {
-      throw new IllegalArgumentException("is not an IP address; write for example 10.0.0.3");
+      throw new IllegalArgumentException("is not an IP address; use, for example, 10.0.0.3");
     }
     return address;
   }
@@ -96,7 +96,7 @@ final class ServicesType extends MappingType<LocalService> {
     @Override
     public Map<String, String> parse(String text) {
       throw new IllegalArgumentException(
-          "is a mapping of names to texts; write for example {team: x}");
+          "must be a mapping of names to strings; use, for example, {team: x}");
     }
 
     @Override
@@ -109,7 +109,7 @@ final class ServicesType extends MappingType<LocalService> {
         String text = value.getValue().text();
         if (text == null) {
           throw new InvalidValueException(
-              value.getValue().line(), value.getKey() + ": is not a text; write one, or \"\"");
+              value.getValue().line(), value.getKey() + ": is not a string; specify a value, or \"\"");
         }
         values.put(value.getKey(), text);
       }

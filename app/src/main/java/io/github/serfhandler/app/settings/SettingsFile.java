@@ -71,17 +71,17 @@ final class SettingsFile {
         problems.add(
             new LineError(
                 line(root),
-                "settings are a mapping; write for example conf_dir: conf, with a blank after the colon"));
+                "the settings must be a mapping; use, for example, conf_dir: conf, with a space after the colon"));
       }
     } catch (ReaderException e) {
       int end = Math.min(e.getPosition(), text.length());
       int line = text.substring(0, end).split("\n", -1).length;
-      problems.add(new LineError(line, "a control character that YAML does not allow; remove it"));
+      problems.add(new LineError(line, "contains a control character that YAML does not allow; remove it"));
     } catch (MarkedYamlEngineException e) {
       int line = e.getProblemMark().isPresent() ? e.getProblemMark().get().getLine() + 1 : 1;
-      problems.add(new LineError(line, "not YAML: " + YamlMistakes.cause(text, e)));
+      problems.add(new LineError(line, "invalid YAML: " + YamlMistakes.cause(text, e)));
     } catch (YamlEngineException | StackOverflowError e) {
-      problems.add(new LineError(1, "too many aliases or levels; is it the right file?"));
+      problems.add(new LineError(1, "too many aliases or nesting levels; is it the right file?"));
     } catch (InvalidValueException e) {
       problems.addAll(InvalidValueException.problems(e, "", 1));
     }
@@ -113,7 +113,7 @@ final class SettingsFile {
       return known.get(node).at(line);
     }
     if (depth > MAX_DEPTH) {
-      throw new InvalidValueException(line, "too many levels; is it the right file?");
+      throw new InvalidValueException(line, "too many nesting levels; is it the right file?");
     }
     if (!TAGS.contains(node.getTag())) {
       throw new InvalidValueException(
@@ -138,8 +138,7 @@ final class SettingsFile {
         if (!(field.getKeyNode() instanceof ScalarNode name)) {
           throw new InvalidValueException(
               own,
-              "a name that is a mapping or a list; a template ({{...}}) must be replaced before,"
-                  + " and a text that begins with { or [ needs quotes");
+              "a key is a mapping or a list; expand any template ({{...}}) first, and quote a string that begins with { or [");
         }
         String key = name.getValue();
         YamlNode first = fields.putIfAbsent(key, read(field.getValueNode(), own, depth + 1));

@@ -241,7 +241,7 @@ public final class SettingsLoader {
             : FilePermissions.otherWriter(file);
     if (writer.isPresent()) {
       problems.add(
-          "refusing to run as root with these settings: %s; make root its owner, and writable for nobody else"
+          "refusing to run as root with these settings: %s; make root its owner and remove write permission for other users"
               .formatted(SafeText.escape(writer.get())));
       return;
     }
@@ -333,11 +333,11 @@ public final class SettingsLoader {
     for (Setting<?> setting : SettingsTable.ALL) {
       String name = setting.key().substring(setting.key().indexOf('.') + 1);
       if (setting.key().equals(group + "." + name) && text.startsWith(name + ":")) {
-        return "a blank is missing after " + name + ":";
+        return "a space is missing after " + name + ":";
       }
     }
     return node.items() == null
-        ? "has settings of its own; write them on indented lines below it"
+        ? "is a group of settings; write them on indented lines below it"
         : "is a list; remove the dashes (-) before its settings";
   }
 
@@ -363,7 +363,7 @@ public final class SettingsLoader {
       keys.add(setting.key().split("\\.", 2)[0]);
     }
     String meant = NameSuggestions.hint(key, keys);
-    return meant.isEmpty() ? "; remove it, or install the version that has it" : meant;
+    return meant.isEmpty() ? "; remove it, or install a version that supports it" : meant;
   }
 
   private void checkCombinations() {
@@ -388,8 +388,7 @@ public final class SettingsLoader {
         && value(SettingsTable.PEER_SECRET) == null) {
       problem(
           SettingsTable.PEER_LISTEN,
-          "peer.listen: without a secret everyone could read the configuration there; write the"
-              + " same one on all nodes into a file and name it in peer.secret_file");
+          "peer.listen: without a secret, anyone could read the configuration from this port; write the same secret to a file on all nodes and set peer.secret_file");
     }
     if (used.contains(SettingsTable.API_TOKEN)
         && value(SettingsTable.API_LISTEN) instanceof InetSocketAddress address
@@ -397,15 +396,14 @@ public final class SettingsLoader {
         && !isLoopback(address)) {
       problem(
           SettingsTable.API_LISTEN,
-          "api.listen: other machines can reach this address, so the API needs a token; write one"
-              + " into a file and name it in api.token_file, or listen at 127.0.0.1");
+          "api.listen: other machines can reach this address, so the API requires a token; write one to a file and set api.token_file, or listen at 127.0.0.1");
     }
     if (value(SettingsTable.API_ALLOW) instanceof List<?> users
         && !users.isEmpty()
         && value(SettingsTable.API_SOCKET) == null) {
       problem(
           SettingsTable.API_ALLOW,
-          "api.allow: only a Unix socket shows who asks; set api.socket as well");
+          "api.allow: clients can be identified only on a Unix socket; set api.socket as well");
     }
     if (used.contains(SettingsTable.ETCD_PASSWORD)) {
       requireBoth(SettingsTable.ETCD_USER, SettingsTable.ETCD_PASSWORD);
@@ -480,7 +478,7 @@ public final class SettingsLoader {
     boolean hasOne = value(one) != null;
     if (hasOne != (value(other) != null)) {
       Setting<?> given = hasOne ? one : other;
-      problem(given, given + " needs " + (hasOne ? other : one) + " as well; give both");
+      problem(given, given + " needs " + (hasOne ? other : one) + " as well; set both");
     }
   }
 
@@ -490,7 +488,7 @@ public final class SettingsLoader {
         && shorter.compareTo(longer) > 0) {
       problem(
           origin(first).source() == Origin.Source.DEFAULT ? second : first,
-          "%s (%s) is longer than %s (%s); shorten the one or lengthen the other"
+          "%s (%s) is longer than %s (%s); decrease the first or increase the second"
               .formatted(
                   first, first.type().format(shorter), second, second.type().format(longer)));
     }
@@ -504,7 +502,7 @@ public final class SettingsLoader {
       if (value(secret) != null && precedence == 0) {
         problem(
             secretFile,
-            "%s: %s is given as well (%s); keep one".formatted(secretFile, secret, origin(secret)));
+            "%s: %s is also set (%s); remove one of them".formatted(secretFile, secret, origin(secret)));
       } else if (used.contains(secret) && (value(secret) == null || precedence > 0)) {
         try {
           Secret read = Secret.read(path, secret.type());

@@ -47,37 +47,37 @@ public final class SettingsTable {
   private static final List<Setting<?>> TABLE = new ArrayList<>();
 
   public static final Setting<Path> CONFIG =
-      setting("config", path("FILE"), null).help("YAML file with settings");
+      setting("config", path("FILE"), null).help("YAML settings file");
 
   public static final Setting<InetSocketAddress> RPC_ADDR =
       setting("rpc.addr", address(), "127.0.0.1:7373").help("RPC address of the local Serf agent");
 
   public static final Setting<Secret> RPC_AUTH =
       setting("rpc.auth", new Secret.Type(1, 1), null)
-          .help("key of the agent's RPC; better in a file, see --rpc-auth-file");
+          .help("RPC key of the Serf agent; prefer --rpc-auth-file");
 
   public static final Setting<Path> RPC_AUTH_FILE =
       setting("rpc.auth_file", path("FILE"), null)
-          .help("file that holds the key of the agent's RPC");
+          .help("file containing the RPC key of the Serf agent");
 
   public static final Setting<Integer> RPC_AGENT_UID =
       setting("rpc.agent_uid", integer(0, Integer.MAX_VALUE), null)
-          .help("user ID of the Serf agent, if it is neither root nor this user");
+          .help("user ID of the Serf agent, if it runs as neither root nor the current user");
 
   public static final Setting<Duration> RPC_TIMEOUT =
       setting("rpc.timeout", duration("10ms", "1h"), "10s")
-          .help("longest wait for the agent to connect or to answer");
+          .help("timeout for connections and requests to the Serf agent");
 
   public static final Setting<Path> CONF_DIR =
-      setting("conf_dir", path("DIR"), "conf").help("directory that the files are written to");
+      setting("conf_dir", path("DIR"), "conf").help("directory for generated files, configuration and state");
 
   public static final Setting<List<String>> PRODUCTS =
       setting("products", products(), null)
-          .help("products to subscribe to (default: the tag products of the local agent)");
+          .help("products to subscribe to (default: the local Serf agent's products tag)");
 
   public static final Setting<List<String>> OBSERVE =
       setting("observe", products(), "")
-          .help("products of which only the service public is written");
+          .help("products from which this node sees only the service named public");
 
   public static final Setting<List<LocalService>> SERVICES =
       setting("services --service", new ListType<>(new ServicesType()), "")
@@ -85,196 +85,196 @@ public final class SettingsTable {
 
   public static final Setting<Path> SERVICES_DIR =
       setting("services_dir", path("DIR"), null)
-          .help("directory with service definitions of Consul, as JSON files");
+          .help("directory of Consul service definitions in JSON");
 
   public static final Setting<List<ServiceName>> USES =
       setting("uses", ValueTypes.serviceNames(), null)
-          .help("services that this node must reach (default: those that its files name)");
+          .help("services that this node consumes (default: those listed in its files)");
 
   public static final Setting<Boolean> FILES_DEFAULTS =
       setting("files.defaults --default-files", onOff(), "on")
-          .help("keep services.json, services.yml and fakedhosts.txt");
+          .help("generate services.json, services.yml and fakedhosts.txt");
 
   public static final Setting<List<FileSetting>> FILES_RENDER =
       setting("files.render --file", new ListType<>(new FilesType()), "")
-          .help("file to write, as haproxy, nginx, hosts or template; may be repeated");
+          .help("file to generate, such as haproxy, nginx, hosts or template; may be repeated");
 
   public static final Setting<Integer> HOSTS_SLOTS =
-      setting("hosts.slots", integer(1, 256), "4").help("names for each service in fakedhosts.txt");
+      setting("hosts.slots", integer(1, 256), "4").help("number of host names per service in fakedhosts.txt");
 
   public static final Setting<Boolean> GUARD =
       setting("guard.enabled --guard", onOff(), "on")
-          .help("keep the last known instances when the network is lost");
+          .help("retain the last known instances when many nodes fail at once");
 
   public static final Setting<Duration> GUARD_WINDOW =
       setting("guard.window", duration("1s", "1h"), "30s")
-          .help("maximum time between failures that count as one loss");
+          .help("maximum time between node failures that belong to one mass loss");
 
   public static final Setting<Double> GUARD_FRACTION =
-      setting("guard.fraction", fraction(), "0.5").help("share of all nodes that must fail");
+      setting("guard.fraction", fraction(), "0.5").help("fraction of all nodes that must fail to trigger the guard");
 
   public static final Setting<Integer> GUARD_MINIMUM =
       setting("guard.minimum", integer(1, 100_000), "2")
-          .help("minimum number of nodes that must fail");
+          .help("minimum number of nodes that must fail to trigger the guard");
 
   public static final Setting<Duration> GUARD_HOLD =
       setting("guard.hold", duration("1s", "24h"), "10m")
-          .help("maximum time that failed instances stay in the files");
+          .help("maximum time for which the guard retains instances");
 
   public static final Setting<Duration> POLL_PROBE =
       setting("poll.probe", duration("10ms", "1m"), "250ms")
-          .help("time between two checks of the Serf agent while nothing changes");
+          .help("interval for polling the Serf agent while nothing changes");
 
   public static final Setting<Duration> POLL_MEMBERS_MAX =
       setting("poll.members_max", duration("100ms", "1h"), "30s")
-          .help("maximum time between two reads of all members");
+          .help("maximum interval between reads of the full member list");
 
   public static final Setting<Boolean> EVENTS =
-      setting("events", onOff(), "on").help("listen to user events and queries, and run handlers");
+      setting("events", onOff(), "on").help("receive user events and queries, and run handlers");
 
   public static final Setting<List<Path>> HANDLERS_JARS =
       setting("handlers.jars --handlers", paths("JAR"), "")
-          .help("jars with handlers, or directories of such jars");
+          .help("JAR files with handlers, or directories containing them");
 
   public static final Setting<List<ScriptSpec>> HANDLERS_SCRIPTS =
       setting("handlers.scripts --script", new ListType<>(new ScriptsType()), "")
-          .help("script for events, as in Serf's event_handlers; may be repeated");
+          .help("event handler script, as in Serf's event_handlers; may be repeated");
 
   public static final Setting<Duration> HANDLERS_TIMEOUT =
       setting("handlers.timeout --handler-timeout", duration("10ms", "24h"), "1m")
-          .help("maximum time for one call of a handler");
+          .help("timeout for one call of a handler");
 
   public static final Setting<Integer> HANDLERS_QUEUE =
       setting("handlers.queue --handler-queue", integer(1, 100_000), "256")
-          .help("maximum number of queued events for each handler");
+          .help("maximum number of queued events per handler");
 
   public static final Setting<Integer> HANDLERS_ANSWER_LIMIT =
       setting("handlers.answer_limit --answer-limit", integer(1, 65_536), "1024")
-          .help("maximum length of an answer to a query in bytes, as in the Serf agent");
+          .help("maximum size of a query response in bytes");
 
   public static final Setting<Boolean> CONFIG_SYNC =
-      setting("config.sync", onOff(), "on").help("keep the configuration in sync on all nodes");
+      setting("config.sync", onOff(), "on").help("synchronise configuration with other nodes (anti-entropy)");
 
   public static final Setting<Duration> CONFIG_SYNC_MAX =
       setting("config.sync_max", duration("5s", "1h"), "1m")
-          .help("maximum time between two comparisons of the configuration");
+          .help("maximum interval between anti-entropy rounds");
 
   public static final Setting<Integer> CONFIG_HISTORY =
       setting("config.history", integer(0, 100), "10")
-          .help("number of earlier versions to keep of each key");
+          .help("number of earlier versions to keep per key");
 
   public static final Setting<Integer> CONFIG_MODE =
       setting("config.mode", mode(), "0600")
-          .help("permissions of new configuration files PRODUCT/KEY.json");
+          .help("permissions of new PRODUCT/KEY.json configuration files");
 
   public static final Setting<List<PublicKey>> CONFIG_TRUSTED =
       setting("config.trusted --trusted", publicKeys(), "")
-          .help("public key of a publisher; may be repeated");
+          .help("public key of a trusted publisher; may be repeated");
 
   public static final Setting<String> CONFIG_FLEET =
       setting("config.fleet", text("NAME"), null)
-          .help("name of the fleet; signed updates for other fleets are rejected");
+          .help("cluster name; updates signed for another cluster are rejected");
 
   public static final Setting<Path> SIGNING_KEY_FILE =
       setting("config.signing_key_file --signing-key", path("FILE"), null)
-          .help("file with the private key that signs what is published");
+          .help("file containing the private key for signing published configuration");
 
   public static final Setting<List<Rule>> CONFIG_RULES =
       setting("config.rules", new ListType<>(new RulesType()), "")
-          .help("checks for configuration, and programs to run after a change");
+          .help("rules that validate configuration and run programs after a change");
 
   public static final Setting<Boolean> CONFIG_ROLLING =
       setting("config.rolling", ValueTypes.rolling(), "off")
-          .help("whether config publish needs --rolling for the products of this node");
+          .help("whether config publish requires --rolling for this node's products");
 
   public static final Setting<Integer> EVENT_LIMIT =
       setting("config.event_limit --event-limit", integer(64, 9216), "512")
-          .help("maximum length of a user event in bytes, as in the Serf agents");
+          .help("maximum size of a Serf user event in bytes");
 
   public static final Setting<Integer> QUERY_LIMIT =
       setting("config.query_limit --query-limit", integer(256, 65_536), "1024")
-          .help("maximum length of a query in bytes, as in the Serf agents");
+          .help("maximum size of a Serf query in bytes");
 
   public static final Setting<InetSocketAddress> PEER_LISTEN =
       setting("peer.listen", address(), null)
-          .help("address where other nodes fetch long configuration");
+          .help("listen address of the peer port, where other nodes fetch large values");
 
   public static final Setting<Secret> PEER_SECRET =
       setting("peer.secret", new Secret.Type(16, 4), null)
-          .help("secret of the peer port; better in a file, see --peer-secret-file");
+          .help("shared secret of the peer port; prefer --peer-secret-file");
 
   public static final Setting<Path> PEER_SECRET_FILE =
       setting("peer.secret_file", path("FILE"), null)
-          .help("file that holds the secret of the peer port");
+          .help("file containing the shared secret of the peer port");
 
   public static final Setting<InetSocketAddress> API_LISTEN =
       setting("api.listen", address(), null)
-          .help("address of the HTTP API that Consul's clients can use");
+          .help("listen address of the Consul-compatible HTTP API");
 
   public static final Setting<Path> API_SOCKET =
       setting("api.socket", socket(), null)
-          .help("Unix socket of the HTTP API, which knows the user who asks");
+          .help("Unix socket of the HTTP API, which identifies clients by their user");
 
   public static final Setting<List<String>> API_ALLOW =
       setting("api.allow", users(), "")
-          .help("users and %groups who can register at api.socket without the token");
+          .help("users and %groups that may register services at api.socket without the token");
 
   public static final Setting<Secret> API_TOKEN =
       setting("api.token", new Secret.Type(1, 1), null)
-          .help("token that clients of the HTTP API must send; better in a file");
+          .help("token that HTTP API clients must send; prefer --api-token-file");
 
   public static final Setting<Path> API_TOKEN_FILE =
       setting("api.token_file", path("FILE"), null)
-          .help("file that holds the token of the HTTP API");
+          .help("file containing the HTTP API token");
 
   public static final Setting<Path> API_CERT_FILE =
       setting("api.cert_file", path("FILE"), null)
-          .help("certificate of the HTTP API (PEM), for https");
+          .help("TLS certificate of the HTTP API (PEM); enables HTTPS");
 
   public static final Setting<Path> API_KEY_FILE =
       setting("api.key_file", path("FILE"), null)
-          .help("private key of the HTTP API (PEM, not encrypted)");
+          .help("TLS private key of the HTTP API (unencrypted PEM)");
 
   public static final Setting<Boolean> API_NAMES =
       setting("api.names", oneOf(List.of("plain", "joined"), List.of(false, true)), "plain")
-          .help("whether the HTTP API offers all products at once, as PRODUCT-SERVICE");
+          .help("service names in the HTTP API; joined lists all as PRODUCT-SERVICE");
 
   public static final Setting<Boolean> API_KV =
       setting("api.kv", onOff(), "off")
-          .help("show the published configuration as Consul's key-value pairs");
+          .help("expose published configuration through Consul's key-value API");
 
   public static final Setting<InetSocketAddress> DNS_LISTEN =
-      setting("dns.listen", address(), null).help("address of the DNS server, for UDP and TCP");
+      setting("dns.listen", address(), null).help("listen address of the DNS server (UDP and TCP)");
 
   public static final Setting<String> DNS_DOMAIN =
-      setting("dns.domain", name(), "serf").help("domain of all names that the DNS server knows");
+      setting("dns.domain", name(), "serf").help("domain that the DNS server serves");
 
   public static final Setting<Duration> DNS_TTL =
       setting("dns.ttl", duration("1s", "1h"), "1s")
-          .help("how long resolvers may cache the instances of a service");
+          .help("TTL of DNS records for services");
 
   public static final Setting<Duration> DNS_NODE_TTL =
       setting("dns.node_ttl", duration("1s", "24h"), "5s")
-          .help("how long resolvers may cache the address of a node");
+          .help("TTL of DNS records for nodes");
 
   public static final Setting<List<String>> ETCD_ENDPOINTS =
       setting("etcd.endpoints --endpoints", endpoints(), null)
-          .help("servers of the etcd whose keys are published");
+          .help("endpoints of the etcd cluster to sync configuration from");
 
   public static final Setting<String> ETCD_USER =
-      setting("etcd.user --user", text("USER"), null).help("user of etcd");
+      setting("etcd.user --user", text("USER"), null).help("etcd user name");
 
   public static final Setting<Secret> ETCD_PASSWORD =
       setting("etcd.password --password", new Secret.Type(1, 1), null)
-          .help("password of the user of etcd; better in a file, see --password-file");
+          .help("etcd password; prefer --password-file");
 
   public static final Setting<Path> ETCD_PASSWORD_FILE =
       setting("etcd.password_file --password-file", path("FILE"), null)
-          .help("file that holds the password of the user of etcd");
+          .help("file containing the etcd password");
 
   public static final Setting<Path> ETCD_CA_FILE =
       setting("etcd.ca_file --cacert", path("FILE"), null)
-          .help("CA certificates for the server certificate of etcd (PEM)");
+          .help("CA certificates for verifying the etcd servers (PEM)");
 
   public static final Setting<Path> ETCD_CERT_FILE =
       setting("etcd.cert_file --cert", path("FILE"), null)
@@ -282,39 +282,39 @@ public final class SettingsTable {
 
   public static final Setting<Path> ETCD_KEY_FILE =
       setting("etcd.key_file --key", path("FILE"), null)
-          .help("private key of the client certificate for etcd (PEM, not encrypted)");
+          .help("private key of the etcd client certificate (unencrypted PEM)");
 
   public static final Setting<Path> WATCH_DIR =
       setting("watch.dir", path("DIR"), null)
-          .help("directory whose files PRODUCT/KEY.json or .yml are published");
+          .help("directory of PRODUCT/KEY.json or .yml files to sync configuration from");
 
   public static final Setting<String> WATCH_STORE =
       setting("watch.store --store", text("NAME"), null)
-          .help("name of your own store to publish from");
+          .help("name of a custom source to sync configuration from");
 
   public static final Setting<List<String>> WATCH_OPTIONS =
       setting("watch.options --option", pairs("NAME=VALUE"), "")
-          .help("option of your own store; may be repeated");
+          .help("option for the custom source; may be repeated");
 
   public static final Setting<List<KeyLayout>> WATCH_KEYS =
       setting("watch.keys --keys", keyLayouts(), "/PRODUCT/KEY")
-          .help("pattern of the keys in the store");
+          .help("pattern of the keys in the configuration source");
 
   public static final Setting<ValueFormat> WATCH_VALUES =
       setting("watch.values --values", oneOf(ValueFormat.values()), "json")
-          .help("format of the values in the store");
+          .help("format of the values in the configuration source");
 
   public static final Setting<DeletePolicy> WATCH_DELETES =
       setting("watch.deletes --deletes", oneOf(DeletePolicy.values()), "off")
-          .help("delete keys on the nodes when they are deleted in the store");
+          .help("delete keys on the nodes when they are deleted in the source");
 
   public static final Setting<Boolean> WATCH_ROLLING =
       setting("watch.rolling", onOff(), "off")
-          .help("bring changes of the store to one node first, then to more");
+          .help("publish changes from the source as rolling updates");
 
   public static final Setting<Path> METRICS_FILE =
       setting("metrics.file", path("FILE"), null)
-          .help("file with metrics for node_exporter, written every 15 s");
+          .help("metrics file for node_exporter's textfile collector, written every 15 s");
 
   public static final Setting<System.Logger.Level> LOG_LEVEL =
       setting(

@@ -27,13 +27,13 @@ public final class SmallFile {
       throw new UnusableException(path, "", "no such file; check the path");
     } catch (AccessDeniedException e) {
       throw new UnusableException(
-          path, "", "permission denied; use sudo, or make it readable for this user");
+          path, "", "permission denied; use sudo, or make it readable by this user");
     } catch (IOException e) {
       throw new UnusableException(
           path,
           "",
           Files.isDirectory(path)
-              ? "is a directory; name a file"
+              ? "is a directory; specify a file"
               : "cannot be read: " + SafeText.escape(String.valueOf(e.getMessage())));
     }
     if (bytes.length > maxBytes) {

@@ -37,7 +37,7 @@ public abstract class ValueType<T> {
     if (text == null) {
       throw new InvalidValueException(
           node.line(),
-          "is one value, not a %s; write it on its line"
+          "must be a single value, not a %s; write it on the same line as its key"
               .formatted(node.items() == null ? "mapping" : "list"));
     }
     return parse(text);

@@ -106,8 +106,8 @@ public final class ValueTypes {
         if (number < min || number > max) {
           boolean isNumber =
               number >= 0 || (text.startsWith("-") && number(text.substring(1)) >= 0);
-          String reason = isNumber ? "is out of range" : "is not a whole number";
-          throw new InvalidValueException(text, reason + "; allowed is " + range());
+          String reason = isNumber ? "is out of range" : "is not an integer";
+          throw new InvalidValueException(text, reason + "; the allowed range is " + range());
         }
         return (int) number;
       }
@@ -145,13 +145,13 @@ public final class ValueTypes {
               text,
               ValueSuggestions.duration(text)
                   .map(meant -> "is not a duration; write " + format(meant))
-                  .orElse("is not a duration; write for example " + min + ", 30s, 10m or 1h"));
+                  .orElse("is not a duration; use, for example, " + min + ", 30s, 10m or 1h"));
         }
         Duration shortest = durationOf(min);
         Duration longest = durationOf(max);
         if ((shortest != null && value.compareTo(shortest) < 0)
             || (longest != null && value.compareTo(longest) > 0)) {
-          throw new InvalidValueException(text, "is out of range; allowed is " + range());
+          throw new InvalidValueException(text, "is out of range; the allowed range is " + range());
         }
         return value;
       }
@@ -243,11 +243,11 @@ public final class ValueTypes {
       @Override
       public String parse(String text) {
         if (text.isBlank()) {
-          throw new InvalidValueException(text, "is empty; write a text");
+          throw new InvalidValueException(text, "is empty; specify a value");
         }
         if (text.length() > max || !SafeText.isSafe(text)) {
           throw new InvalidValueException(
-              text, "has more than %d characters, or a control or invisible one".formatted(max));
+              text, "has more than %d characters, or contains a control or invisible character".formatted(max));
         }
         return text;
       }
@@ -277,7 +277,7 @@ public final class ValueTypes {
       public Path parse(String text) {
         if (text.isBlank()) {
           throw new InvalidValueException(
-              text, "is not a path; write for example /etc/serf-handler");
+              text, "is not a path; use, for example, /etc/serf-handler");
         }
         Path path = Path.of(text);
         String problem = ValueSuggestions.problem(path);
@@ -317,7 +317,7 @@ public final class ValueTypes {
             String name = text.startsWith("%") ? text.substring(1) : text;
             if (name.isEmpty() || !SafeText.isSafe(name) || name.matches(".*[\\s:@%].*")) {
               throw new InvalidValueException(
-                  text, "is no user; write for example www-data, or '%wheel' for a group");
+                  text, "is not a user name; use, for example, www-data, or '%wheel' for a group");
             }
             return text;
           }
@@ -453,7 +453,7 @@ public final class ValueTypes {
             String[] names = text.split("/", -1);
             if (names.length != 2 || !NameRules.isLegal(names[0]) || !NameRules.isLegal(names[1])) {
               throw new InvalidValueException(
-                  text, "is not PRODUCT/SERVICE; write for example shop/db");
+                  text, "is not PRODUCT/SERVICE; use, for example, shop/db");
             }
             return new ServiceName(names[0], names[1]);
           }
@@ -517,8 +517,7 @@ public final class ValueTypes {
               // Reported below, without the value, which may contain a password.
             }
             throw new IllegalArgumentException(
-                "an entry is not the address of a server; write for example http://127.0.0.1:2379"
-                    + " or https://etcd1.example:2379");
+                "an entry is not the address of a server; use, for example, http://127.0.0.1:2379 or https://etcd1.example:2379");
           }
         };
     return new ListType<>(endpoint, "URL[,URL...]", ",");

@@ -32,7 +32,7 @@ record YamlNode(
   /** Returns this node, or fails if it has no value. */
   YamlNode requireValue() {
     if (isNull()) {
-      throw new IllegalArgumentException("has no value; write one or remove the line");
+      throw new IllegalArgumentException("has no value; specify one or remove the line");
     }
     return this;
   }

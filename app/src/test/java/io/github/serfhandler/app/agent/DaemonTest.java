@@ -74,12 +74,12 @@ class DaemonTest {
     assertThat(Run.of(check).assertDone().out()).isEqualTo("the settings are valid\n");
     assertThat(conf).doesNotExist();
     check[3] = "--handlers=/none/my.jar";
-    Run.of(check).assertFailed(2, "/none/my.jar, of handlers.jars, does not exist");
+    Run.of(check).assertFailed(2, "/none/my.jar (in handlers.jars) does not exist");
     Path secret = Files.writeString(directory.resolve("secret"), "0123456789abcdef\nshort\n");
     check[3] = "--peer-secret-file=" + secret;
     Run.of(check).assertFailed(2, " 5 ", "config keygen --peer");
     check[3] = "--metrics-file=" + conf.resolve("services.json");
-    Run.of(check).assertFailed(2, "is written for files.defaults as well");
+    Run.of(check).assertFailed(2, "is also written for files.defaults");
     Path first = Files.writeString(directory.resolve("first.yml"), "");
     String[] both = {"agent", "--check", "--config=" + first, "--config=/dev/null"};
     assertThat(Run.of(both).err())
@@ -134,7 +134,7 @@ class DaemonTest {
     try (FakeAgent agent = FakeAgent.start().authKey("right")) {
       Files.writeString(file, "rpc: {addr: '%s', auth_file: %s}\n".formatted(agent.rpcAddr(), key));
       Run.of("agent", "--check", "--config=" + file)
-          .assertFailed(1, "rejected the auth key", "the present one is from " + file + ":1");
+          .assertFailed(1, "rejected the auth key", "the current key comes from " + file + ":1");
       Files.writeString(key, "right");
       assertThat(Run.of("agent", "--check", "--config=" + file).status()).isZero();
     }
@@ -152,8 +152,7 @@ class DaemonTest {
     assertThat(Workload.prepared(planner, settings).files()).isEmpty();
     assertThatThrownBy(() -> Workload.checked(planner, settings))
         .hasMessage(
-            "--dns-listen: dns.listen: 127.0.0.1:8500 is the port of api.listen as well;"
-                + " use another one");
+            "--dns-listen: dns.listen: 127.0.0.1:8500 is also used by api.listen; use another port");
   }
 
   /** These files may belong to an application that is installed later or has been removed. */

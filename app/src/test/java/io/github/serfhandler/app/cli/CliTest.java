@@ -85,8 +85,7 @@ class CliTest {
         "xyzzy | serf-handler: unknown command \"xyzzy\"; see serf-handler --help",
         "help fkae | serf-handler: unknown command \"fkae\"; did you mean fake? see serf-handler"
             + " --help",
-        "--fast fake | serf-handler: write the command first, its options behind it; see"
-            + " serf-handler --help",
+        "--fast fake | serf-handler: the command must come before its options; see serf-handler --help",
         "fake --rpc-adr=a | serf-handler: unknown option --rpc-adr; did you mean --rpc-addr? see"
             + " serf-handler fake --help",
         "fake -rpc-addr=a:1 | serf-handler: unknown option -rpc-addr; did you mean --rpc-addr? see"
@@ -94,19 +93,15 @@ class CliTest {
         "fake --zzz | serf-handler: unknown option --zzz; see serf-handler fake --help",
         "fake --conf-dir=x | serf-handler: --conf-dir is not an option of fake; see serf-handler"
             + " fake --help",
-        "fake --rpc-addr | serf-handler: --rpc-addr needs a value; write"
-            + " --rpc-addr=HOST:PORT; see serf-handler fake --help",
-        "fake --rpc-addr --fast | serf-handler: --rpc-addr needs a value; write"
-            + " --rpc-addr=HOST:PORT; see serf-handler fake --help",
-        "fake --count | serf-handler: --count needs a value; write --count=N; see"
-            + " serf-handler fake --help",
+        "fake --rpc-addr | serf-handler: --rpc-addr requires a value; write --rpc-addr=HOST:PORT; see serf-handler fake --help",
+        "fake --rpc-addr --fast | serf-handler: --rpc-addr requires a value; write --rpc-addr=HOST:PORT; see serf-handler fake --help",
+        "fake --count | serf-handler: --count requires a value; write --count=N; see serf-handler fake --help",
         "fake --count=10 | serf-handler: --count: \"10\" is out of range; allowed is 1 to 9; see"
             + " serf-handler fake --help",
         "fake --fast=on | serf-handler: --fast takes no value; write --fast alone; see"
             + " serf-handler fake --help",
         "fake a b | serf-handler: unexpected argument \"b\"; see serf-handler fake --help",
-        "fake --rpc-addr=x | --rpc-addr: \"x\" is not HOST:PORT; write for example"
-            + " 127.0.0.1:7373 or [::1]:7373",
+        "fake --rpc-addr=x | --rpc-addr: \"x\" is not HOST:PORT; use, for example, 127.0.0.1:7373 or [::1]:7373",
       })
   void reportsWrongUsageWithOneLineAndStatusTwo(String line, String expected) {
     assertThat(run(line.trim().split(" ", -1))).isEqualTo(ExitStatus.USAGE);
@@ -199,8 +194,7 @@ class CliTest {
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .isEqualTo(
-            "serf-handler: unexpected error: IllegalStateException: oops; run it again with"
-                + " --log-level=debug for the trace\n");
+            "serf-handler: unexpected error: IllegalStateException: oops; run it again with --log-level=debug for a stack trace\n");
   }
 
   /**
@@ -227,8 +221,7 @@ class CliTest {
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .matches(
-            "serf-handler: out of memory: Java may use \\d+ MiB, too little for this cluster; set"
-                + " SERF_HANDLER_HEAP=\\d+m in the environment\n");
+            "serf-handler: out of memory: Java may use \\d+ MiB, which is too small for this cluster; set SERF_HANDLER_HEAP=\\d+m in the environment\n");
   }
 
   /** Java reports this failure as an {@code OutOfMemoryError}, but more memory would not help. */
@@ -255,8 +248,7 @@ class CliTest {
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .isEqualTo(
-            "serf-handler: the agent wants an auth key; put it in a file and use"
-                + " --rpc-auth-file, or rpc.auth_file in the settings\n");
+            "serf-handler: the agent wants an auth key; put the key in a file and use --rpc-auth-file, or rpc.auth_file in the settings\n");
   }
 
   @Test

@@ -210,7 +210,7 @@ class EtcdCommandTest {
     LastChange.remember(temp, newer, "7@1").close();
     assertThatThrownBy(() -> LastChange.remember(temp, older, "7@1"))
         .isInstanceOf(RejectedException.class)
-        .hasMessage("a newer change of it was faster");
+        .hasMessage("a newer change to this key arrived first");
     LastChange.remember(temp, newer, "7@1").close();
     LastChange.remember(temp, older, "7@2").close(); // etcd was rebuilt.
     LastChange.remember(temp, Update.ofDeletion(key, 5), "").close();
@@ -223,7 +223,7 @@ class EtcdCommandTest {
     try (FakeFleet fleet = new FakeFleet()) {
       Run run = run(v2("set", "/shop/db", "12", OK), fleet.option());
       assertThat(run.out()).isEqualTo("propagated\n");
-      assertThat(run.err()).contains("warning: cannot remember this change").hasLineCount(1);
+      assertThat(run.err()).contains("warning: cannot record this change").hasLineCount(1);
     }
   }
 
@@ -377,7 +377,7 @@ class EtcdCommandTest {
     try (FakeFleet fleet = new FakeFleet().servingPeers()) {
       run(v3("PUT", "/shop/db", "12", value), fleet.option())
           .assertFailed(
-              "; trying again for ", "cannot publish shop/db version 12 within ", "/conf");
+              "; retrying for ", "cannot publish shop/db version 12 within ", "/conf");
       fleet.assertNothingSent();
     }
   }
@@ -387,7 +387,7 @@ class EtcdCommandTest {
     try (FakeFleet fleet = new FakeFleet()) {
       Run run = run(v2("set", "/shopp/db", "12", OK), fleet.option());
       assertThat(run.out()).isEqualTo("propagated\n");
-      assertThat(run.err()).contains("no alive node has shopp in its tag products").hasLineCount(1);
+      assertThat(run.err()).contains("no alive node has shopp in its products tag").hasLineCount(1);
     }
   }
 
@@ -401,7 +401,7 @@ class EtcdCommandTest {
     assertThat(away.out()).isEmpty();
     assertThat(away.err())
         .hasLineCount(2)
-        .contains("; trying again for ")
+        .contains("; retrying for ")
         .contains("serf-handler: cannot publish shop/db version 12 within ")
         .contains("cannot reach the Serf agent at 127.0.0.1:1");
     try (FakeAgent agent = FakeAgent.start().authKey("right")) {

@@ -68,7 +68,7 @@ class ProgramCommandsTest {
   @Test
   void aNodeThatHasLostAllOthersRunsNoJob() {
     agent.members(node("a"), node("b").withStatus("failed"));
-    once("").assertFailed(1, "this node sees no other, and b may run it", "--alone");
+    once("").assertFailed(1, "this node cannot reach any other node, and b may run it", "--alone");
     assertThat(folder.resolve("ran")).doesNotExist();
     once(" --alone").assertDone();
     assertThat(folder.resolve("ran")).exists();

@@ -32,7 +32,7 @@ class RenderCommandTest {
     assertThat(
             RenderCommand.diff(
                 new FilePreview(Path.of("f"), true, same, same, true, Optional.empty())))
-        .containsExactly("f would get another mode or owner");
+        .containsExactly("f would get different permissions or a different owner");
     Optional<String> obsolete = Optional.of("shop/db was deleted");
     assertThat(RenderCommand.diff(new FilePreview(Path.of("f"), true, same, same, false, obsolete)))
         .containsExactly("f would be removed: shop/db was deleted");
@@ -52,8 +52,8 @@ class RenderCommandTest {
 
   @Test
   void reportsDifferencesThatCannotBeShown() {
-    assertThat(diff(false, "", "")).containsExactly("f would be new and empty");
+    assertThat(diff(false, "", "")).containsExactly("f would be created as an empty file");
     assertThat(diff(true, "\u00ff\n", "\u00fe\n"))
-        .containsExactly("f differs, but in no text that can be shown");
+        .containsExactly("f differs, but the difference cannot be shown as text");
   }
 }

@@ -58,7 +58,7 @@ class ChecksTest {
         .startsWith(
             "ok settings: rpc.addr = localhost:1 (SERF_RPC_ADDR)",
             "ok settings: conf_dir = x (--conf-dir)",
-            "ok settings: all others at default");
+            "ok settings: all others at their defaults");
     assertThat(texts(found(found -> SettingsChecks.run(Settings.defaults(), Map.of(), found))))
         .startsWith("ok settings: all at their defaults")
         .anyMatch(text -> text.contains("every member of the cluster may publish"));
@@ -82,7 +82,7 @@ class ChecksTest {
         enabled.resolve("serf-handler.service"), Path.of("/usr/lib/serf-handler.service"));
     assertThat(texts(found(found -> MachineChecks.boot(directory, found))))
         .containsExactly(
-            "warn boot: serf runs, but does not start when this machine boots - run: systemctl enable serf");
+            "warn boot: serf is running, but is not enabled to start at boot - run: systemctl enable serf");
   }
 
   /**
@@ -136,7 +136,7 @@ class ChecksTest {
                 "--api-socket", socket.toString(), "--api-allow", "root,%root,nobodyy,%nogroupp"));
     assertThat(texts(found(found -> SocketChecks.run(settings, found))))
         .satisfiesExactly(
-            user -> assertThat(user).contains("names nobodyy, which this machine does not have"),
+            user -> assertThat(user).contains("names nobodyy, which does not exist on this machine"),
             group -> assertThat(group).contains("names %nogroupp, which"),
             answer ->
                 assertThat(answer).startsWith("warn api socket: serf-handler does not answer"));
@@ -162,8 +162,8 @@ class ChecksTest {
     assertThat(texts(found(found -> SettingsChecks.run(settings, environment, found))))
         .contains(
             "ok settings: guard.enabled = off (SERF_HANDLER_GUARD)",
-            "ok settings: a former name still works: SERF_HANDLER_GUARD (now SERF_HANDLER_GUARD_ENABLED)",
-            "ok settings: a former name is overridden: SERF_HANDLER_FILES (now SERF_HANDLER_FILES_RENDER)")
+            "ok settings: a deprecated name is used: SERF_HANDLER_GUARD (now SERF_HANDLER_GUARD_ENABLED)",
+            "ok settings: a deprecated name is overridden: SERF_HANDLER_FILES (now SERF_HANDLER_FILES_RENDER)")
         .filteredOn(text -> text.contains("has no effect"))
         .singleElement()
         .asString()
@@ -177,7 +177,7 @@ class ChecksTest {
     server.start();
     String place = "127.0.0.1:" + server.getAddress().getPort();
     Settings settings = SettingsLoader.load(Map.of(), Map.of("--api-listen", place));
-    String warning = "warn api: serf-handler does not answer at " + place;
+    String warning = "warn api: serf-handler does not respond at " + place;
     assertThat(texts(found(found -> MachineChecks.api(settings, found))))
         .as("another program")
         .singleElement()
@@ -228,7 +228,7 @@ class ChecksTest {
         .anyMatch(line -> line.contains("deplyo.sh does not exist; did you mean deploy.sh?"))
         .anyMatch(line -> line.contains("chmod +x " + script))
         .anyMatch(line -> line.contains("no program no-such-program in PATH"))
-        .anyMatch(line -> line.contains("run of the rule for shop/*: "));
+        .anyMatch(line -> line.contains("run command of the rule for shop/*: "));
   }
 
   @Test
@@ -284,13 +284,13 @@ class ChecksTest {
   void warnsOfAKeyReadableByOthers() throws IOException {
     Settings flag = SettingsLoader.load(Map.of(), Map.of("--rpc-auth", "hunter2"));
     assertThat(texts(found(found -> SettingsChecks.run(flag, Map.of(), found))))
-        .anyMatch(text -> text.startsWith("warn rpc key: it is on the command line"))
+        .anyMatch(text -> text.startsWith("warn rpc key: the key is on the command line"))
         .noneMatch(text -> text.contains("hunter2"));
     Path key = Files.writeString(directory.resolve("key"), "hunter2");
     Settings file = SettingsLoader.load(Map.of(), Map.of("--rpc-auth-file", key.toString()));
     Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
     assertThat(texts(found(found -> SettingsChecks.run(file, Map.of(), found))))
-        .contains("warn secrets: " + key + " is readable for other users - run: chmod 600 " + key);
+        .contains("warn secrets: " + key + " is readable by other users - run: chmod 600 " + key);
     Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
     assertThat(texts(found(found -> SettingsChecks.run(file, Map.of(), found))))
         .noneMatch(text -> text.startsWith("warn"));
@@ -371,8 +371,7 @@ class ChecksTest {
         .anyMatch(
             text ->
                 text.startsWith(
-                    "warn rpc address: 192.0.2.1:7373 is not on the loopback interface; RPC is not"
-                        + " encrypted and asks for no key"));
+                    "warn rpc address: 192.0.2.1:7373 is not on the loopback interface; RPC is not encrypted and requires no key"));
   }
 
   /** The sizes are those of a real agent; DoctorIT compares them with Serf. */
@@ -392,7 +391,7 @@ class ChecksTest {
     assertThat(texts(found(found -> MachineChecks.network(load(flags), found))))
         .hasSize(2)
         .startsWith(
-            "ok network: open to other machines: 0.0.0.0:53 (DNS, answers everybody), [::]:7947 (peer port, needs the secret)")
+            "ok network: open to other machines: 0.0.0.0:53 (DNS, no authentication), [::]:7947 (peer port, requires the secret)")
         .anyMatch(line -> line.startsWith("warn network: the DNS server at 0.0.0.0:53 is open"));
   }
 
@@ -406,7 +405,7 @@ class ChecksTest {
       flags.putAll(Map.of("--api-cert-file", "api.crt", "--api-key-file", "api.key"));
       assertThat(texts(found(found -> MachineChecks.network(load(flags), found))))
           .containsExactly(
-              "ok network: open to other machines: " + address + " (HTTP API, needs the token)");
+              "ok network: open to other machines: " + address + " (HTTP API, requires the token)");
     }
   }
 
@@ -475,16 +474,15 @@ class ChecksTest {
   @Test
   void checksTheStatusOfTheDaemon() throws IOException {
     assertThat(texts(status(pid -> true, StatusChecks::daemon)))
-        .containsExactly("ok resident agent: none has run with this directory");
+        .containsExactly("ok resident agent: the daemon has never run with this directory");
     Path file = Files.createDirectory(directory.resolve(".serf-handler")).resolve("status.json");
     Files.writeString(file, status("following", "[]"));
     assertThat(texts(status(pid -> pid == 77, StatusChecks::daemon)))
         .containsExactly(
-            "ok resident agent: process 77 follows a:1 since 2026, 6 instances in its files");
+            "ok resident agent: process 77 has been connected to a:1 since 2026, 6 instances in its files");
     assertThat(texts(status(pid -> false, StatusChecks::daemon)))
         .containsExactly(
-            "warn resident agent: process 77 ended unexpectedly; its state was following - start it"
-                + " again");
+            "warn resident agent: process 77 exited unexpectedly; its state was following - start it again");
     Files.writeString(file, status("agent-away", "[]"));
     assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .containsExactly(
@@ -562,8 +560,7 @@ class ChecksTest {
         .containsExactly(
             "warn resident agent: "
                 + settings
-                + " was changed after process 77 read it - run: systemctl reload serf-handler (or:"
-                + " kill -HUP 77); if that fails, its log says why");
+                + " was changed after process 77 read it - run: systemctl reload serf-handler (or: kill -HUP 77); if that fails, check its log");
     Files.delete(settings);
     assertThat(texts(status(pid -> true, StatusChecks::daemon)).get(0)).startsWith("ok ");
   }
@@ -591,7 +588,7 @@ class ChecksTest {
     Path file = Files.writeString(directory.resolve("services.json"), "{}");
     Files.setLastModifiedTime(file, FileTime.from(NOW.plusSeconds(3600)));
     assertThat(clock(NOW))
-        .startsWith("warn clock: " + file + " is from the future: the clock was set back");
+        .startsWith("warn clock: " + file + " has a modification time in the future: the clock was set back");
     Files.setLastModifiedTime(file, FileTime.from(NOW));
     assertThat(clock(NOW)).startsWith("ok clock: ");
   }
@@ -660,7 +657,7 @@ class ChecksTest {
     Files.writeString(file, "a: [");
     assertThat(checked(directory.resolve("config"), Set.of()))
         .contains(": 0 keys; 1 cannot be used: shop/db: not YAML")
-        .endsWith(" - correct them in the store");
+        .endsWith(" - correct them in the configuration source");
     for (int i = 0; i < 6; i++) {
       Files.writeString(file.resolveSibling("many" + i + ".yml"), "a: [");
     }

@@ -50,11 +50,11 @@ class DoctorIT {
     assertThat(found)
         .contains(
             "ok agent: answers at " + node.rpcAddr(),
-            "ok rpc key: none is needed",
+            "ok rpc key: not set, so anyone who can connect to the Serf agent's RPC port can change tags and send events; to prevent this, set rpc_auth in Serf and rpc.auth_file in serf-handler",
             "ok cluster: members: 1, alive: 1",
             "ok gossip: not encrypted; all members are on this machine",
             "ok own tags: products: product1; services: 1",
-            "ok tags of others: all can be used",
+            "ok tags of others: all are valid",
             "ok subscription: subscribed [product1], observed []")
         .noneMatch(text -> text.startsWith("fail"));
     assertThat(found).anyMatch(text -> text.startsWith("ok serf program: "));
@@ -107,12 +107,12 @@ class DoctorIT {
           .anyMatch(
               text ->
                   text.startsWith("fail agent: ")
-                      && text.endsWith("the present one is from --rpc-auth-file"));
+                      && text.endsWith("the current key comes from --rpc-auth-file"));
       assertThat(examine(agent.rpcAddr(), Map.of("--rpc-auth", "wrong-one")))
           .anyMatch(text -> text.startsWith("fail agent: ") && text.contains("key"))
           .noneMatch(text -> text.contains("wrong-one"));
       assertThat(examine(agent.rpcAddr(), Map.of("--rpc-auth", "right")))
-          .contains("ok rpc key: the agent accepts the key");
+          .contains("ok rpc key: the Serf agent accepts the key");
     }
   }
 

@@ -62,8 +62,8 @@ class MissingProgramsTest {
       delimiter = '|',
       value = {
         "#!/bin/sh\\r\\necho\\r\\n|has the line ends of Windows (CR LF); convert them: sed -i",
-        "#!/opt/no/ruby -w\\n|needs /opt/no/ruby, which this machine does not have",
-        "#!/usr/bin/env no-python2\\n|needs no-python2, which this machine does not have",
+        "#!/opt/no/ruby -w\\n|needs /opt/no/ruby, which does not exist on this machine",
+        "#!/usr/bin/env no-python2\\n|needs no-python2, which does not exist on this machine",
         "\ufeff#!/bin/sh\\n|begins with a byte order mark",
       })
   void saysWhyAScriptThatExistsDoesNotStart(String text, String problem) throws IOException {

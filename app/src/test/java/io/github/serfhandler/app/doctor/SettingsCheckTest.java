@@ -32,18 +32,18 @@ class SettingsCheckTest {
   void warnsOfADirectoryThatCannotBeWatched() throws IOException {
     Path store = folder.resolve("config");
     assertThat(warnings(store))
-        .containsExactly(" does not exist; create or mount it, or name another directory");
+        .containsExactly(" does not exist; create or mount it, or specify another directory");
     Path product = Files.createDirectories(store.resolve("shop"));
     assertThat(warnings(product)).as("empty").isEmpty();
     Files.createDirectory(store.resolve(".git"));
     Path file = Files.writeString(product.resolve("db.yml"), "a: 1");
     assertThat(warnings(store)).isEmpty();
     assertThat(warnings(file))
-        .containsExactly(" is a file; name a directory with a folder for each product");
+        .containsExactly(" is a file; specify a directory with one subdirectory per product");
     Files.createDirectory(product.resolve("..data"));
     assertThat(warnings(product))
         .containsExactly(
-            " has files and no folder of a product; if it is that folder itself, name " + store);
+            " contains files but no product subdirectories; if it is a product's directory, specify " + store);
     Files.createDirectory(product.resolve("web"));
     assertThat(warnings(product)).isEmpty();
   }

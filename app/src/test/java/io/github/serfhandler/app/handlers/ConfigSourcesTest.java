@@ -134,7 +134,7 @@ class ConfigSourcesTest {
     Path jar = jar("return \"a\";", "throw new IllegalArgumentException(\"needs url\");", "a.jar");
     assertThatThrownBy(() -> open("a", "", jar))
         .isInstanceOf(SettingsException.class)
-        .hasMessage("cannot open the store a: needs url");
+        .hasMessage("cannot open the configuration source a: needs url");
   }
 
   @Test

@@ -65,9 +65,9 @@ final class HelpText {
     commands.put("help COMMAND", "shows the options of a command, with examples");
     commands.put("--version", "shows the version");
     return """
-    serf-handler runs beside a Serf agent. It turns the services of the nodes into files for
-    applications and load balancers, runs handlers for events, and brings configuration
-    to all nodes.
+    serf-handler is a daemon that runs beside the Serf agent on each node. It provides
+    service discovery with health checks, distributes configuration with rolling updates,
+    and runs handlers for Serf events.
 
     Usage:
       serf-handler COMMAND [OPTIONS]
@@ -77,10 +77,10 @@ final class HelpText {
         + rows(commands)
         + """
 
-        A product is a group of services. The tag "products" of a node names those that the
-        node belongs to and sees.
+        A product is a namespace for services and configuration. A node's "products" tag lists
+        the products that the node belongs to and subscribes to.
 
-        To see it work, with nothing to set up:
+        To try it in a private development cluster:
           serf-handler agent --dev
         """;
   }
@@ -107,11 +107,11 @@ final class HelpText {
 
   private static String of(Command command) {
     Map<String, String> options = rows(command.options());
-    options.put("-h, --help", "shows this text");
+    options.put("-h, --help", "shows this help");
     String settings =
         command.settings().isEmpty()
             ? ""
-            : "\nSettings, which can also be in /etc/serf-handler/serf-handler.yml:\n"
+            : "\nSettings, which can also be set in /etc/serf-handler/serf-handler.yml:\n"
                 + rows(rows(command.settings()));
     return """
     %s
@@ -124,7 +124,7 @@ final class HelpText {
 
     Options:
     %s%s
-    Exit status: %s1 failed, 2 wrong usage or settings.
+    Exit status: %s1 failure, 2 invalid arguments or settings.
     """
         .formatted(
             description(command),
@@ -134,8 +134,8 @@ final class HelpText {
             rows(options),
             settings,
             command.takesProgram()
-                ? "that of the program, 128+N if signal N has ended it, 127 if it is missing,\n126 if it cannot be started; otherwise "
-                : "0 done, ");
+                ? "that of the program, 128+N if signal N killed it, 127 if it is not found,\n126 if it cannot be started; otherwise "
+                : "0 success, ");
   }
 
   private static Map<String, String> rows(List<Setting<?>> flags) {

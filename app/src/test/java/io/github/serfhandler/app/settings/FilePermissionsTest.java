@@ -48,7 +48,7 @@ class FilePermissionsTest {
   void noticesAnotherUserInAnAccessList() throws Exception {
     setAccessList(6);
     assertThat(FilePermissions.otherWriter(file))
-        .contains(file + " is writable for other users, who can change it");
+        .contains(file + " is writable by other users, who can change it");
   }
 
   @Test

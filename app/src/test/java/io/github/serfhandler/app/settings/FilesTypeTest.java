@@ -195,24 +195,24 @@ class FilesTypeTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "path: /x|4: files.render: format: is missing; write for example format: haproxy",
+        "path: /x|4: files.render: format: is missing; use, for example, format: haproxy",
         "format: hapoxy|4: files.render: format: \"hapoxy\"",
         "format: hapoxy|json, yaml, fakedhosts,",
         "format: hapoxy|did you mean haproxy?",
-        "format: template|4: files.render: template: is missing; write for example",
-        "format: env\\ntemplate: x|5: files.render: template: has no meaning for the format env",
-        "format: yaml\\nproduct: x|5: files.render: product: has no meaning for the format yaml",
-        "format: nginx\\nbalance: first|5: files.render: balance: nginx has no first; write",
+        "format: template|4: files.render: template: is missing; use, for example,",
+        "format: env\\ntemplate: x|5: files.render: template: does not apply to the format env",
+        "format: yaml\\nproduct: x|5: files.render: product: does not apply to the format yaml",
+        "format: nginx\\nbalance: first|5: files.render: balance: nginx does not support first; use",
         "format: nginx\\nbalance: least_conn|did you mean leastconn?",
-        "format: haproxy\\nkeepalive: 1|5: files.render: keepalive: has no meaning for the format",
-        "format: nginx\\nsocket: /x|5: files.render: socket: has no meaning for the format nginx",
+        "format: haproxy\\nkeepalive: 1|5: files.render: keepalive: does not apply to the format",
+        "format: nginx\\nsocket: /x|5: files.render: socket: does not apply to the format nginx",
         "format: env\\nproduct: ../x|5: files.render: product: \"../x\"",
         "format: hosts\\nblock: a b|5: files.render: block: \"a b\"",
         "format: env\\n"
             + "mode: 0888|5: files.render: mode: \"0888\" is not a mode; write three or four",
         "format: env\\nowner: 'a:b:c'|5: files.render: owner: \"a:b:c\" is not USER, USER:GROUP",
         "format: env\\ncheck: [true]|5: files.render: check: has no argument for the new file",
-        "template: /x\\npath: /y|4: files.render: format: is missing; write for example format: template",
+        "template: /x\\npath: /y|4: files.render: format: is missing; use, for example, format: template",
         "format: env\\ncheck: x {}|5: files.render: check: is a list, the program and each of",
         "format: env\\nwait: soon|5: files.render: wait: \"soon\"",
         "format: env\\nwait: 9s:2s|5: files.render: wait: a wait is two times, the second not",
@@ -230,10 +230,9 @@ class FilesTypeTest {
         "format: haproxy\\nservices: [web]|5: files.render: services: \"web\" is not a service of",
         "format: haproxy\\nservices: {a/b: {x: 1}}|5: files.render: services: x: unknown key",
         "format: haproxy\\nservices: {a/b: 1}|5: files.render: services: each name needs a mapping",
-        "format: env\\n"
-            + "services: [a/b]|5: files.render: services: has no meaning for the format env",
+        "format: env\\nservices: [a/b]|5: files.render: services: does not apply to the format env",
         "config: db\\npath: /a.env|4: files.render: config: not PRODUCT/KEY: \"db\"",
-        "config: a/b|4: files.render: path: is missing; write for example path: /etc/app/db.env",
+        "config: a/b|4: files.render: path: is missing; use, for example, path: /etc/app/db.env",
         "config: a/b\\npath: /x.conf|5: files.render: path: has no format for a configuration",
         "format: haproxy\\nslots: 1001|5: files.render: slots: \"1001\"",
       })
@@ -249,7 +248,7 @@ class FilesTypeTest {
       value = {
         "nginx=|is not a path",
         "ngin|did you mean nginx?",
-        "template|template: is missing; write for example template=app.conf.peb:/etc/app.conf",
+        "template|template: is missing; use, for example, template=app.conf.peb:/etc/app.conf",
         "template=:/x|template: \"\" is not a path",
       })
   void reportsMissingPartsOfAText(String text, String message) {

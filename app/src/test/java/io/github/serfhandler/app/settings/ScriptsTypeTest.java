@@ -112,10 +112,10 @@ class ScriptsTypeTest {
         "- {run: []}|run: there is nothing to run",
         "- {run: [[a]]}|an entry is not a text",
         "- {}|run: is missing",
-        "- user:x=echo a: b|a text with a colon needs quotes",
-        "- user: deploy=/x|a text with a colon needs quotes",
-        "- user:deploy: /x|a text with a colon needs quotes",
-        "- member-join: /x a=b|a text with a colon needs quotes"
+        "- user:x=echo a: b|a string that contains a colon must be quoted",
+        "- user: deploy=/x|a string that contains a colon must be quoted",
+        "- user:deploy: /x|a string that contains a colon must be quoted",
+        "- member-join: /x a=b|a string that contains a colon must be quoted"
       })
   void rejectsUnsupportedYaml(String item, String problem) {
     assertThatThrownBy(() -> load("handlers.scripts:\n" + item + "\n"))

@@ -149,7 +149,7 @@ class ServicesTypeTest {
         .extracting(one -> one.options().warningFails())
         .containsExactly(false, false, true);
     assertThatThrownBy(() -> load("services: {name: web, checks: {ttl: 30s, body: a}}"))
-        .hasMessageContaining("body: only an http check has it");
+        .hasMessageContaining("body: applies only to an http check");
   }
 
   @Test
@@ -286,7 +286,7 @@ class ServicesTypeTest {
             "service 4: expected an object, found a number",
             "service \"api\": api:81 is also in the setting services; remove it there or here",
             "service \"c\": Kind is not supported: serf-handler has no service mesh; leave it out",
-            "check 2: Invalid TTL: invalid duration \"soon\"; write for example 10s or 1m30s",
+            "check 2: Invalid TTL: invalid duration \"soon\"; use, for example, 10s or 1m30s",
             "check \"of b\": there is no service with the ID \"b\"; correct service_id, or that service");
   }
 
@@ -298,7 +298,7 @@ class ServicesTypeTest {
     assertThat(settings.failures())
         .singleElement()
         .asString()
-        .endsWith(":2: services_dir: /none is no directory that this user can read");
+        .endsWith(":2: services_dir: /none is not a directory that this user can read");
   }
 
   @Test
@@ -307,7 +307,7 @@ class ServicesTypeTest {
         .extracting(Object::toString)
         .containsExactly("web:80", "shop/db:[2001:db8::1]:5432");
     assertThatThrownBy(() -> SettingsTable.SERVICES.type().parse("we b:80"))
-        .hasMessageContaining("cannot be used; write for example shop/web:8080");
+        .hasMessageContaining("cannot be used; use, for example, shop/web:8080");
   }
 
   @ParameterizedTest
@@ -315,21 +315,21 @@ class ServicesTypeTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "port: 80 | name: is missing; write for example name: web",
+        "port: 80 | name: is missing; use, for example, name: web",
         "name: a b | service \"a b\": " + NameRules.RULE,
         "name: web, port: 0 | port: \"0\"",
         "name: web, port: 0 | 1 to 65535",
         "name: web, address: host | address: is not an IP address",
-        "name: web, meta: 5 | meta: is a mapping of names to texts; write for example {team: x}",
+        "name: web, meta: 5 | meta: must be a mapping of names to strings; use, for example, {team: x}",
         "name: web, meta: {a: [b]} | meta: a: is not a text",
         "name: web, check: [] | check: unknown key; did you mean checks?",
-        "name: web, checks: [x] | checks: \"x\" cannot be used; write for example {http: ",
+        "name: web, checks: [x] | checks: \"x\" cannot be used; use, for example, {http: ",
         "name: web, checks: [{udp: a}] | is not HOST:PORT",
         "name: web, checks: [{}] | exactly one of http, tcp, udp, grpc, run and ttl",
         "name: web, checks: [{ttl: 5s, tcp: \"a:1\"}] | exactly one of http, tcp, udp, grpc, run and ttl",
         "name: web, checks: [{http: \"127.0.0.1:80\"}] | \"127.0.0.1:80\" is not a URL; write",
         "name: web, checks: [{tcp: \"127.0.0.1\"}] | \"127.0.0.1\" is not HOST:PORT; write",
-        "name: web, checks: [{run: ok}] | run: is a list, the program and each of its arguments",
+        "name: web, checks: [{run: ok}] | run: must be a list of the program and its arguments",
         "name: web, checks: [{ttl: 5s, interval: 100ms}] | interval: \"100ms\""
       })
   void reportsTheLineAndTheFix(String service, String message) {

@@ -101,7 +101,7 @@ class SettingsAsSavedTest {
         Arguments.of("products:", "Products:", "Products: unknown key; did you mean products?"),
         Arguments.of("info", "info.", "debug; did you mean info?"),
         Arguments.of("info", "\uff49\uff4e\uff46\uff4f", "debug; did you mean info?"),
-        Arguments.of("info", "", "10: log.level: has no value; write one or remove the line"),
+        Arguments.of("info", "", "10: log.level: has no value; specify one or remove the line"),
         Arguments.of(
             "0.5", "50%", "is not a fraction; write a number from 0 to below 1, for example 0.5"),
         Arguments.of(

@@ -127,10 +127,10 @@ class SettingsFileTest {
         mistake("rcp:\n  addr: x\n", "1: rcp: unknown key; did you mean rpc?"),
         mistake(
             "config: x.yml\n",
-            "1: config: has settings of its own; write them on indented lines below it"),
+            "1: config: is a group of settings; write them on indented lines below it"),
         mistake(
             "bogus:\n  deep: [1, {a: b}]\n",
-            "1: bogus: unknown key; remove it, or install the version that has it"),
+            "1: bogus: unknown key; remove it, or install a version that supports it"),
         mistake(
             "conf_dir: a\nconf_dir: b\n",
             "2: conf_dir: is set twice; remove one (the other is on line 1)"),
@@ -138,16 +138,16 @@ class SettingsFileTest {
             "rpc:\n  addr: a:1\nrpc.addr: b:1\n",
             "3: rpc.addr: is set twice; remove one (the other is on line 2)"),
         mistake("rpc: {}\nrpc: {}\n", "2: rpc: is set twice; remove one (the other is on line 1)"),
-        mistake("conf_dir:\n", "1: conf_dir: has no value; write one or remove the line"),
-        mistake("conf_dir: null\n", "1: conf_dir: has no value; write one or remove the line"),
+        mistake("conf_dir:\n", "1: conf_dir: has no value; specify one or remove the line"),
+        mistake("conf_dir: null\n", "1: conf_dir: has no value; specify one or remove the line"),
         mistake(
             "guard: off\n",
-            "1: guard: has settings of its own; write them on indented lines below it"),
+            "1: guard: is a group of settings; write them on indented lines below it"),
         mistake(
             "hosts:\n  slots: [4]\n",
-            "2: hosts.slots: is one value, not a list; write it on its line"),
+            "2: hosts.slots: must be a single value, not a list; write it on the same line as its key"),
         mistake(
-            "conf_dir: {a: b}\n", "1: conf_dir: is one value, not a mapping; write it on its line"),
+            "conf_dir: {a: b}\n", "1: conf_dir: must be a single value, not a mapping; write it on the same line as its key"),
         mistake("products: [[a]]\n", "1: products: an entry is a list; write a text"),
         mistake(
             "a: &x [1]\nconf_dir: *y\n",
@@ -161,11 +161,11 @@ class SettingsFileTest {
             "1: YAML tags (!) are not supported; quote the value or remove the tag"),
         mistake(
             "- a\n",
-            "1: settings are a mapping; write for example conf_dir: conf, with a blank after the colon"),
+            "1: the settings must be a mapping; use, for example, conf_dir: conf, with a space after the colon"),
         mistake(
             "rpc:\naddr: a:1\n",
             "2: addr: unknown key; to be rpc.addr, it must be indented below rpc:"),
-        mistake("rpc:\n  addr:a:1\n", "1: rpc: a blank is missing after addr:"),
+        mistake("rpc:\n  addr:a:1\n", "1: rpc: a space is missing after addr:"),
         mistake(
             "rpc:\n- addr: a:1\n", "1: rpc: is a list; remove the dashes (-) before its settings"),
         mistake("--conf-dir: x\n", "1: --conf-dir: unknown key; did you mean conf_dir?"),
@@ -181,16 +181,16 @@ class SettingsFileTest {
             "1: conf_dir: \"C:\\\\conf\" is a path of Windows; write one of this machine, as /srv/conf"),
         mistake(
             "products:\n  shop:\n",
-            "1: products: names with a colon are no list; write each after a dash and a blank, without the colon"),
+            "1: products: expected a list, but found a mapping; start each entry with a dash and a space, and remove the colon"),
         mistake(
             "conf_dir:/x\n",
-            "1: settings are a mapping; write for example conf_dir: conf, with a blank after the colon"),
+            "1: the settings must be a mapping; use, for example, conf_dir: conf, with a space after the colon"),
         mistake(
             "conf_dir: '/x\nevents: on\n",
             "3: not YAML: the quote of line 1, column 11 has no end"),
         mistake(
             "hello\n",
-            "1: settings are a mapping; write for example conf_dir: conf, with a blank after the colon"));
+            "1: the settings must be a mapping; use, for example, conf_dir: conf, with a space after the colon"));
   }
 
   private static Arguments mistake(String text, String... problems) {
@@ -257,7 +257,7 @@ class SettingsFileTest {
       bomb.append(String.join(", ", List.of(alias, alias, alias, alias))).append("]\n");
     }
     assertThat(problems(bomb.toString()))
-        .containsExactly("conf.yml:1: too many aliases or levels; is it the right file?");
+        .containsExactly("conf.yml:1: too many aliases or nesting levels; is it the right file?");
   }
 
   @Test

@@ -243,19 +243,17 @@ class SettingsLoaderTest {
     Path file = write("conf_dir: ''\n");
     assertThat(problems(Map.of(), Map.of("--config", file.toString(), "--conf-dir", "x")))
         .containsExactly(
-            file + ":1: conf_dir: \"\" is not a path; write for example /etc/serf-handler");
+            file + ":1: conf_dir: \"\" is not a path; use, for example, /etc/serf-handler");
   }
 
   @Test
   void rejectsConflictingDurations() {
     assertThat(problems(Map.of(), Map.of("--poll-probe", "40s")))
         .containsExactly(
-            "--poll-probe: poll.probe (40s) is longer than poll.members_max (30s); shorten the one"
-                + " or lengthen the other");
+            "--poll-probe: poll.probe (40s) is longer than poll.members_max (30s); decrease the first or increase the second");
     assertThat(problems(Map.of(), Map.of("--guard-hold", "2s")))
         .containsExactly(
-            "--guard-hold: guard.window (30s) is longer than guard.hold (2s); shorten the one or"
-                + " lengthen the other");
+            "--guard-hold: guard.window (30s) is longer than guard.hold (2s); decrease the first or increase the second");
   }
 
   @Test
@@ -288,14 +286,14 @@ class SettingsLoaderTest {
   void rejectsTwoKeysFromOneSourceWithoutShowingThem() {
     assertThat(problems(Map.of(), Map.of("--rpc-auth", "hunter2", "--rpc-auth-file", "/x")))
         .containsExactly(
-            "--rpc-auth-file: rpc.auth_file: rpc.auth is given as well (--rpc-auth); keep one");
+            "--rpc-auth-file: rpc.auth_file: rpc.auth is also set (--rpc-auth); remove one of them");
   }
 
   @Test
   void explainsErrorsInAKeyFileWithoutShowingTheKey() throws IOException {
-    assertThat(keyProblem("")).endsWith("is empty; write the secret into it");
+    assertThat(keyProblem("")).endsWith("is empty; write the secret to it");
     assertThat(keyProblem("hunter2\nhunter3\n"))
-        .endsWith("the value has more lines than 1; is it the right file?");
+        .endsWith("the value has too many lines, the maximum is 1; is it the right file?");
     assertThat(keyProblem("hunter2".repeat(1000)))
         .endsWith("is longer than 4096 bytes; is it the right file?");
     assertThat(problems(Map.of(), Map.of("--rpc-auth-file", directory + "/none")))
@@ -319,8 +317,7 @@ class SettingsLoaderTest {
     assertThat(
             problems(Map.of(), Map.of("--peer-secret-file", "/x", "--peer-secret", "y".repeat(16))))
         .containsExactly(
-            "--peer-secret-file: peer.secret_file: peer.secret is given as well (--peer-secret);"
-                + " keep one");
+            "--peer-secret-file: peer.secret_file: peer.secret is also set (--peer-secret); remove one of them");
   }
 
   @Test
@@ -328,26 +325,22 @@ class SettingsLoaderTest {
     Path secret = Files.writeString(directory.resolve("secret"), "hunter2");
     assertThat(problems(Map.of(), Map.of("--peer-secret-file", secret.toString())))
         .containsExactly(
-            "--peer-secret-file: peer.secret_file: the value is shorter than 16 characters; use a"
-                + " long one that nobody can guess");
+            "--peer-secret-file: peer.secret_file: the value is shorter than 16 characters; use a long random secret");
     assertThat(problems(Map.of("SERF_HANDLER_PEER_SECRET", "hunter2"), Map.of()))
         .containsExactly(
-            "SERF_HANDLER_PEER_SECRET: the value is shorter than 16 characters; use a long one"
-                + " that nobody can guess");
+            "SERF_HANDLER_PEER_SECRET: the value is shorter than 16 characters; use a long random secret");
   }
 
   @Test
   void rejectsAPeerPortWithoutASecret() {
     assertThat(problems(Map.of(), Map.of("--peer-listen", "10.0.0.1:7947")))
         .containsExactly(
-            "--peer-listen: peer.listen: without a secret everyone could read the configuration"
-                + " there; write the same one on all nodes into a file and name it in"
-                + " peer.secret_file");
+            "--peer-listen: peer.listen: without a secret, anyone could read the configuration from this port; write the same secret to a file on all nodes and set peer.secret_file");
   }
 
   @Test
   void explainsWhyTheFileCannotBeRead() throws IOException {
-    assertThat(fileProblem(directory)).isEqualTo(directory + ": is a directory; name a file");
+    assertThat(fileProblem(directory)).isEqualTo(directory + ": is a directory; specify a file");
     Path none = directory.resolve("none.yml");
     assertThat(fileProblem(none)).isEqualTo(none + ": no such file; check the path");
     Path below = write("").resolve("x");
@@ -409,7 +402,7 @@ class SettingsLoaderTest {
     assertThat(problems(Map.of(), Map.of("--endpoints", "ftp://a:1")))
         .singleElement()
         .asString()
-        .startsWith("--endpoints: an entry is not the address of a server; write for example");
+        .startsWith("--endpoints: an entry is not the address of a server; use, for example,");
     for (String endpoint :
         List.of("a", "http://a", "http://me:pw@a:1", "http://a:1/x", "a:99999")) {
       assertThat(problems(Map.of(), Map.of("--endpoints", endpoint))).as(endpoint).hasSize(1);
@@ -418,9 +411,9 @@ class SettingsLoaderTest {
       assertThat(problems(Map.of(), Map.of("--keys", layout))).as(layout).hasSize(1);
     }
     assertThat(problems(Map.of(), Map.of("--user", "me")))
-        .containsExactly("--user: etcd.user needs etcd.password as well; give both");
+        .containsExactly("--user: etcd.user needs etcd.password as well; set both");
     assertThat(problems(Map.of(), Map.of("--cert", "a.pem")))
-        .containsExactly("--cert: etcd.cert_file needs etcd.key_file as well; give both");
+        .containsExactly("--cert: etcd.cert_file needs etcd.key_file as well; set both");
     assertThat(problems(Map.of(), Map.of("--option", "x"))).hasSize(1);
   }
 
@@ -432,12 +425,12 @@ class SettingsLoaderTest {
         .containsExactly("www-data", "33", "%deploy");
     assertThat(problems(Map.of(), Map.of("--api-allow", "www-data")))
         .containsExactly(
-            "--api-allow: api.allow: only a Unix socket shows who asks; set api.socket as well");
+            "--api-allow: api.allow: clients can be identified only on a Unix socket; set api.socket as well");
     for (String user : List.of("%", "a b", "a:b", "@deploy")) {
       assertThat(problems(Map.of(), Map.of("--api-allow", user, "--api-socket", "a")))
           .singleElement()
           .asString()
-          .endsWith("write for example www-data, or '%wheel' for a group");
+          .endsWith("use, for example, www-data, or '%wheel' for a group");
     }
     assertThat(problems(Map.of(), Map.of("--api-socket", "x".repeat(108))))
         .singleElement()

@@ -34,7 +34,7 @@ class ValueTypesTest {
   void rejectsInvalidDurationsWithAnExample(String text) {
     assertThatThrownBy(() -> DURATION.parse(text))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageEndingWith("is not a duration; write for example 10ms, 30s, 10m or 1h");
+        .hasMessageEndingWith("is not a duration; use, for example, 10ms, 30s, 10m or 1h");
   }
 
   @ParameterizedTest
@@ -99,7 +99,7 @@ class ValueTypesTest {
   void rejectsInvalidIntegers(String text) {
     assertThatThrownBy(() -> ValueTypes.integer(1, 256).parse(text))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageEndingWith("is not a whole number; allowed is 1 to 256");
+        .hasMessageEndingWith("is not an integer; allowed is 1 to 256");
   }
 
   @ParameterizedTest
@@ -265,7 +265,7 @@ class ValueTypesTest {
   void rejectsTooLongTexts() {
     assertThatThrownBy(() -> ValueTypes.text("NAME").parse("x".repeat(513)))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageEndingWith("has more than 512 characters, or a control or invisible one");
+        .hasMessageEndingWith("has more than 512 characters, or contains a control or invisible character");
   }
 
   @ParameterizedTest

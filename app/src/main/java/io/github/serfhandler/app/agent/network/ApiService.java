@@ -157,7 +157,7 @@ final class ApiService implements PortService {
         sink ->
             sink.gauge(
                 "serf_handler_http_waiting_requests",
-                "Requests to the API that wait for a change.",
+                "Number of blocking HTTP API queries that are waiting for a change.",
                 server.waiting()));
   }
 
@@ -180,7 +180,7 @@ final class ApiService implements PortService {
       server.start();
     }
     registration.opened();
-    LOG.log(Level.INFO, "api listens at " + settings.text(listenSetting));
+    LOG.log(Level.INFO, "HTTP API listening at " + settings.text(listenSetting));
   }
 
   private long renewCertificate() {
@@ -190,13 +190,13 @@ final class ApiService implements PortService {
       try {
         server.renewCertificate(Factories.apiCertificate(settings).orElseThrow());
         isRenewed = true;
-        LOG.log(Level.INFO, "api uses the renewed certificate");
+        LOG.log(Level.INFO, "HTTP API loaded the renewed certificate");
       } catch (IOException e) {
         isRenewed = false;
-        LOG.log(Level.WARNING, "api keeps its old certificate: " + e.getMessage());
+        LOG.log(Level.WARNING, "cannot reload the HTTP API certificate, the previous one stays in effect: " + e.getMessage());
         certificateProblems =
             List.of(
-                Problem.warning(ProblemCode.CERT_RELOAD_FAILED, "the API keeps its old certificate")
+                Problem.warning(ProblemCode.CERT_RELOAD_FAILED, "the API certificate cannot be reloaded")
                     .because(String.valueOf(e.getMessage())));
       }
     }
@@ -216,8 +216,8 @@ final class ApiService implements PortService {
     }
     Problem problem =
         end.isAfter(now)
-            ? Problem.warning(ProblemCode.CERT_EXPIRING, "the certificate of the API expires soon")
-            : Problem.critical(ProblemCode.CERT_EXPIRED, "the certificate of the API has expired");
+            ? Problem.warning(ProblemCode.CERT_EXPIRING, "the API certificate expires soon")
+            : Problem.critical(ProblemCode.CERT_EXPIRED, "the API certificate has expired");
     return List.of(
         problem
             .because("it is valid until " + end)

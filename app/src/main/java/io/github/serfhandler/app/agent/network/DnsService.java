@@ -41,13 +41,13 @@ final class DnsService implements PortService {
             NetworkServices.LOG);
     server.onServiceRequested(asked);
     NetworkServices.LOG.log(
-        Level.INFO, "dns listens at " + settings.text(SettingsTable.DNS_LISTEN));
+        Level.INFO, "DNS server listening at " + settings.text(SettingsTable.DNS_LISTEN));
     metrics.source(
         "dns",
         sink ->
             sink.counter(
                 "serf_handler_dns_queries_total",
-                "DNS queries, with invalid ones.",
+                "Number of DNS queries received, including invalid ones.",
                 server.queries()));
     return new DnsService(server);
   }

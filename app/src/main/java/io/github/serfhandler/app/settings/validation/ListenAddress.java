@@ -47,7 +47,7 @@ public final class ListenAddress {
             && settings.get(earlier).isPresent()
             && isSame(settings.value(setting), settings.value(earlier))) {
           found.add(
-              "%s: %s: %s is the port of %s as well; use another one"
+              "%s: %s: %s is also used by %s; use another port"
                   .formatted(settings.origin(setting), setting, settings.text(setting), earlier));
         }
       }
@@ -106,18 +106,16 @@ public final class ListenAddress {
   public static Optional<String> problem(InetSocketAddress listen) {
     InetAddress host = resolved(listen);
     if (host == null) {
-      return Optional.of("unknown host; write an address of this machine, as 127.0.0.1");
+      return Optional.of("unknown host; use an address of this machine, such as 127.0.0.1");
     }
     try (ServerSocket socket = new ServerSocket(0, 1, host)) {
       return socket.isBound() && mayOpen(listen.getPort())
           ? Optional.empty()
           : Optional.of(
-              "this user may not open ports below 1024; use a higher one, or give the service"
-                  + " AmbientCapabilities=CAP_NET_BIND_SERVICE");
+              "this user may not bind ports below 1024; use a higher port, or give the service AmbientCapabilities=CAP_NET_BIND_SERVICE");
     } catch (IOException e) {
       return Optional.of(
-          "this machine does not have the address now; use one of its own, as 127.0.0.1 or 0.0.0.0"
-              + " for all");
+          "the address is not currently assigned to this machine; use a local address such as 127.0.0.1, or 0.0.0.0 for all interfaces");
     }
   }
 

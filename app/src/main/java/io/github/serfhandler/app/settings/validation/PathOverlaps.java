@@ -103,67 +103,67 @@ public record PathOverlaps(List<String> faults, List<String> warnings) {
         Relation.SAME,
         Set.of(Use.RENDERED, Use.WRITTEN, Use.USUAL),
         /* isFault= */ true,
-        "is written for %s as well; use another path"),
+        "is also written for %s; use another path"),
     LOST_INPUT(
         Set.of(Use.WRITTEN),
         Relation.SAME,
         Set.of(Use.READ),
         /* isFault= */ true,
-        "is the file of %s, which would be lost; use another path"),
+        "is the file of %s, which would be overwritten; use another path"),
     LOST_TEMPLATE(
         Set.of(Use.RENDERED),
         Relation.SAME,
         Set.of(Use.REPLACED),
         /* isFault= */ true,
-        "would replace its own template; use another path"),
+        "would overwrite its own template; use another path"),
     IN_STATE(
         Set.of(Use.RENDERED, Use.WRITTEN, Use.FOLLOWED),
         Relation.WITHIN,
         Set.of(Use.STATE),
         /* isFault= */ false,
-        "is in the directory .serf-handler of %s, which is only for serf-handler itself; use another path"),
+        "is in the directory .serf-handler of %s, which is reserved for serf-handler's state; use another path"),
     LOST_FILES(
         Set.of(Use.FOLLOWED),
         Relation.SAME,
         Set.of(Use.KEPT),
         /* isFault= */ true,
-        "is %s as well, whose files serf-handler writes; follow another directory"),
+        "is the same as %s, which serf-handler writes to; watch another directory"),
     WRITTEN_KEY(
         Set.of(Use.RENDERED, Use.WRITTEN),
         Relation.KEY,
         Set.of(Use.KEPT),
         /* isFault= */ false,
-        "is the place in %s of the configuration %s; if that is published, one replaces the other. Use another path"),
+        "is where %s stores the configuration key %s, so publishing that key would overwrite it; use another path"),
     FOLLOWED_PRODUCT(
         Set.of(Use.FOLLOWED),
         Relation.PRODUCT,
         Set.of(Use.KEPT),
         /* isFault= */ false,
-        "is in %s, where serf-handler writes the configuration of the product %s; follow another directory"),
+        "is in %s, where serf-handler writes the configuration of the product %s; watch another directory"),
     PUBLISHED_FILE(
         Set.of(Use.RENDERED, Use.WRITTEN, Use.READ),
         Relation.KEY,
         Set.of(Use.FOLLOWED),
         /* isFault= */ false,
-        "is in %s, so that it is published as the configuration %s; use another directory"),
+        "is in %s, so it would be published as the configuration key %s; use another directory"),
     PUBLISHED_FILES(
         Set.of(Use.KEPT, Use.DEFINITIONS),
         Relation.PRODUCT,
         Set.of(Use.FOLLOWED),
         /* isFault= */ false,
-        "is in %s, so that its files are published as configuration of the product %s; use another directory"),
+        "is in %s, so its files would be published as configuration of the product %s; use another directory"),
     MIXED_SERVICES(
         Set.of(Use.DEFINITIONS),
         Relation.SAME,
         Set.of(Use.KEPT, Use.FOLLOWED),
         /* isFault= */ false,
-        "is %s as well, whose files are no definitions of services; use another directory"),
+        "is the same as %s, whose files are not service definitions; use another directory"),
     READ_AS_SERVICES(
         Set.of(Use.RENDERED),
         Relation.JSON,
         Set.of(Use.DEFINITIONS),
         /* isFault= */ false,
-        "is in %s, so that it is read as a definition of services; use another path");
+        "is in %s, so it would be read as a service definition; use another path");
 
     final Set<Use> uses;
     final Relation relation;

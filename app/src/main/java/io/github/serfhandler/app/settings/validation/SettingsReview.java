@@ -120,7 +120,7 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
           && settings.get(setting).orElse(null) instanceof Path file
           && FilePermissions.isHiddenFromOwner(file, confDir)) {
         warnings.add(
-            "%s: %s: the user of the service, who owns %s, cannot read %s; run: chgrp --reference=%3$s %4$s; chmod g+r %4$s"
+            "%s: %s: the service's user, who owns %s, cannot read %s; run: chgrp --reference=%3$s %4$s; chmod g+r %4$s"
                 .formatted(settings.origin(setting), setting, confDir, file));
       }
     }

@@ -30,22 +30,22 @@ public final class UnusedSettings {
               List.of(SettingsTable.WATCH_DELETES, SettingsTable.WATCH_ROLLING),
               List.of(
                   SettingsTable.ETCD_ENDPOINTS, SettingsTable.WATCH_DIR, SettingsTable.WATCH_STORE),
-              "no store is followed"),
+              "no configuration source is set"),
           new Need(
               List.of(SettingsTable.WATCH_KEYS, SettingsTable.WATCH_VALUES),
               List.of(SettingsTable.ETCD_ENDPOINTS, SettingsTable.WATCH_STORE),
-              "neither etcd nor a store of your own is followed"),
+              "neither etcd nor a custom source is set"),
           new Need(
               List.of(SettingsTable.WATCH_OPTIONS),
               List.of(SettingsTable.WATCH_STORE),
-              "no store of your own is followed"),
+              "no custom source is set"),
           new Need(
               List.of(
                   SettingsTable.ETCD_USER,
                   SettingsTable.ETCD_CA_FILE,
                   SettingsTable.ETCD_CERT_FILE),
               List.of(SettingsTable.ETCD_ENDPOINTS),
-              "no etcd is followed"),
+              "etcd is not set as a source"),
           new Need(
               List.of(SettingsTable.CONFIG_FLEET),
               List.of(
@@ -53,7 +53,7 @@ public final class UnusedSettings {
                   SettingsTable.SIGNING_KEY_FILE,
                   SettingsTable.API_LISTEN,
                   SettingsTable.API_SOCKET),
-              "no configuration is signed and no dashboard shows it"),
+              "neither signing nor the dashboard is enabled"),
           new Need(
               List.of(
                   SettingsTable.API_TOKEN,
@@ -61,11 +61,11 @@ public final class UnusedSettings {
                   SettingsTable.API_NAMES,
                   SettingsTable.API_KV),
               List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET),
-              "there is no HTTP API"),
+              "the HTTP API is disabled"),
           new Need(
               List.of(SettingsTable.DNS_DOMAIN, SettingsTable.DNS_TTL, SettingsTable.DNS_NODE_TTL),
               List.of(SettingsTable.DNS_LISTEN),
-              "there is no DNS server"));
+              "the DNS server is disabled"));
 
   private UnusedSettings() {}
 
@@ -80,7 +80,7 @@ public final class UnusedSettings {
       if (!unused.isEmpty()
           && need.others.stream().allMatch(other -> settings.text(other).matches("-?"))) {
         found.add(
-            "%s: %s: without effect, because %s; set %s, or remove it"
+            "%s: %s: has no effect, because %s; set %s, or remove it"
                 .formatted(
                     settings.origin(unused.get(0)),
                     unused.stream().map(Setting::key).collect(Collectors.joining(", ")),

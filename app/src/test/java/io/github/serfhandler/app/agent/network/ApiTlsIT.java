@@ -116,7 +116,7 @@ class ApiTlsIT {
         .singleElement()
         .returns(ProblemCode.CERT_EXPIRING, Problem::code)
         .asString()
-        .startsWith("the certificate of the API expires soon: it is valid until ");
+        .startsWith("the API certificate expires soon: it is valid until ");
     try (Socket before = new Socket("127.0.0.1", port)) {
       before
           .getOutputStream()

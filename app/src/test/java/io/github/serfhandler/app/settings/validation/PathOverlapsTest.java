@@ -51,10 +51,10 @@ class PathOverlapsTest {
       value = {
         "conf-dir=/tree watch-dir=/link|link is conf_dir as well, whose files",
         "watch-dir=/tree_.._conf|conf is conf_dir as well, whose files",
-        "file=env=/tree_x file=nginx=/link_x|is written for files.render as well",
-        "file=env=/x.prom metrics-file=/x.prom|is written for metrics.file as well",
-        "metrics-file=/conf_services.json|is written for files.defaults as well",
-        "file=template=/tree_a.conf:/link_a.conf|would replace its own template",
+        "file=env=/tree_x file=nginx=/link_x|is also written for files.render",
+        "file=env=/x.prom metrics-file=/x.prom|is also written for metrics.file",
+        "metrics-file=/conf_services.json|is also written for files.defaults",
+        "file=template=/tree_a.conf:/link_a.conf|would overwrite its own template",
         "api-socket=/x api-cert-file=/x api-key-file=/y|is the file of api.cert_file, which would"
       })
   void findsFilesThatWouldBeLost(String flags, String fault) {
@@ -101,10 +101,8 @@ class PathOverlapsTest {
             Map.of(), Map.of("--deletes", "on", "--dns-ttl", "2s", "--dns-node-ttl", "3s"));
     assertThat(UnusedSettings.of(settings))
         .containsExactly(
-            "--deletes: watch.deletes: without effect, because no store is followed;"
-                + " set etcd.endpoints, watch.dir or watch.store, or remove it",
-            "--dns-ttl: dns.ttl, dns.node_ttl: without effect, because there is no DNS server;"
-                + " set dns.listen, or remove it");
+            "--deletes: watch.deletes: has no effect, because no configuration source is set; set etcd.endpoints, watch.dir or watch.store, or remove it",
+            "--dns-ttl: dns.ttl, dns.node_ttl: has no effect, because the DNS server is disabled; set dns.listen, or remove it");
     assertThat(UnusedSettings.of(Settings.defaults())).isEmpty();
   }
 }
