@@ -6,6 +6,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.cluster.MembersCommand;
 import io.github.serfhandler.app.settings.Factories;
@@ -18,6 +19,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.NodeDistances;
+import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -25,6 +27,8 @@ import io.github.serfhandler.files.managed.FilePreview;
 import io.github.serfhandler.render.RenderException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -56,8 +60,43 @@ final class RenderCommand {
       return showChanges(invocation);
     }
     return invocation.value(ONCE)
-        ? MembersCommand.run(invocation, invocation.settings())
+        ? renderOnce(invocation)
         : Daemon.run(invocation, Workload::render, work -> "");
+  }
+
+  /**
+   * Updates the files and prints {@code updated} or {@code unchanged}. On a terminal, it also lists
+   * the files on standard error.
+   *
+   * @throws FailedException if a file could not be written; the others are written
+   */
+  private static int renderOnce(Invocation invocation) {
+    PassResult result =
+        MembersCommand.pass(
+            invocation.settings(),
+            invocation.configStore(),
+            "",
+            invocation::warn,
+            invocation::warn);
+    List<String> failures = new ArrayList<>(result.failures());
+    failures.addAll(result.withoutInput());
+    terminalNotes(StandardStreams.errIsTerminal(), result.updated()).forEach(invocation::note);
+    if (!failures.isEmpty()) {
+      throw new FailedException(String.join("; ", failures));
+    }
+    invocation.print(result.updated().isEmpty() ? "unchanged" : "updated");
+    return ExitStatus.DONE;
+  }
+
+  /** Returns one line for each updated file; none without a terminal, as cron would mail them. */
+  static List<String> terminalNotes(boolean isTerminal, List<Path> updated) {
+    if (!isTerminal) {
+      return List.of();
+    }
+    // A file that is generated from a deleted key is removed.
+    return updated.stream()
+        .map(file -> (Files.exists(file) ? "wrote " : "removed ") + file.toAbsolutePath())
+        .toList();
   }
 
   /**

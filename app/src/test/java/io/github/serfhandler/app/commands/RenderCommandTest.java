@@ -4,10 +4,13 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.managed.FilePreview;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RenderCommandTest {
   private static List<String> diff(boolean exists, String before, String after) {
@@ -19,6 +22,16 @@ class RenderCommandTest {
             after.getBytes(ISO_8859_1),
             false,
             Optional.empty()));
+  }
+
+  @Test
+  void listsUpdatedFilesOnlyOnATerminal(@TempDir Path directory) throws IOException {
+    Path written = Files.writeString(directory.resolve("haproxy.cfg"), "");
+    Path removed = directory.resolve("db.env");
+    List<Path> updated = List.of(written, removed);
+    assertThat(RenderCommand.terminalNotes(/* isTerminal= */ true, updated))
+        .containsExactly("wrote " + written, "removed " + removed);
+    assertThat(RenderCommand.terminalNotes(/* isTerminal= */ false, updated)).isEmpty();
   }
 
   @Test
