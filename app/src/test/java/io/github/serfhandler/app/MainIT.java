@@ -23,7 +23,7 @@ class MainIT {
   void printsHelpAndVersion() {
     PackagedProgram help = programs.run("--help");
     assertThat(help.status()).isZero();
-    assertThat(help.out()).startsWith("serf-handler runs beside a Serf agent.");
+    assertThat(help.out()).startsWith("serf-handler is a daemon that runs beside the Serf agent");
     assertThat(help.err()).isEmpty();
     PackagedProgram version = programs.run("--version");
     assertThat(version.out()).matches("serf-handler \\d+\\.\\d+\\S* \\(Java \\S+\\)\n");

@@ -83,9 +83,9 @@ class DaemonTest {
     Path first = Files.writeString(directory.resolve("first.yml"), "");
     String[] both = {"agent", "--check", "--config=" + first, "--config=/dev/null"};
     assertThat(Run.of(both).err())
-        .contains("warning: " + first + " is not read: of several --config");
+        .contains("warning: " + first + " is ignored: only the last --config");
     check[3] = "--dns-ttl=2s";
-    assertThat(Run.of(check).err()).contains("warning: --dns-ttl: dns.ttl: without effect");
+    assertThat(Run.of(check).err()).contains("warning: --dns-ttl: dns.ttl: has no effect");
   }
 
   @Test
@@ -123,7 +123,7 @@ class DaemonTest {
     assertThat(SettingsCheck.expiredCertificates(settings, now.plus(Duration.ofDays(2))))
         .singleElement()
         .asString()
-        .contains("api.cert_file", "server.pem has expired at ", "renew it");
+        .contains("api.cert_file", "server.pem expired at ", "renew it");
   }
 
   /** If the Serf agent rejects the key, a reload would not accept the settings either. */

@@ -62,7 +62,7 @@ class CliTest {
   @Test
   void rejectsALineBreakInARepeatableFlag() {
     assertThat(run("fake", "--script=user:a=cd /x\nrm -rf *")).isEqualTo(2);
-    assertThat(err.toString(StandardCharsets.UTF_8)).contains("--script has a line break");
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("--script contains a line break");
   }
 
   @Test
@@ -96,8 +96,7 @@ class CliTest {
         "fake --rpc-addr | serf-handler: --rpc-addr requires a value; write --rpc-addr=HOST:PORT; see serf-handler fake --help",
         "fake --rpc-addr --fast | serf-handler: --rpc-addr requires a value; write --rpc-addr=HOST:PORT; see serf-handler fake --help",
         "fake --count | serf-handler: --count requires a value; write --count=N; see serf-handler fake --help",
-        "fake --count=10 | serf-handler: --count: \"10\" is out of range; allowed is 1 to 9; see"
-            + " serf-handler fake --help",
+        "fake --count=10 | serf-handler: --count: \"10\" is out of range; the allowed range is 1 to 9; see serf-handler fake --help",
         "fake --fast=on | serf-handler: --fast takes no value; write --fast alone; see"
             + " serf-handler fake --help",
         "fake a b | serf-handler: unexpected argument \"b\"; see serf-handler fake --help",
@@ -221,7 +220,7 @@ class CliTest {
     assertThat(run("fake")).isEqualTo(ExitStatus.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .matches(
-            "serf-handler: out of memory: Java may use \\d+ MiB, which is too small for this cluster; set SERF_HANDLER_HEAP=\\d+m in the environment\n");
+            "serf-handler: out of memory: the Java heap is limited to \\d+ MiB, which is too small for this cluster; set SERF_HANDLER_HEAP=\\d+m in the environment\n");
   }
 
   /** Java reports this failure as an {@code OutOfMemoryError}, but more memory would not help. */

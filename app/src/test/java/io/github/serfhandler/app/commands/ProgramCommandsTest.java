@@ -75,9 +75,9 @@ class ProgramCommandsTest {
 
     agent.members(node("a"), node("b").withStatus("left"));
     assertThat(once(" --dry-run").err())
-        .contains("this node knows no other, so it runs shop/backup");
+        .contains("this node knows no other nodes, so it runs shop/backup");
     agent.members(FakeMember.named("a"), node("b"));
-    once("").assertFailed(1, "a is no alive node of shop");
+    once("").assertFailed(1, "a is not an alive node with shop");
   }
 
   @Test
@@ -92,6 +92,6 @@ class ProgramCommandsTest {
     run("shop/app --").assertFailed(2, "the program is missing");
     run("shop -- true").assertFailed(2, "write PRODUCT/KEY before --");
     run("shop/app --signal=KILL -- true").assertFailed(2, "is not one of HUP");
-    run("shop/app --once --signal=HUP -- true").assertFailed(2, "exclude each other");
+    run("shop/app --once --signal=HUP -- true").assertFailed(2, "are mutually exclusive");
   }
 }

@@ -204,7 +204,7 @@ class DevClusterIT {
   void rejectsNodesWithoutDev() {
     PackagedProgram result = programs.run("agent", "--nodes=3");
     assertThat(result.status()).isEqualTo(2);
-    assertThat(result.err()).startsWith("serf-handler: --nodes is for --dev alone; add --dev");
+    assertThat(result.err()).startsWith("serf-handler: --nodes requires --dev; add --dev");
   }
 
   private static DevCluster start(InetSocketAddress rpc, int nodes, BooleanSupplier cancelled)

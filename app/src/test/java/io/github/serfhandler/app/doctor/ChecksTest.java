@@ -61,7 +61,7 @@ class ChecksTest {
             "ok settings: all others at their defaults");
     assertThat(texts(found(found -> SettingsChecks.run(Settings.defaults(), Map.of(), found))))
         .startsWith("ok settings: all at their defaults")
-        .anyMatch(text -> text.contains("every member of the cluster may publish"));
+        .anyMatch(text -> text.contains("ok publishing: unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, set config.trusted"));
     Map<String, String> keys =
         Map.of("--trusted", "ops:7JS4ll4vyLQcJbHXky4_cmQLoNFRw46iD_KoJRuT6BQ");
     Settings signed = SettingsLoader.load(Map.of(), keys);
@@ -100,7 +100,7 @@ class ChecksTest {
           .singleElement()
           .asString()
           .startsWith(
-              "warn join: retry_join in /etc/serf/serf.json names this machine (" + own + ")");
+              "warn join: retry_join in /etc/serf/serf.json contains this machine's own address (" + own + ")");
     }
     Files.writeString(
         directory.resolve("cmdline"),
@@ -139,7 +139,7 @@ class ChecksTest {
             user -> assertThat(user).contains("names nobodyy, which does not exist on this machine"),
             group -> assertThat(group).contains("names %nogroupp, which"),
             answer ->
-                assertThat(answer).startsWith("warn api socket: serf-handler does not answer"));
+                assertThat(answer).startsWith("warn api socket: serf-handler does not respond"));
     Path unused =
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
     try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
@@ -191,7 +191,7 @@ class ChecksTest {
           exchange.close();
         });
     assertThat(texts(found(found -> MachineChecks.api(settings, found))))
-        .containsExactly("ok api: answers at " + place);
+        .containsExactly("ok api: responds at " + place);
     server.stop(0);
     assertThat(texts(found(found -> MachineChecks.api(settings, found))))
         .as("no program")
@@ -246,7 +246,7 @@ class ChecksTest {
         .containsExactly(
             "fail file owners: 54321, who owns "
                 + conf
-                + ", cannot use "
+                + ", cannot access "
                 + closed
                 + " - as root, run: chown -R --reference="
                 + conf
@@ -486,7 +486,7 @@ class ChecksTest {
     Files.writeString(file, status("agent-away", "[]"));
     assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .containsExactly(
-            "warn resident agent: process 77 is without Serf since 2026: cannot reach x");
+            "warn resident agent: process 77 is disconnected from the Serf agent since 2026: cannot reach x");
     Files.writeString(file, status("stopped", "[]"));
     assertThat(texts(status(pid -> true, StatusChecks::daemon)))
         .containsExactly("ok resident agent: stopped at 2026");

@@ -49,7 +49,7 @@ class DoctorIT {
     List<String> found = examine(node.rpcAddr(), Map.of());
     assertThat(found)
         .contains(
-            "ok agent: answers at " + node.rpcAddr(),
+            "ok agent: responds at " + node.rpcAddr(),
             "ok rpc key: not set, so anyone who can connect to the Serf agent's RPC port can change tags and send events; to prevent this, set rpc_auth in Serf and rpc.auth_file in serf-handler",
             "ok cluster: members: 1, alive: 1",
             "ok gossip: not encrypted; all members are on this machine",
@@ -72,7 +72,7 @@ class DoctorIT {
     assertThat(examine(node.rpcAddr(), Map.of()))
         .anyMatch(
             text ->
-                text.startsWith("fail gossip: the cluster has another key than encrypt_key in /"));
+                text.startsWith("fail gossip: the cluster's gossip key differs from encrypt_key in /"));
   }
 
   /** Serf enforces the limit: it accepts exactly the number of bytes that the doctor counts. */
@@ -149,7 +149,7 @@ class DoctorIT {
     try (FakeAgent agent = FakeAgent.start()) {
       agent.members(FakeMember.named("fake"));
       assertThat(examine(agent.rpcAddr(), Map.of()))
-          .anyMatch(text -> text.startsWith("warn subscription: this node subscribes to nothing"));
+          .anyMatch(text -> text.startsWith("warn subscription: this node neither subscribes to nor observes"));
     }
   }
 
@@ -168,7 +168,7 @@ class DoctorIT {
       Files.writeString(hosts, line + "0\n" + line + "1\n");
       assertThat(examine(agent.rpcAddr(), flags))
           .anyMatch(text -> text.startsWith("warn files: " + json + " is out of date"))
-          .contains("ok files: " + hosts + " is current");
+          .contains("ok files: " + hosts + " is up to date");
       Path status = Files.createDirectory(folder.resolve("conf/.serf-handler"));
       Files.writeString(
           status.resolve("status.json"),
@@ -212,7 +212,7 @@ class DoctorIT {
           """);
       assertThat(examine(agent.rpcAddr(), Map.of("--file", files, "--hosts-slots", "1")))
           .contains(
-              "ok files: " + block + " is current",
+              "ok files: " + block + " is up to date",
               "warn files: "
                   + folder.resolve("cfg")
                   + " does not exist yet - run: serf-handler members",

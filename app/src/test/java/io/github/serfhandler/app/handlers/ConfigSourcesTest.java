@@ -108,14 +108,14 @@ class ConfigSourcesTest {
   @Test
   void listsTheAvailableStores() {
     assertRejected(
-        "consul", "", List.of(jar("A", "a"), jar("B", "b")), "no store \"consul\"", "are: a, b");
+        "consul", "", List.of(jar("A", "a"), jar("B", "b")), "provides the configuration source \"consul\"", "available sources: a, b");
   }
 
   @Test
   void explainsWhereToListAProvider() {
     Path library = new UserJar(temp).withFile("x", "y").build(temp.resolve("lib.jar"));
-    assertRejected("consul", "", List.of(library), "no store \"consul\"", "--handlers");
-    assertRejected("consul", "", List.of(), "no store \"consul\"", "--handlers");
+    assertRejected("consul", "", List.of(library), "provides the configuration source \"consul\"", "--handlers");
+    assertRejected("consul", "", List.of(), "provides the configuration source \"consul\"", "--handlers");
   }
 
   @Test
@@ -126,7 +126,7 @@ class ConfigSourcesTest {
     jar = jar("return \"a\";", bug, "b.jar");
     assertRejected("a", "", List.of(jar), "provider A of " + jar, "failed to open", "bug\\nhere");
     jar = jar("return \"a\";", "return null;", "c.jar");
-    assertRejected("a", "", List.of(jar), "opened nothing");
+    assertRejected("a", "", List.of(jar), "the provider returned null");
   }
 
   @Test
@@ -176,7 +176,7 @@ class ConfigSourcesTest {
             Handlers.load(settings("", jar), List.of(), true, (level, text) -> log.add(text))
                 .roles())
         .contains("web");
-    assertThat(log).noneMatch(line -> line.contains("no jar of"));
+    assertThat(log).noneMatch(line -> line.contains("no JAR in"));
   }
 
   @Test

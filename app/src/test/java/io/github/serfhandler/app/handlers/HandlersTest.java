@@ -218,7 +218,7 @@ class HandlersTest {
     for (String name : List.of("C", "A", "B")) {
       Files.move(jar(name, name), folder.resolve(name + ".jar"));
     }
-    Files.writeString(folder.resolve("README"), "no jar");
+    Files.writeString(folder.resolve("README"), "no JAR");
     assertThat(names(load(folder.resolve("B.jar"), folder)))
         .containsExactly("B", "A", "C", "ConsumerHandler", "ConfigHandler");
   }
@@ -259,8 +259,8 @@ class HandlersTest {
   @Test
   void rejectsAFileThatIsNotAJar() throws IOException {
     assertRejected(
-        Files.writeString(temp.resolve("text.jar"), "no zip"), "cannot be read as a jar");
-    assertRejected(Files.createFile(temp.resolve("empty.jar")), "cannot be read as a jar");
+        Files.writeString(temp.resolve("text.jar"), "no zip"), "cannot be read as a JAR");
+    assertRejected(Files.createFile(temp.resolve("empty.jar")), "cannot be read as a JAR");
   }
 
   @Test
@@ -268,7 +268,7 @@ class HandlersTest {
     byte[] bytes = Files.readAllBytes(jar("Web", "web"));
     Path cut = temp.resolve("cut.jar");
     Files.write(cut, java.util.Arrays.copyOf(bytes, bytes.length / 2));
-    assertRejected(cut, "cannot be read as a jar");
+    assertRejected(cut, "cannot be read as a JAR");
   }
 
   @Test
@@ -372,6 +372,6 @@ class HandlersTest {
   void warnsOfJarsWithoutAProvider() {
     Path jar = new UserJar(temp).withFile("x", "y").build(temp.resolve("lib.jar"));
     assertThat(names(load(jar))).containsExactly("ConsumerHandler", "ConfigHandler");
-    assertThat(log).singleElement().asString().startsWith(Level.WARNING + " no jar of");
+    assertThat(log).singleElement().asString().startsWith(Level.WARNING + " no JAR in");
   }
 }

@@ -213,10 +213,10 @@ class FilesTypeTest {
         "format: env\\nowner: 'a:b:c'|5: files.render: owner: \"a:b:c\" is not USER, USER:GROUP",
         "format: env\\ncheck: [true]|5: files.render: check: has no argument for the new file",
         "template: /x\\npath: /y|4: files.render: format: is missing; use, for example, format: template",
-        "format: env\\ncheck: x {}|5: files.render: check: is a list, the program and each of",
+        "format: env\\ncheck: x {}|5: files.render: check: must be a list of the program and its",
         "format: env\\nwait: soon|5: files.render: wait: \"soon\"",
         "format: env\\nwait: 9s:2s|5: files.render: wait: a wait is two times, the second not",
-        "format: env\\nwait: [2s]|5: files.render: wait: is one value",
+        "format: env\\nwait: [2s]|5: files.render: wait: must be a single value",
         "format: env\\nrelaod: [x]|5: files.render: relaod: unknown key; did you mean reload?",
         "format: haproxy\\n" + "balance: static-rr|5: files.render: balance: \"static-rr\"",
         "format: haproxy\\nbalance: static-rr|roundrobin",
@@ -233,7 +233,7 @@ class FilesTypeTest {
         "format: env\\nservices: [a/b]|5: files.render: services: does not apply to the format env",
         "config: db\\npath: /a.env|4: files.render: config: not PRODUCT/KEY: \"db\"",
         "config: a/b|4: files.render: path: is missing; use, for example, path: /etc/app/db.env",
-        "config: a/b\\npath: /x.conf|5: files.render: path: has no format for a configuration",
+        "config: a/b\\npath: /x.conf|5: files.render: path: does not specify a format for configuration",
         "format: haproxy\\nslots: 1001|5: files.render: slots: \"1001\"",
       })
   void reportsLinePropertyValueAndFix(String parts, String message) {

@@ -92,7 +92,7 @@ class ScriptsTypeTest {
                         one ->
                             assertThat(one)
                                 .contains(":6: ", "runs: unknown key; did you mean run?"),
-                        one -> assertThat(one).contains(":7: ", "run: is missing; write"),
+                        one -> assertThat(one).contains(":7: ", "run: is missing; use"),
                         one ->
                             assertThat(one)
                                 .contains(
@@ -104,13 +104,13 @@ class ScriptsTypeTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "- [a]|an entry is a list; write a text",
+        "- [a]|an entry is a list; use a string",
         "- *a|an alias (*) without",
         "- !x /x|YAML tags",
         "- {run: /x, run: /y}|run: is set twice",
-        "- {run: {a: b}}|run: is a list, the program and",
+        "- {run: {a: b}}|run: must be a list of the program and",
         "- {run: []}|run: there is nothing to run",
-        "- {run: [[a]]}|an entry is not a text",
+        "- {run: [[a]]}|an entry is not a string",
         "- {}|run: is missing",
         "- user:x=echo a: b|a string that contains a colon must be quoted",
         "- user: deploy=/x|a string that contains a colon must be quoted",

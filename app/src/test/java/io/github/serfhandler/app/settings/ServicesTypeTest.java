@@ -286,7 +286,7 @@ class ServicesTypeTest {
             "service 4: expected an object, found a number",
             "service \"api\": api:81 is also in the setting services; remove it there or here",
             "service \"c\": Kind is not supported: serf-handler has no service mesh; leave it out",
-            "check 2: Invalid TTL: invalid duration \"soon\"; use, for example, 10s or 1m30s",
+            "check 2: Invalid TTL: invalid duration \"soon\"; write for example 10s or 1m30s",
             "check \"of b\": there is no service with the ID \"b\"; correct service_id, or that service");
   }
 
@@ -321,7 +321,7 @@ class ServicesTypeTest {
         "name: web, port: 0 | 1 to 65535",
         "name: web, address: host | address: is not an IP address",
         "name: web, meta: 5 | meta: must be a mapping of names to strings; use, for example, {team: x}",
-        "name: web, meta: {a: [b]} | meta: a: is not a text",
+        "name: web, meta: {a: [b]} | meta: a: is not a string",
         "name: web, check: [] | check: unknown key; did you mean checks?",
         "name: web, checks: [x] | checks: \"x\" cannot be used; use, for example, {http: ",
         "name: web, checks: [{udp: a}] | is not HOST:PORT",

@@ -86,14 +86,14 @@ class SettingsAsSavedTest {
 
   static List<Arguments> causes() {
     return List.of(
-        Arguments.of("# S", "```yaml\n# S", "1: not YAML: line 1 has ``` as in Markdown"),
+        Arguments.of("# S", "```yaml\n# S", "1: invalid YAML: line 1 has ``` as in Markdown"),
         Arguments.of("conf_dir: ", "conf_dir:\u00a0", "U+00A0"),
         Arguments.of(
-            "  minimum", "\tminimum", "9: not YAML: line 9 has a tab, which cannot indent"),
-        Arguments.of("conf_dir: ", "conf_dir = ", "3: not YAML: line 2 has no colon with a blank"),
-        Arguments.of("conf_dir: ", "conf_dir:", "3: not YAML: line 2 has no colon with a blank"),
+            "  minimum", "\tminimum", "9: invalid YAML: line 9 has a tab, which cannot indent"),
+        Arguments.of("conf_dir: ", "conf_dir = ", "3: invalid YAML: line 2 has no colon with a blank"),
+        Arguments.of("conf_dir: ", "conf_dir:", "3: invalid YAML: line 2 has no colon with a blank"),
         Arguments.of(
-            "/srv/conf", "{{ conf_dir }}", "2: a name that is a mapping or a list; a template"),
+            "/srv/conf", "{{ conf_dir }}", "2: a key is a mapping or a list; expand any template"),
         Arguments.of("/srv/conf", "C:\\conf", "\"C:\\\\conf\" is a path of Windows"),
         Arguments.of("/srv/conf", "\u201c/srv/conf\u201d", "U+201C"),
         Arguments.of("/srv/conf", "'/srv/conf '", "begins or ends with a quote, a blank or an"),

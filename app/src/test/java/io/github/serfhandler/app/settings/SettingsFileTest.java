@@ -148,14 +148,13 @@ class SettingsFileTest {
             "2: hosts.slots: must be a single value, not a list; write it on the same line as its key"),
         mistake(
             "conf_dir: {a: b}\n", "1: conf_dir: must be a single value, not a mapping; write it on the same line as its key"),
-        mistake("products: [[a]]\n", "1: products: an entry is a list; write a text"),
+        mistake("products: [[a]]\n", "1: products: an entry is a list; use a string"),
         mistake(
             "a: &x [1]\nconf_dir: *y\n",
-            "2: not YAML: an alias (*) without its anchor (&); put quotes around a text that begins"
-                + " with *"),
+            "2: invalid YAML: an alias (*) without its anchor (&); put quotes around a text that begins with *"),
         mistake(
             "rpc:\n\taddr: a:1\n",
-            "2: not YAML: line 2 has a tab, which cannot indent, in column 1"),
+            "2: invalid YAML: line 2 has a tab, which cannot indent, in column 1"),
         mistake(
             "conf_dir: !!python/object:os.system x\n",
             "1: YAML tags (!) are not supported; quote the value or remove the tag"),
@@ -187,7 +186,7 @@ class SettingsFileTest {
             "1: the settings must be a mapping; use, for example, conf_dir: conf, with a space after the colon"),
         mistake(
             "conf_dir: '/x\nevents: on\n",
-            "3: not YAML: the quote of line 1, column 11 has no end"),
+            "3: invalid YAML: the quote of line 1, column 11 has no end"),
         mistake(
             "hello\n",
             "1: the settings must be a mapping; use, for example, conf_dir: conf, with a space after the colon"));

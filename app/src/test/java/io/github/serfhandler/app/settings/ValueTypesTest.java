@@ -60,7 +60,7 @@ class ValueTypesTest {
   void rejectsDurationsOutOfRangeAndShowsTheRange(String text) {
     assertThatThrownBy(() -> DURATION.parse(text))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageEndingWith("is out of range; allowed is 10ms to 24h");
+        .hasMessageEndingWith("is out of range; the allowed range is 10ms to 24h");
   }
 
   @Property
@@ -99,7 +99,7 @@ class ValueTypesTest {
   void rejectsInvalidIntegers(String text) {
     assertThatThrownBy(() -> ValueTypes.integer(1, 256).parse(text))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageEndingWith("is not an integer; allowed is 1 to 256");
+        .hasMessageEndingWith("is not an integer; the allowed range is 1 to 256");
   }
 
   @ParameterizedTest
@@ -107,7 +107,7 @@ class ValueTypesTest {
   void rejectsNumbersOutOfRange(String text) {
     assertThatThrownBy(() -> ValueTypes.integer(1, 256).parse(text))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageEndingWith("is out of range; allowed is 1 to 256");
+        .hasMessageEndingWith("is out of range; the allowed range is 1 to 256");
   }
 
   @Test
@@ -223,7 +223,7 @@ class ValueTypesTest {
   void rejectsListsWithControlCharactersOrLongTexts() {
     assertThatThrownBy(() -> ValueTypes.texts("PREFIX", ",").parse("/a\0b"))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageContaining("a control or invisible one");
+        .hasMessageContaining("a control or invisible character");
     assertThatThrownBy(() -> ValueTypes.texts("PREFIX", ",").parse("x".repeat(513)))
         .isInstanceOf(InvalidValueException.class)
         .hasMessageContaining("has more than 512 characters");

@@ -49,8 +49,8 @@ class PathOverlapsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "conf-dir=/tree watch-dir=/link|link is conf_dir as well, whose files",
-        "watch-dir=/tree_.._conf|conf is conf_dir as well, whose files",
+        "conf-dir=/tree watch-dir=/link|link is the same as conf_dir, which serf-handler writes to",
+        "watch-dir=/tree_.._conf|conf is the same as conf_dir, which serf-handler writes to",
         "file=env=/tree_x file=nginx=/link_x|is also written for files.render",
         "file=env=/x.prom metrics-file=/x.prom|is also written for metrics.file",
         "metrics-file=/conf_services.json|is also written for files.defaults",
@@ -69,9 +69,9 @@ class PathOverlapsTest {
         "file=env=/conf_.serf-handler_x|is in the directory .serf-handler of conf_dir",
         "conf-dir=/tree_conf watch-dir=/link|published as configuration of the product conf",
         "watch-dir=/conf_shop|serf-handler writes the configuration of the product shop",
-        "watch-dir=/tree file=json=/link_shop_db.json|is published as the configuration shop/db",
+        "watch-dir=/tree file=json=/link_shop_db.json|would be published as the configuration key shop/db",
         "watch-dir=/tree file=template=/tree_shop_db.yml:/x|as the configuration shop/db",
-        "file=env=/conf_shop_db.json|is the place in conf_dir of the configuration shop/db",
+        "file=env=/conf_shop_db.json|is where conf_dir stores the configuration key shop/db",
       })
   void warnsOfWhatNobodyExpects(String flags, String warning) {
     PathOverlaps overlaps = overlaps(flags);
