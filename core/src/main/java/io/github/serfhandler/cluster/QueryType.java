@@ -46,7 +46,7 @@ public record QueryType<Q, R>(
       return Optional.of(responseDecoder.apply(node, payload.bytes()));
     } catch (JsonException | RejectedException e) {
       System.getLogger("io.github.serfhandler.cluster")
-          .log(Level.DEBUG, "ignoring the answer of " + node + ": " + e.getMessage());
+          .log(Level.DEBUG, "ignoring an invalid response from " + node + ": " + e.getMessage());
       return Optional.empty();
     }
   }

@@ -155,7 +155,7 @@ public final class SerfOnlyDetector implements AutoCloseable {
       try (SerfClient client = agent.get()) {
         ask(client, snapshot.self(), open, TimeUnit.NANOSECONDS.toMillis(lastPause));
       } catch (SerfException e) {
-        log.log(Level.DEBUG, "cannot ask which nodes have only Serf: " + e.getMessage());
+        log.log(Level.DEBUG, "cannot determine which nodes run only Serf: " + e.getMessage());
       }
     }
     return 0;

@@ -198,7 +198,7 @@ public final class ProblemList {
     List<Problem> problems = last;
     sink.gauge(
         "serf_handler_problems",
-        "Number of problems that serf-handler status shows, without notes.",
+        "Number of problems that serf-handler status shows, excluding notes.",
         (double) problems.stream().filter(problem -> !problem.isNote()).count());
     Set<List<String>> seen = new HashSet<>();
     for (Problem problem : problems) {
@@ -217,14 +217,14 @@ public final class ProblemList {
       if (seen.size() < MAX_METRICS && seen.add(names)) {
         sink.gauge(
             "serf_handler_problem",
-            "Always 1; the labels tell what is wrong, and on which nodes.",
+            "Always 1; the labels describe a problem and the nodes that it affects.",
             1,
             names.toArray(String[]::new));
         List<String> more = new ArrayList<>(names);
         more.addAll(labels.of(problem, clock.millis()));
         sink.gauge(
             "serf_handler_problem_info",
-            "Always 1; the labels also tell the cause of a problem, and its remedy.",
+            "Always 1; like serf_handler_problem, with labels for the cause and the remedy.",
             1,
             more.toArray(String[]::new));
       }

@@ -93,7 +93,7 @@ public record Reason(
 
   /** Returns the text for people; empty for {@link #NONE}. */
   public String text() {
-    return text("it");
+    return text("the consumer");
   }
 
   /** Returns the text for people, with the name of the consumer that cannot reach a service. */
@@ -104,15 +104,15 @@ public record Reason(
     }
     return switch (code) {
       case DRAINED -> "drained since " + since + (detail.isEmpty() ? "" : ": " + detail);
-      case SET_BY_HAND -> "set by hand in the tag down";
-      case AWAITING_CHECK -> "returns after the next successful check, as it was drained";
-      case RETURNING -> "works again, announced within seconds";
+      case SET_BY_HAND -> "added to the Serf tag down manually";
+      case AWAITING_CHECK -> "undrained; waiting for a passing check";
+      case RETURNING -> "its checks pass again; it returns to rotation within seconds";
       case CHECK_FAILED -> "check failed at " + since + ": " + detail;
-      case FAIL_OPEN -> subject + " stays in use, because all its instances are out of service";
-      case UNREACHABLE -> consumer + " does not reach " + subject + at + ": " + cause().text();
+      case FAIL_OPEN -> subject + " stays in rotation because no instance is healthy (fail-open)";
+      case UNREACHABLE -> consumer + " cannot reach " + subject + at + ": " + cause().text();
       case CONNECTING -> "connecting";
       case REFUSED -> "connection refused" + at;
-      case BAD_RESPONSE -> "it answers " + detail + at;
+      case BAD_RESPONSE -> "the instance responds " + detail + at;
       case WAITING -> (subject.isEmpty() ? "" : subject + ": ") + "waiting for " + detail;
       case OTHER -> at;
     };

@@ -18,7 +18,7 @@ public final class RecentIncidents {
   /** The maximum number of distinct summaries. Further incidents are shown as one problem. */
   static final int MAX_SUMMARIES = 10;
 
-  private static final String MORE = "further faults have occurred";
+  private static final String MORE = "further incidents have occurred";
 
   private final LongSupplier nanoTime;
 

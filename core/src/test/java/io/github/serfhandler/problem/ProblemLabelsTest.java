@@ -43,7 +43,7 @@ class ProblemLabelsTest {
     }
     assertThat(ofAll).hasSize(996);
     assertThat(labels.of(DOWN.because("request 0"), 5000)).contains("request 0");
-    assertThat(labels.of(DOWN.because("new"), 5000)).contains("see: serf-handler status");
+    assertThat(labels.of(DOWN.because("new"), 5000)).contains("run: serf-handler status");
     assertThat(labels.of(DOWN.because("new"), Duration.ofDays(1).toMillis())).contains("new");
   }
 }

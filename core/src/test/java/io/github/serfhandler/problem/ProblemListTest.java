@@ -106,7 +106,7 @@ class ProblemListTest {
                 + " nodes web1",
             "serf_handler_problem_info 1 severity critical kind service problem "
                 + DOWN.text()
-                + " nodes web1 cause  remedy see: serf-handler status");
+                + " nodes web1 cause  remedy run: serf-handler status");
   }
 
   @Test

@@ -16,26 +16,26 @@ class ReasonTest {
         .endsWith("Z: new disks");
     assertThat(Reason.since(Code.CHECK_FAILED, Instant.EPOCH, "full").text())
         .isEqualTo("check failed at 1970-01-01T00:00:00Z: full");
-    assertThat(Reason.of(Code.SET_BY_HAND).text()).isEqualTo("set by hand in the tag down");
+    assertThat(Reason.of(Code.SET_BY_HAND).text()).isEqualTo("added to the Serf tag down manually");
     assertThat(Reason.of(Code.AWAITING_CHECK).text())
-        .isEqualTo("returns after the next successful check, as it was drained");
-    assertThat(Reason.of(Code.RETURNING).text()).isEqualTo("works again, announced within seconds");
+        .isEqualTo("undrained; waiting for a passing check");
+    assertThat(Reason.of(Code.RETURNING).text()).isEqualTo("its checks pass again; it returns to rotation within seconds");
   }
 
   @Test
   void explainsWhyAnInstanceIsUnreachable() {
     assertThat(Reason.unreachable("shop/web", "10.0.0.1:80", Reason.of(Code.CONNECTING)).text())
-        .isEqualTo("it does not reach shop/web at 10.0.0.1:80: connecting");
+        .isEqualTo("the consumer cannot reach shop/web at 10.0.0.1:80: connecting");
     assertThat(Reason.of(Code.REFUSED).at("10.0.0.1").text())
         .isEqualTo("connection refused at 10.0.0.1");
     assertThat(Reason.of(Code.BAD_RESPONSE, "", "too late").text())
-        .isEqualTo("it answers too late");
+        .isEqualTo("the instance responds too late");
   }
 
   @Test
   void explainsWhyAChangeIsNotApplied() {
     assertThat(Reason.of(Code.FAIL_OPEN, "shop/web:80", "").text())
-        .isEqualTo("shop/web:80 stays in use, because all its instances are out of service");
+        .isEqualTo("shop/web:80 stays in rotation because no instance is healthy (fail-open)");
     assertThat(Reason.of(Code.WAITING, "db", "the reload of a.cfg").text())
         .isEqualTo("db: waiting for the reload of a.cfg");
   }

@@ -123,7 +123,7 @@ public final class AgentClient {
 
   /** Returns the warning that a command prints if no daemon is running. */
   public String notRunningWarning() {
-    return "no serf-handler agent runs with the directory %s; start one, or use the --conf-dir (or SERF_HANDLER_CONFIG) of the one that runs"
+    return "serf-handler is not running with the directory %s, or is still starting; if it uses another directory, set --conf-dir or SERF_HANDLER_CONFIG, otherwise check: systemctl status serf-handler"
         .formatted(confDir.toAbsolutePath());
   }
 
@@ -131,7 +131,7 @@ public final class AgentClient {
   public Optional<String> timeoutWarning() {
     return timedOut
         ? Optional.of(
-            "the serf-handler agent with the directory %s does not answer; what it has saved may be old, and changes wait for it; see: systemctl status serf-handler"
+            "the daemon that uses %s does not respond, so the status shown may be out of date and changes are delayed; check: systemctl status serf-handler"
                 .formatted(confDir.toAbsolutePath()))
         : Optional.empty();
   }
@@ -215,10 +215,10 @@ public final class AgentClient {
       return Optional.of(JsonValue.parse(new String(response, UTF_8)));
     } catch (BlockingHttpClient.StatusException e) {
       String response = SafeText.quote(String.valueOf(e.getMessage()));
-      LOG.log(Level.DEBUG, "using the files; the agent answers: " + response);
+      LOG.log(Level.DEBUG, "falling back to the status files; the daemon responded: " + response);
     } catch (IOException | JsonException e) {
       timedOut = e instanceof SocketTimeoutException;
-      LOG.log(Level.DEBUG, "using the files; cannot ask at " + socket + ": " + e.getMessage());
+      LOG.log(Level.DEBUG, "falling back to the status files; cannot query the daemon at " + socket + ": " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

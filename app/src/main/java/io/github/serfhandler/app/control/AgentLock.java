@@ -68,21 +68,21 @@ public final class AgentLock implements AutoCloseable {
         String process = pid.matches("[0-9]+") ? ", process " + pid : "";
         if (!other.endsWith(STOPPING)) {
           throw new FailedException(
-              "%s is used by another serf-handler agent%s; stop it, or choose another directory with --conf-dir. To follow a store beside it, set etcd.endpoints or watch.dir in its settings."
+              "%s is locked by another serf-handler daemon%s; stop it, or choose another directory with --conf-dir. To make that daemon watch a configuration source, set etcd.endpoints or watch.dir in its settings."
                   .formatted(SafeText.escape(confDir.toString()), process));
         }
         if (!waits) {
           waits = true;
           log.accept(
               Level.INFO,
-              "waiting for the end of the previous serf-handler agent%s, whose handlers still run"
+              "waiting for the previous daemon to exit%s; its handlers are still running"
                   .formatted(process));
         }
       }
     } catch (IOException e) {
       log.accept(
           Level.WARNING,
-          "cannot lock %s (%s); continuing, but make sure that no other agent keeps the same directory"
+          "cannot lock %s (%s); continuing, but make sure that no other daemon uses the same directory"
               .formatted(
                   SafeText.escape(AgentClient.lockFile(confDir).toString()),
                   FailedException.describe(e)));

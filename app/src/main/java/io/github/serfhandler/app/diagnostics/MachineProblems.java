@@ -78,9 +78,9 @@ public final class MachineProblems {
             .map(
                 why ->
                     Problem.warning(
-                            ProblemCode.SETTING_IGNORED, "a part of the settings has no effect")
+                            ProblemCode.SETTING_IGNORED, "a setting has no effect")
                         .because(why)
-                        .fix("correct it, then run: systemctl reload serf-handler"))
+                        .fix("correct the setting, then run: systemctl reload serf-handler"))
             .toList();
   }
 
@@ -112,8 +112,8 @@ public final class MachineProblems {
   private static List<Problem> programs(List<String> missing) {
     String text =
         missing.size() == 1
-            ? "a program of the settings cannot run"
-            : missing.size() + " programs of the settings cannot run";
+            ? "a program named in the settings cannot be run"
+            : missing.size() + " programs named in the settings cannot be run";
     return missing.isEmpty()
         ? List.of()
         : List.of(
@@ -143,15 +143,15 @@ public final class MachineProblems {
     } else if (!Files.isWritable(confDir)) {
       found.add(
           Problem.critical(
-                  ProblemCode.CONF_DIR_READ_ONLY, "serf-handler cannot write in " + confDir)
-              .because("the directory, or its file system, is read-only for this user")
-              .fix("correct the owner, the mode or the mount"));
+                  ProblemCode.CONF_DIR_READ_ONLY, "serf-handler cannot write to " + confDir)
+              .because("the directory or its file system is read-only for this user")
+              .fix("correct the owner, the permissions or the mount options"));
     } else if (free < MIN_MEBIBYTES) {
       found.add(
           Problem.warning(
-                  ProblemCode.DISK_NEARLY_FULL, "the disk of " + confDir + " is nearly full")
-              .because(free + " MiB are free; a full disk keeps the old files")
-              .fix("make room"));
+                  ProblemCode.DISK_NEARLY_FULL, "the file system of " + confDir + " is nearly full")
+              .because(free + " MiB are free; files cannot be updated once it is full")
+              .fix("free some disk space"));
     }
     return found;
   }
@@ -163,7 +163,7 @@ public final class MachineProblems {
             file ->
                 Problem.warning(
                         ProblemCode.SETTINGS_CHANGED,
-                        "the settings have changed and are not in effect")
+                        "the settings have changed but have not been reloaded")
                     .because(
                         "%s was changed after process %d read it"
                             .formatted(file, ProcessHandle.current().pid()))

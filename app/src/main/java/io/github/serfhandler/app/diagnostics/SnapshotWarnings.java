@@ -169,9 +169,9 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     self.get().products().forEach(kept::remove);
     if (!kept.isEmpty() && !NameRules.names(tag).contains(ProductSubscription.ALL)) {
       warn(
-          "the tag products of this node is %s; the files still show %s. Set the tag again, or"
-              + " --products= if this node needs no product",
-          tag.isBlank() ? "missing or empty" : "not readable: " + SafeText.quote(tag),
+          "this node's Serf tag products is %s, so the generated files still include"
+              + " %s; set the tag again, or use --products= if this node needs no product",
+          tag.isBlank() ? "missing or empty" : "invalid: " + SafeText.quote(tag),
           String.join(":", kept));
     }
   }
@@ -188,7 +188,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
         for (String other : snapshot.catalog().products()) {
           if (other.equalsIgnoreCase(product) && !other.equals(product)) {
             warn(
-                "the tag products of this node: no other node belongs to the product %s%s",
+                "this node's Serf tag products: no other node belongs to the product %s%s",
                 product, NameSuggestions.suggestion(other));
           }
         }
@@ -237,8 +237,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
           && snapshot.subscription().observed().contains(product)
           && !snapshot.catalog().services(product).contains(ProductSubscription.PUBLIC)) {
         warn(
-            "%s: the product %s has no service public, and an observed product shows no other; to"
-                + " see all, subscribe to it (--products)",
+            "%s: the product %s has no service named public, the only service that"
+              + " observers see; to see all its services, subscribe to it with --products",
             settings.origin(SettingsTable.OBSERVE), product);
       }
     }
@@ -263,7 +263,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     for (ScriptSpec script : settings.value(SettingsTable.HANDLERS_SCRIPTS)) {
       if (!roles.contains(script.role())) {
         warn(
-            "%s: no node has the role %s, so that %s never runs%s",
+            "%s: no node has the role %s, so %s never runs%s",
             settings.origin(SettingsTable.HANDLERS_SCRIPTS),
             SafeText.escape(script.role()),
             SafeText.escape(script.name()),
@@ -288,11 +288,11 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       String name = SafeText.escape(match.toString());
       if (products.stream().noneMatch(match::matchesProduct)) {
         warn(
-            "%s%s: no node belongs to such a product%s",
+            "%s%s: no node belongs to a matching product%s",
             origin, name, remedy(match.product(), List.copyOf(products)));
       } else if (!keys.contains(match.toString()) && match.key().endsWith(".json")) {
         warn(
-            "%s%s: keys have no .json; write %s",
+            "%s%s: key names do not end in .json; use %s",
             origin, name, name.substring(0, name.length() - ".json".length()));
       } else if (name.indexOf('*') < 0 && !keys.contains(name)) {
         String hint = NameSuggestions.hint(name, keys);
@@ -314,8 +314,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       for (String service : snapshot.view().services(product).keySet()) {
         if (snapshot.catalog().isAllDown(product, service)) {
           warn(
-              "all instances of %s/%s are out of service, so the files keep them; see: serf-handler"
-                  + " services %s",
+              "all instances of %s/%s are unhealthy or drained, so they stay in rotation"
+              + " (fail-open); for details, run: serf-handler services %s",
               product, service, product);
         }
       }
@@ -349,7 +349,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
             Problem.of(
                     Problem.Severity.NOTE,
                     ProblemCode.SERVICES_OMITTED,
-                    place + " may leave out services")
+                    place + " may omit services")
                 .because(Names.of(ofFile, "; ", 1)));
       }
       for (String name : new TreeSet<>(file.renderer().requested())) {
@@ -372,7 +372,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
           .ifPresent(
               near ->
                   warn(
-                      "%s: there is no configuration %s%s",
+                      "%s: there is no configuration key %s%s",
                       place, name, NameSuggestions.suggestion(near)));
     }
   }
@@ -384,8 +384,8 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     }
     if (isKnown(place, product)) {
       warn(
-          "%s: this node does not see the product %s; add it to the tag products of this node, or"
-              + " to --products",
+          "%s: this node does not subscribe to the product %s; add it to this node's"
+              + " Serf tag products, or to --products",
           place, product);
     }
     return false;

@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code checks}, {@code drain} and {@code undrain} with and without {@code agent}. */
 class LocalServiceCommandsTest {
-  private static final String NO_AGENT = "no serf-handler agent runs with the directory ";
+  private static final String NO_AGENT = "serf-handler is not running with the directory ";
 
   @TempDir private Path conf;
   private FakeAgent agent;
@@ -93,11 +93,11 @@ class LocalServiceCommandsTest {
   void oldStatesAreUnknown() throws Exception {
     writeStates("settings");
     Run old = checks();
-    assertThat(old.out()).containsPattern("shop/web:80 +unknown +2026 +0 +was passing\n");
+    assertThat(old.out()).containsPattern("shop/web:80 +unknown +2026 +0 +was healthy\n");
     assertThat(old.err()).contains(NO_AGENT + conf);
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
       assertThat(lock).isNotNull();
-      assertThat(checks().assertDone().out()).containsPattern("shop/web:80 +passing ");
+      assertThat(checks().assertDone().out()).containsPattern("shop/web:80 +healthy ");
     }
   }
 
@@ -136,7 +136,7 @@ class LocalServiceCommandsTest {
       assertThat(lock).isNotNull();
       Run.of(remove)
           .assertFailed(
-              1, "cannot remove shop/web:80: it comes from the settings; remove it there");
+              1, "cannot remove shop/web:80: it is defined in the settings; remove it there");
       writeStates("tags"); // The daemon uses this source for drained services that have no checks.
       assertThat(Run.of(remove).out()).isEqualTo("removed shop/web:80\n");
     }
@@ -250,7 +250,7 @@ class LocalServiceCommandsTest {
       words.add("http://localhost" + CommandRoutes.DRAIN + "?token=t");
       Process curl = new ProcessBuilder(words).redirectErrorStream(true).start();
       assertThat(new String(curl.getInputStream().readAllBytes(), UTF_8))
-          .contains(" 403 ", "this is for root and the user of the service");
+          .contains(" 403 ", "only root and the daemon's user may use this route");
       assertThat(server.requests()).isEqualTo(1);
     }
   }
@@ -347,7 +347,7 @@ class LocalServiceCommandsTest {
     assertThat(run("drain").err()).startsWith("shop/web:80 drained\n");
     String[] all = {"drain", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()};
     assertThat(Run.of(all).status()).isZero();
-    run("undrain").assertFailed(1, "all services of this node are drained; bring all of them back");
+    run("undrain").assertFailed(1, "while the whole node is drained; to undrain the node, run: serf-handler undrain");
     all[0] = "undrain";
     assertThat(Run.of(all).err()).startsWith("shop/web:80 undrained\n");
     assertThat(conf.resolve(".serf-handler/drained.json")).hasContent("{}");
@@ -359,7 +359,7 @@ class LocalServiceCommandsTest {
     String[] all = {"drain", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()};
     assertThat(Run.of(all).status()).isZero();
     assertThat(succeeds("shop/web"))
-        .contains("warning: shop/web stays out of use, as all services of this node are drained");
+        .contains("warning: shop/web stays drained because the whole node is drained");
   }
 
   private Run waiting(String command, String service, String timeout) {
@@ -396,9 +396,11 @@ class LocalServiceCommandsTest {
         assertThat(failed.status()).isEqualTo(1);
         assertThat(failed.err())
             .contains(
-                "serf-handler: shop/api:81 does not work: 500 Error; see: serf-handler checks");
+                "serf-handler: shop/api:81 is unhealthy: 500 Error; for details, run:"
+              + " serf-handler checks");
       }
-      String notUsed = "warning: not all nodes use shop/api yet: fake: shop/api is not announced";
+      String notUsed = "warning: shop/api is not yet in rotation on all nodes: fake: shop/api is"
+              + " not announced";
       for (String[] check : new String[][] {{"critical", old}, {"passing", later}}) {
         writeCheck(check[0], check[1]);
         assertThat(succeeds("shop/api")).contains(notUsed);
@@ -579,7 +581,7 @@ class LocalServiceCommandsTest {
     assertThat(failed.err())
         .containsPattern("serf-handler: lb1, lb2 .*shop/web.*127\\.0\\.0\\.2:80.*no answer.*\n$");
     answers.put("lb2", "ok");
-    assertThat(succeeds("shop/web")).contains("warning: not all nodes use shop/web yet: lb1: it");
+    assertThat(succeeds("shop/web")).contains("warning: shop/web is not yet in rotation on all nodes: lb1: the consumer cannot");
   }
 
   private void writeCheck(String status, String since) throws IOException {
@@ -599,7 +601,8 @@ class LocalServiceCommandsTest {
     assertThat(run("drain").status()).isZero();
     agent.close();
     assertThat(succeeds("shop/web"))
-        .contains("warning: not all nodes use shop/web yet: cannot reach the Serf agent");
+        .contains("warning: shop/web is not yet in rotation on all nodes: cannot reach the"
+              + " Serf agent");
     assertThat(conf.resolve(".serf-handler/drained.json")).hasContent("{}");
   }
 
@@ -609,7 +612,7 @@ class LocalServiceCommandsTest {
         FakeMember.named("fake").withTag("svc", "shop/web:80").withTag("down", "shop/web"));
     assertThat(run("undrain").err())
         .contains(
-            "shop/web is not drained\n", "shop/web:80 stays out of use: it is in the tag down");
+            "shop/web is not drained\n", "shop/web:80 stays drained because it was added to the Serf tag down manually");
   }
 
   /**
@@ -621,7 +624,7 @@ class LocalServiceCommandsTest {
   void undrainWithWaitAwaitsTheEndOfTheTagDown() {
     agent.members(
         FakeMember.named("fake").withTag("svc", "shop/web:80").withTag("down", "shop/web:80"));
-    assertThat(succeeds("shop/web")).contains("fake: shop/web is still out of service");
+    assertThat(succeeds("shop/web")).contains("fake: shop/web is still out of rotation");
   }
 
   @Test
@@ -650,6 +653,42 @@ class LocalServiceCommandsTest {
     agent.closeAtAccept(2);
     assertThat(Run.of(all).status()).isZero();
     assertThat(succeeds("shop/new")).contains("fake: shop/new is not announced yet");
+  }
+
+  @Test
+  void explainThatTheArgumentIsNotANode() {
+    agent.members(FakeMember.named("fake").withTag("products", "shop"), FakeMember.named("web1"));
+    for (String command : List.of("drain", "undrain")) {
+      Run.of(command, "web1", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr())
+          .assertFailed(
+              1,
+              "web1 is a node, but " + command + " takes a service and acts only on the local node",
+              "run on that node: serf-handler " + command + "\n");
+    }
+    Run.of("drain", "fake", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr())
+        .assertFailed(1, "all services of fake, run: serf-handler drain\n");
+  }
+
+  @Test
+  void nodesExplainsItsColumnsIfAnInstanceIsOutOfRotation() {
+    String[] options = {"--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()};
+    assertThat(Run.of("nodes", options[0], options[1]).err()).isEmpty();
+    agent.members(
+        FakeMember.named("fake").withTag("svc", "shop/web:80").withTag("down", "shop/web"));
+    Run table = Run.of("nodes", options[0], options[1]);
+    assertThat(table.out()).hasLineCount(2);
+    assertThat(table.err()).contains("DOWN counts unhealthy", "PROBLEMS counts only invalid");
+    assertThat(Run.of("nodes", options[0], options[1], "--format=json").err()).isEmpty();
+  }
+
+  @Test
+  void checksKeepsTheStatusOfTheChecksInJson() throws Exception {
+    writeStates("settings");
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
+      assertThat(lock).isNotNull();
+      assertThat(Run.of("checks", "--conf-dir=" + conf, "--format=json").out())
+          .contains("\"status\": \"passing\"");
+    }
   }
 
   @Test

@@ -25,12 +25,13 @@ class TagsIT {
     Run first = tags(node, "add", "shop/web:8080");
     assertThat(first.out()).isEqualTo("added shop/web:8080\n");
     assertThat(first.err())
-        .startsWith("This node now belongs to: shop\n")
+        .startsWith("This node now belongs to these products: shop\n")
         .endsWith("  \"tags\": {\"products\":\"shop\",\"rack\":\"a\",\"svc\":\"shop/web:8080\"}\n");
     assertThat(tags(node, "add", "shop/web:8080, shop/api:81").out())
         .isEqualTo("unchanged shop/web:8080\nadded shop/api:81\n");
     assertThat(tags(node, "add", "shop/web:9090").err())
-        .contains("shop/web:8080 stays as well; if the service moved: serf-handler tags remove");
+        .contains("shop/web:8080 is still announced; if the service has moved, run:"
+              + " serf-handler tags remove");
     Run removed = tags(node, "remove", "shop/web");
     assertThat(removed.out()).isEqualTo("removed shop/web:8080\nremoved shop/web:9090\n");
     assertThat(removed.err()).endsWith("\"svc\":\"shop/api:81\"}\n");

@@ -47,7 +47,7 @@ class AgentClientTest {
       assertThat(
               agent.order(new DrainRequest(null, /* inUse= */ false, "", /* mustExist= */ false)))
           .isEmpty();
-      assertThat(agent.timeoutWarning().orElseThrow()).contains(conf + " does not answer");
+      assertThat(agent.timeoutWarning().orElseThrow()).contains(conf + " does not respond");
       int questions = 0;
       for (SocketChannel one = frozen.accept(); one != null; one = frozen.accept()) {
         one.close();

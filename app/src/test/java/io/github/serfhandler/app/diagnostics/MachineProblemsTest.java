@@ -28,7 +28,7 @@ class MachineProblemsTest {
     assertThat(look(settings).settings())
         .singleElement()
         .asString()
-        .startsWith("the settings have changed and are not in effect: " + file + " was changed")
+        .startsWith("the settings have changed but have not been reloaded: " + file + " was changed")
         .endsWith("run: systemctl reload serf-handler");
     Files.delete(file);
     assertThat(look(settings).settings()).isEmpty();
@@ -51,10 +51,10 @@ class MachineProblemsTest {
     assertThat(look(Settings.defaults()).programs()).isEmpty();
     missing = List.of("a");
     assertThat(look(Settings.defaults()).programs().get(0))
-        .hasToString("a program of the settings cannot run: a");
+        .hasToString("a program named in the settings cannot be run: a");
     missing = List.of("a", "b", "c", "d");
     assertThat(look(Settings.defaults()).programs().get(0))
-        .hasToString("4 programs of the settings cannot run: a; b; c and 1 more");
+        .hasToString("4 programs named in the settings cannot be run: a; b; c and 1 more");
   }
 
   private MachineProblems look(Settings settings) {

@@ -94,16 +94,18 @@ class SnapshotWarningsTest {
     }
     assertThat(warnings(rules + "  - {match: shpo/*, run: [x]}", "", "shop"))
         .containsExactly(
-            "2: the rule for shpo/*: no node belongs to such a product; did you mean shop?");
+            "2: the rule for shpo/*: no node belongs to a matching product; did you mean"
+              + " shop?");
     assertThat(warnings(rules + "  - {match: shop/db.json, run: [x]}", "", "shop"))
-        .containsExactly("2: the rule for shop/db.json: keys have no .json; write shop/db");
+        .containsExactly("2: the rule for shop/db.json: key names do not end in .json; use shop/db");
     assertThat(warnings(rules + "  - {match: shop/limit, run: [x]}", "", "shop"))
         .containsExactly(
             "2: the rule for shop/limit: there is no such key; did you mean shop/limits?");
     String files = "conf_dir: " + conf + "\nfiles.render:\n  - {path: /x.env, config: shop/";
     assertThat(warnings(files + "limit}", "", "shop"))
         .containsExactly(
-            "2: config=/x.env: there is no configuration shop/limit; did you mean shop/limits?");
+            "2: config=/x.env: there is no configuration key shop/limit; did you mean"
+              + " shop/limits?");
     assertThat(warnings(files + "mail}", "", "shop")).isEmpty();
   }
 
@@ -159,8 +161,8 @@ class SnapshotWarningsTest {
         .containsExactly(
             "1: no node belongs to the product shpo; did you mean shop?",
             "2: no node belongs to the product crm; check the name",
-            "2: the product shop has no service public, and an observed product shows no other; to"
-                + " see all, subscribe to it (--products)");
+            "2: the product shop has no service named public, the only service that"
+              + " observers see; to see all its services, subscribe to it with --products");
   }
 
   @Test
@@ -168,8 +170,8 @@ class SnapshotWarningsTest {
     String file = "files.render: [{format: haproxy, path: /x, bind: '%s=*:80'}]";
     assertThat(warnings(file.formatted("shop/web"), "", "edge"))
         .containsExactly(
-            "1: haproxy=/x: this node does not see the product shop; add it to the tag products of"
-                + " this node, or to --products");
+            "1: haproxy=/x: this node does not subscribe to the product shop; add it to"
+              + " this node's Serf tag products, or to --products");
     assertThat(warnings(file.formatted("shop/wbe"), "", "shop"))
         .containsExactly("1: haproxy=/x: no node runs shop/wbe; did you mean web?");
     assertThat(warnings("observe: shop\n" + file.formatted("shop/web"), "", "edge"))
@@ -211,8 +213,8 @@ class SnapshotWarningsTest {
             new SnapshotWarnings(settings, List.of())
                 .apply(new Snapshot("a", catalog, catalog.view(shop), Map.of(), Map.of(), shop)))
         .containsExactly(
-            "all instances of shop/web are out of service, so the files keep them; see:"
-                + " serf-handler services shop");
+            "all instances of shop/web are unhealthy or drained, so they stay in"
+              + " rotation (fail-open); for details, run: serf-handler services shop");
   }
 
   @Test
@@ -220,7 +222,7 @@ class SnapshotWarningsTest {
     assertThat(
             warnings(
                 "handlers.scripts: [{run: /x, role: wbe}, {run: /y, role: web}, /z]", "", "shop"))
-        .containsExactly("1: no node has the role wbe, so that /x never runs; did you mean web?");
+        .containsExactly("1: no node has the role wbe, so /x never runs; did you mean web?");
   }
 
   @Test
@@ -237,8 +239,8 @@ class SnapshotWarningsTest {
   void suggestsTheProductForAMisspelledTag() throws IOException {
     assertThat(warnings("", "", "Shop"))
         .containsExactly(
-            "the tag products of this node: no other node belongs to the product Shop; did you"
-                + " mean shop?");
+            "this node's Serf tag products: no other node belongs to the product Shop;"
+              + " did you mean shop?");
     assertThat(warnings("", "shops/web:80", "shops")).isEmpty();
   }
 
@@ -280,7 +282,8 @@ class SnapshotWarningsTest {
     Snapshot snapshot = new Snapshot("n1", catalog, catalog.view(last), Map.of(), Map.of(), last);
     assertThat(new SnapshotWarnings(Settings.defaults(), List.of()).apply(snapshot))
         .containsExactly(
-            "the tag products of this node is missing or empty; the files still show crm:shop. Set"
-                + " the tag again, or --products= if this node needs no product");
+            "this node's Serf tag products is missing or empty, so the generated files"
+              + " still include crm:shop; set the tag again, or use --products= if this node"
+              + " needs no product");
   }
 }

@@ -117,7 +117,8 @@ public record ConsumerReport(
 
   private String remedy() {
     if (isInferred) {
-      return "open its port for this node, or say in the setting uses which services it needs";
+      return "open the service's port to this node, or list the services that this node"
+              + " needs in the setting uses";
     }
     return remedy(service, unreached.values());
   }
@@ -125,13 +126,13 @@ public record ConsumerReport(
   /** Returns the remedy to suggest when a service is unreachable for the given reasons. */
   static String remedy(String service, Collection<Reason> reasons) {
     if (reasons.stream().anyMatch(reason -> reason.code() == Code.BAD_RESPONSE)) {
-      return "see each step there: serf-handler why " + service;
+      return "for details, run on the consumer: serf-handler why " + service;
     } else if (reasons.stream().anyMatch(reason -> !reason.address().isEmpty())) {
-      return "announce an address that other machines reach, or open the way to this one";
+      return "announce an address that other machines can reach, or make this address routable";
     } else if (reasons.stream().allMatch(reason -> reason.code() == Code.REFUSED)) {
-      return "let it listen on all addresses, not on 127.0.0.1 alone, and open its port in the"
-          + " firewall";
+      return "make the service listen on all addresses, not only on 127.0.0.1, and open"
+              + " its port in the firewall";
     }
-    return "open its port in the firewall, and check the network between the nodes";
+    return "open the service's port in the firewall, and check the network between the nodes";
   }
 }

@@ -186,7 +186,7 @@ public record ConsumerReports(
     List<JsonValue> values = json.asArray().elements();
     boolean isWell = values.size() == 3;
     if (!isWell && values.size() < 6) {
-      throw new RejectedException("values are missing");
+      throw new RejectedException("the consumer report has too few values");
     }
     String service = values.get(0).asText();
     String[] names = service.split("/", -1);
@@ -198,7 +198,7 @@ public record ConsumerReports(
         || reached < 0
         || reached > instances
         || instances > Integer.MAX_VALUE) {
-      throw new RejectedException("not the use of a service");
+      throw new RejectedException("the consumer report has an invalid service name or count");
     }
     String marks = isWell ? "" : values.get(4).asText();
     SortedMap<String, Reason> unreached = new TreeMap<>();
@@ -298,8 +298,8 @@ public record ConsumerReports(
                 Problem.warning(
                         ProblemCode.CONNECTION_FAILED,
                         "a connection to " + service + " has just failed")
-                    .because("an instance restarts, or its port is closed")
-                    .fix("see which, there: serf-handler why " + service)
+                    .because("an instance is restarting, or its port is closed")
+                    .fix("to find the instance, run on the consumer: serf-handler why " + service)
                     .naming(service)
                     .on(nodes)));
     return doubts;

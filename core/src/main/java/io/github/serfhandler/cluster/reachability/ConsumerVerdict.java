@@ -57,10 +57,9 @@ public final class ConsumerVerdict {
       return "";
     }
     Reason first = failures.values().iterator().next();
-    return "%s %s not reach %s at %s, and no other user does: %s; %s"
+    return "%s cannot reach %s at %s, and no other consumer can: %s; %s"
         .formatted(
             Names.of(failures.keySet()),
-            failures.size() == 1 ? "does" : "do",
             service,
             address,
             first.text(),

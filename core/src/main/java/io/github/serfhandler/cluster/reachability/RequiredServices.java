@@ -62,13 +62,13 @@ public final class RequiredServices implements SnapshotListener {
     Problem problem =
         Problem.critical(
                 ProblemCode.REQUIRED_SERVICE_MISSING,
-                name + " is required here, but has no instance")
+                name + " is required by this node but has no instance")
             .naming(name.toString());
     if (snapshot.catalog().products().contains(name.product())
         && !snapshot.subscription().sees(name.product(), name.service())) {
       return problem
           .because("this node does not subscribe to the product " + name.product())
-          .fix("add the product to the tag or the setting products");
+          .fix("add the product to the Serf tag products or to the setting products");
     }
     List<String> others = List.copyOf(snapshot.catalog().services(name.product()));
     return problem

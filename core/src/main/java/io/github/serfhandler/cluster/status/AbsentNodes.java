@@ -100,10 +100,10 @@ public final class AbsentNodes {
       problems.add(
           Problem.warning(
                   ProblemCode.DRAINED_NODE_OVERDUE,
-                  "drained and off for more than " + MAX_REBOOT.toMinutes() + " minutes")
-              .because("the machine has not come back as it would after a reboot")
+                  "drained node has been unavailable for more than " + MAX_REBOOT.toMinutes() + " minutes")
+              .because("the node has been unavailable for longer than a reboot should take")
               .fix(
-                  "start the machine; if it is gone for good, run: serf force-leave "
+                  "start the machine; if it was removed permanently, run: serf force-leave "
                       + ClusterStatus.name(overdue))
               .on(overdue));
     }
@@ -117,9 +117,10 @@ public final class AbsentNodes {
     return drained.isEmpty()
         ? List.of()
         : List.of(
-            Problem.of(Severity.NOTE, ProblemCode.DRAINED_NODE_DOWN, "away after a drain")
-                .because("all services there are drained, as for a reboot")
-                .fix("when it is back, run there: serf-handler undrain")
+            Problem.of(Severity.NOTE, ProblemCode.DRAINED_NODE_DOWN, "drained node is unavailable")
+                .because("all its services were drained first, so it is probably rebooting")
+                .fix("systemd units that run undrain restore their services at boot; otherwise,"
+              + " run on that node: serf-handler undrain")
                 .on(drained));
   }
 

@@ -440,7 +440,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
         client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
       }
     } catch (SerfException e) {
-      log.log(Level.DEBUG, "cannot ask the other nodes how they are: " + e.getMessage());
+      log.log(Level.DEBUG, "cannot query the status of the other nodes: " + e.getMessage());
     }
     synchronized (this) {
       isAsking = false;

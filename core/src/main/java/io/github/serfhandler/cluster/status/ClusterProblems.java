@@ -38,13 +38,14 @@ import java.util.stream.Collectors;
  */
 public final class ClusterProblems {
   /** The problem text for a node that sees no other node although it has seen others before. */
-  public static final String ALONE = "this node sees no other";
+  public static final String ALONE = "this node cannot reach any other node";
 
   /** The problem text for failed nodes. */
   static final String FAILED = "node failed";
 
   private static final int MAX_NAMES = 3;
-  private static final String UNDRAIN = "bring it back there: serf-handler undrain";
+  private static final String UNHEALTHY = InstanceState.UNHEALTHY.word();
+  private static final String UNDRAIN = "to end the drain, run on each drained node: serf-handler undrain";
 
   /**
    * The information that is available in addition to the member list. Immutable.
@@ -112,7 +113,7 @@ public final class ClusterProblems {
                       (nodes.size() == 1 ? "" : node + ": ")
                           + reasons.getOrDefault(node, Reason.NONE).text())
               .collect(Collectors.joining("; "));
-      return known.isEmpty() ? "a check fails, or it is drained" : known;
+      return known.isEmpty() ? "a check fails or the instance is drained" : known;
     }
   }
 
@@ -190,7 +191,7 @@ public final class ClusterProblems {
       problems.add(
           Problem.warning(ProblemCode.NODE_ISOLATED, ALONE)
               .because(
-                  "its Serf agent has restarted and not yet rejoined " + Names.of(lost.keySet()))
+                  "its Serf agent has restarted and has not yet rejoined " + Names.of(lost.keySet()))
               .fix("wait a few seconds")
               .on(List.of(snapshot.self())));
       return true;
@@ -198,7 +199,7 @@ public final class ClusterProblems {
     Map<String, String> apart = evidence.known.splitOff(now);
     problems.add(
         alone
-            .because("it saw " + Names.of(lost.keySet()) + " until " + Instant.ofEpochMilli(since))
+            .because("it was connected to " + Names.of(lost.keySet()) + " until " + Instant.ofEpochMilli(since))
             .fix(PassResult.CUT_OFF_REMEDY + "; then run: " + join(apart.isEmpty() ? lost : apart))
             .found(since));
     return true;
@@ -213,9 +214,9 @@ public final class ClusterProblems {
     if (!apart.isEmpty()) {
       problems.add(
           Problem.critical(
-                  ProblemCode.NODE_NOT_JOINED, "Serf runs there, but apart from this cluster")
-              .because("they were members before, and did not find the others after a restart")
-              .fix("unless they belong to another cluster now, run: " + join(apart))
+                  ProblemCode.NODE_NOT_JOINED, "the Serf agent is running but has not joined this cluster")
+              .because("the node was a member before, and did not rejoin after a restart")
+              .fix("unless the node now belongs to another cluster, run: " + join(apart))
               .on(apart.keySet())
               .found(evidence.known.since(apart.keySet())));
     }
@@ -243,9 +244,9 @@ public final class ClusterProblems {
                 }
               } else if (!service.broken.isEmpty()) {
                 broken.add(
-                    Problem.warning(ProblemCode.INSTANCE_UNHEALTHY, name + " is out of service")
+                    Problem.warning(ProblemCode.INSTANCE_UNHEALTHY, name + " is " + UNHEALTHY)
                         .because(service.reason(service.broken) + "; " + count)
-                        .fix("see each step: serf-handler why " + name)
+                        .fix("for details, run: serf-handler why " + name)
                         .naming(name)
                         .on(service.broken));
               }
@@ -259,7 +260,7 @@ public final class ClusterProblems {
         broken,
         names ->
             Problem.warning(
-                ProblemCode.INSTANCE_UNHEALTHY, Names.of(names) + " are out of service"));
+                ProblemCode.INSTANCE_UNHEALTHY, Names.of(names) + " are " + UNHEALTHY));
     Set<String> others = new TreeSet<>(failed);
     lost.forEach(
         (nodes, names) -> {
@@ -344,7 +345,7 @@ public final class ClusterProblems {
         service.reason(service.reasons.keySet())
             + "; "
             + (service.failsOpen && !service.isInUse()
-                ? "%d of %d still get requests, as no other is left"
+                ? "%d of %d stay in rotation (fail-open)"
                     .formatted(count.used(), count.all())
                 : count);
     Problem problem =
@@ -354,17 +355,17 @@ public final class ClusterProblems {
     return problem
         .because(
             service.failed.isEmpty() ? reason : Names.of(service.failed) + " failed; " + reason)
-        .fix(service.isDrained() ? UNDRAIN + " " + name : "see each step: serf-handler why " + name)
+        .fix(service.isDrained() ? UNDRAIN + " " + name : "for details, run: serf-handler why " + name)
         .naming(name)
         .on(nodes);
   }
 
   private static String drainedText(List<String> services) {
-    return "all instances of " + Names.of(services) + " are drained, so they stay in use";
+    return "all instances of " + Names.of(services) + " are drained, so they stay in rotation (fail-open)";
   }
 
   private static String outText(List<String> services) {
-    return "no instance of " + Names.of(services) + " is in service";
+    return "no instance of " + Names.of(services) + " is healthy";
   }
 
   /**
@@ -378,31 +379,32 @@ public final class ClusterProblems {
   private String remedy(Set<String> nodes) {
     List<String> running = nodes.stream().filter(evidence.known::isOpen).toList();
     if (!running.isEmpty()) {
-      return "Serf runs on "
+      return "the Serf agent is running on "
           + Names.of(running)
-          + ": compare its key (encrypt_key) with that of the others, and open its port for UDP;"
-          + " if it hangs, restart it";
+          + ": check that its encrypt_key matches the cluster's and that its UDP port is"
+              + " open; if it hangs, restart it";
     }
     if (isMajority()) {
-      return "check the network between them and this node, and their keys: serf keys -list";
+      return "check the network between this node and the failed nodes, and compare the"
+              + " encryption keys: serf keys -list";
     }
     List<String> seen =
         nodes.stream()
             .filter(node -> !evidence.isFailedForOthers.getOrDefault(node, true))
             .toList();
     if (!seen.isEmpty()) {
-      return "check the network between this node and " + Names.of(seen) + ": others reach it";
+      return "check the network between this node and " + Names.of(seen) + ", which other nodes can reach";
     }
     if (nodes.size() > 1) {
       // Do not suggest force-leave: Serf does not reconnect to removed nodes, so a partition would
       // never heal.
-      return "check the network between them and this node; where it works, start the Serf agent"
-          + " again";
+      return "check the network between this node and the failed nodes; if they are"
+              + " reachable, start their Serf agents";
     }
     String name = nodes.iterator().next();
-    return "start its Serf agent again"
+    return "start the Serf agent on the failed node"
         + (evidence.isFailedForOthers.containsKey(name)
-            ? "; if it is gone for good, run: serf force-leave "
+            ? "; if it was removed permanently, run: serf force-leave "
                 + (NameRules.isLegal(name) ? name : "NAME")
             : "");
   }
@@ -417,11 +419,11 @@ public final class ClusterProblems {
     if (retained > 0) {
       problems.add(
           Problem.warning(
-                  ProblemCode.GUARD_ACTIVE, "files show instances whose nodes are out of sight")
+                  ProblemCode.GUARD_ACTIVE, "instances on unreachable nodes are retained in rotation")
               .because(
                   "the mass-loss guard keeps "
                       + retained
-                      + " of them until they return or their time is over")
+                      + " of them until their nodes return or guard.hold expires")
               .on(List.of(snapshot.self())));
     }
   }
@@ -434,10 +436,11 @@ public final class ClusterProblems {
     nodes.forEach(
         (finding, names) ->
             problems.add(
-                Problem.warning(ProblemCode.TAG_INVALID, "a tag cannot be used")
+                Problem.warning(ProblemCode.TAG_INVALID, "a Serf tag is invalid")
                     .because(finding)
                     .fix(
-                        "correct it in the configuration of the Serf agent there, then run: systemctl kill --kill-who=main -s HUP serf")
+                        "correct the tag in the Serf agent's configuration on that node, then run:"
+              + " systemctl kill --kill-who=main -s HUP serf")
                     .on(names)));
   }
 }

@@ -230,8 +230,8 @@ public record ClusterStatus(
                     Problem.warning(
                             ProblemCode.CONFIG_DIVERGED,
                             "configuration of " + product + " is not in sync")
-                        .because("it is not like that of the other nodes")
-                        .fix("compare it: serf-handler config status " + product)
+                        .because("its keys or versions differ from those on the other nodes")
+                        .fix("to compare the nodes, run: serf-handler config status " + product)
                         .naming(product)
                         .on(nodes));
               }
@@ -244,9 +244,9 @@ public record ClusterStatus(
                 problems.add(
                     Problem.warning(
                             ProblemCode.NODE_LOST_MEMBERS,
-                            "it has lost members that other nodes reach")
-                        .because("failed only there: " + Names.of(names))
-                        .fix("check its network")
+                            "the node cannot reach members that other nodes can reach")
+                        .because("only this node reports as failed: " + Names.of(names))
+                        .fix("check the network of that node")
                         .naming(node)
                         .on(List.of(node)));
               }
@@ -256,8 +256,8 @@ public record ClusterStatus(
     if (!nodesOfOtherFleet.isEmpty()) {
       problems.add(
           Problem.critical(
-                  ProblemCode.FLEET_MISMATCH, "config.fleet is not the same as on the other nodes")
-              .because("each side rejects what the other one has signed")
+                  ProblemCode.FLEET_MISMATCH, "the cluster name (config.fleet) differs from that of the other nodes")
+              .because("nodes reject configuration that was signed for another cluster name")
               .fix(
                   "set the same name on all nodes; if two clusters have joined by mistake, give each"
                       + " its own encrypt_key")
@@ -269,7 +269,7 @@ public record ClusterStatus(
             status.problems().forEach(problem -> problems.add(problem.on(List.of(node))));
             if (status.omittedProblems() > 0) {
               problems.add(
-                  Problem.warning(ProblemCode.MORE_PROBLEMS, "has more problems")
+                  Problem.warning(ProblemCode.MORE_PROBLEMS, "the node has more problems than fit in its response")
                       .fix(NodeStatus.MORE)
                       .naming(node)
                       .on(List.of(node)));
@@ -308,9 +308,9 @@ public record ClusterStatus(
         (node, names) ->
             problems.add(
                 Problem.warning(ProblemCode.NODE_FAILED, ClusterProblems.FAILED)
-                    .because("%s lists it; Serf has restarted here since".formatted(node))
+                    .because("%s reports it as failed; the local Serf agent has restarted and no longer lists it".formatted(node))
                     .fix(
-                        "start its Serf agent again; if it is gone for good, run on %s: serf force-leave %s"
+                        "start the Serf agent on the failed node; if it was removed permanently, run on %s: serf force-leave %s"
                             .formatted(node, name(names)))
                     .on(names)));
   }
@@ -349,15 +349,16 @@ public record ClusterStatus(
       // Serf does not notice when its own interface is down, because its pings are not even sent.
       problems.add(
           Problem.critical(ProblemCode.NODE_ISOLATED, ClusterProblems.ALONE)
-              .because("Serf takes others for alive, but nothing reaches " + Names.of(unreachable))
-              .fix("check its own network")
+              .because("Serf reports the other nodes as alive, but this node cannot connect to " + Names.of(unreachable))
+              .fix("check the network of this node")
               .on(List.of(snapshot.self())));
     } else if (!unreachable.isEmpty()) {
       problems.add(
           Problem.critical(
                   ProblemCode.NODE_UNREACHABLE, "cannot be reached from " + snapshot.self())
-              .because("neither serf-handler nor Serf answers, though Serf takes it for alive")
-              .fix("check the network between the two")
+              .because("neither serf-handler nor the Serf agent responds, although Serf reports the"
+              + " node as alive")
+              .fix("check the network between the two nodes")
               .on(unreachable));
     }
     if (!silent.isEmpty()) {
@@ -378,13 +379,13 @@ public record ClusterStatus(
    * not fix a wrong RPC key.
    */
   public static Problem silent(Collection<String> nodes) {
-    return Problem.critical(ProblemCode.DAEMON_UNAVAILABLE, "serf-handler does not answer")
+    return Problem.critical(ProblemCode.DAEMON_UNAVAILABLE, "serf-handler does not respond")
         .because(
-            "it has ended, hangs, or Serf rejects its key (rpc.auth); nobody checks the services"
-                + " there, or updates files and configuration")
+            "it has exited, it hangs, or Serf rejects its key (rpc.auth); health checks,"
+              + " file updates and configuration changes have stopped on that node")
         .fix(
-            "start it if it was stopped, or give it the rpc_auth of its Serf agent; see which,"
-                + " there: systemctl status serf-handler")
+            "start it if it was stopped, or give it the rpc_auth of its Serf agent; to"
+              + " find the cause, run on that node: systemctl status serf-handler")
         .on(nodes);
   }
 

@@ -53,7 +53,7 @@ final class ForgottenDrains {
                           "drained for more than a day: " + Names.of(names))
                       .because(reason)
                       .fix(
-                          "if it was forgotten, run there: serf-handler undrain"
+                          "if the drain is no longer needed, run on that node: serf-handler undrain"
                               + (names.size() == 1 && node.down().size() < node.services().size()
                                   ? " " + Names.of(names)
                                   : ""))

@@ -60,7 +60,7 @@ public record NodeStatus(
   public static final String QUERY = "node_status";
 
   /** The remedy that points to the details which did not fit into the response. */
-  static final String MORE = "see there: serf-handler status";
+  static final String MORE = "run on that node: serf-handler status";
 
   /** The allowlist of commands that serf-handler suggests. Another member can send any text. */
   private static final Pattern KNOWN_COMMAND =

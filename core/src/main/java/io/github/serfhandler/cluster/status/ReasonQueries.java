@@ -210,7 +210,7 @@ public final class ReasonQueries implements AutoCloseable {
     try (SerfClient client = agent.get()) {
       answers = worker.interruptibly(() -> ask(client, nodes.keySet(), Set.of()));
     } catch (SerfException e) {
-      log.log(Level.DEBUG, "cannot ask why services are out of service: " + e.getMessage());
+      log.log(Level.DEBUG, "cannot query why instances are out of rotation: " + e.getMessage());
       return RETRY_NANOS;
     }
     synchronized (this) {

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 
 /**
  * The number of a service's instances that are in rotation, as all commands count and print it:
- * {@code 2 of 3 in use}. Immutable.
+ * {@code 2 of 3 in rotation}. Immutable.
  *
  * @param used the instances in rotation, including those that are down but stay in rotation through
  *     fail-open
@@ -54,6 +54,6 @@ public record RotationCount(int used, int all) {
 
   @Override
   public String toString() {
-    return used + " of " + all + " in use";
+    return used + " of " + all + " in rotation";
   }
 }

@@ -58,9 +58,9 @@ class ConsumerReportsTest {
         .singleElement()
         .returns(ProblemCode.INSTANCE_UNREACHABLE, Problem::code)
         .hasToString(
-            "lb1: HAProxy reaches 0 of 3 instances of shop/web: web1, web2, web3: connection"
-                + " refused; let it listen on all addresses, not on 127.0.0.1 alone, and open its"
-                + " port in the firewall");
+            "lb1: HAProxy reaches 0 of 3 instances of shop/web: web1, web2, web3:"
+              + " connection refused; make the service listen on all addresses, not only on"
+              + " 127.0.0.1, and open its port in the firewall");
   }
 
   @Test

@@ -51,15 +51,16 @@ class ConsumerVerdictTest {
     user("admin1", Reason.NONE, /* isGuess= */ true, Map.of());
     assertThat(failure())
         .isEqualTo(
-            "lb1 does not reach shop/web at 127.0.0.1:80, and no other user does: no answer; open"
-                + " its port in the firewall, and check the network between the nodes");
+            "lb1 cannot reach shop/web at 127.0.0.1:80, and no other consumer can: no"
+              + " answer; open the service's port in the firewall, and check the network"
+              + " between the nodes");
     assertThat(failure("lb2")).as("a silent node may reach it").isEmpty();
     user(
         "lb2",
         Reason.unreachable("shop/db", "127.0.0.1:1", Reason.other("x")),
         false,
         Map.of("web1", SILENT));
-    assertThat(failure()).startsWith("lb1, lb2 do not reach shop/web");
+    assertThat(failure()).startsWith("lb1, lb2 cannot reach shop/web");
   }
 
   @Test
@@ -83,6 +84,6 @@ class ConsumerVerdictTest {
         Reason.unreachable("shop/web", "", Reason.of(Code.BAD_RESPONSE, "", "with the status 503")),
         false,
         Map.of());
-    assertThat(failure()).endsWith("503; see each step there: serf-handler why shop/web");
+    assertThat(failure()).endsWith("503; for details, run on the consumer: serf-handler why shop/web");
   }
 }

@@ -126,8 +126,9 @@ public class ReachabilityTrackerTest {
     List<String> unused = run(20);
     assertThat(use().problem(List.of()))
         .hasToString(
-            "lb1: nginx reaches 0 of 1 instance of shop/web: web1: connection refused at 172.17.0.3;"
-                + " announce an address that other machines reach, or open the way to this one");
+            "lb1: nginx reaches 0 of 1 instance of shop/web: web1: connection refused at"
+              + " 172.17.0.3; announce an address that other machines can reach, or make"
+              + " this address routable");
   }
 
   @Test

@@ -87,8 +87,8 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
         .hasToString(
-            "web1: this node sees no other: web2, web3 failed; check its own network, or"
-                + " the key (encrypt_key) of its Serf agent");
+            "web1: this node cannot reach any other node: web2, web3 failed; check its"
+              + " own network, or the key (encrypt_key) of its Serf agent");
   }
 
   @Test
@@ -100,7 +100,7 @@ class ClusterProblemsTest {
     assertThat(problems(node(1, ALIVE)))
         .singleElement()
         .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
-        .returns("it saw web2 until 1970-01-01T00:16:35Z", Problem::reason)
+        .returns("it was connected to web2 until 1970-01-01T00:16:35Z", Problem::reason)
         .extracting(Problem::remedy)
         .asString()
         .contains("encrypt_key")
@@ -110,9 +110,9 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(CRITICAL, NODE_NOT_JOINED, "web2"))
         .hasToString(
-            "web2: Serf runs there, but apart from this cluster: they were members before,"
-                + " and did not find the others after a restart; unless they belong to another"
-                + " cluster now, run: serf join 10.0.0.2:7946");
+            "web2: the Serf agent is running but has not joined this cluster: the node"
+              + " was a member before, and did not rejoin after a restart; unless the node"
+              + " now belongs to another cluster, run: serf join 10.0.0.2:7946");
   }
 
   @Test
@@ -161,7 +161,7 @@ class ClusterProblemsTest {
             overdue ->
                 assertThat(overdue)
                     .satisfies(problem(WARNING, DRAINED_NODE_OVERDUE, "web2"))
-                    .returns("drained and off for more than 15 minutes", Problem::text)
+                    .returns("drained node has been unavailable for more than 15 minutes", Problem::text)
                     .extracting(Problem::remedy)
                     .asString()
                     .endsWith("serf force-leave web2"));
@@ -201,20 +201,21 @@ class ClusterProblemsTest {
             problem(CRITICAL, SERVICE_DOWN, "web2"), problem(WARNING, NODE_FAILED, "web3"))
         .map(Problem::toString)
         .containsExactly(
-            "web2: no instance of shop/db is in service: its node failed; start its Serf"
-                + " agent again",
-            "web3: node failed: shop/web has 1 of 3 in use; start its Serf agent again");
+            "web2: no instance of shop/db is healthy: its node failed; start the Serf"
+              + " agent on the failed node",
+            "web3: node failed: shop/web has 1 of 3 in rotation; start the Serf agent on"
+              + " the failed node");
     isFailedForOthers = Map.of("web2", true, "web3", false);
     assertThat(problems(members))
         .first()
         .extracting(Problem::remedy)
         .asString()
-        .endsWith("again; if it is gone for good, run: serf force-leave web2");
+        .endsWith("failed node; if it was removed permanently, run: serf force-leave web2");
     assertThat(problems(members))
         .last()
         .extracting(Problem::remedy)
         .asString()
-        .endsWith("check the network between this node and web3: others reach it");
+        .endsWith("check the network between this node and web3, which other nodes can reach");
   }
 
   /** This happens after a host is renamed: Serf keeps the old name for a day. */
@@ -240,7 +241,10 @@ class ClusterProblemsTest {
     assertThat(problems(withReason(members, "drained since noon")))
         .singleElement()
         .satisfies(problem(NOTE, DRAINED_NODE_DOWN, "web2"))
-        .returns("away after a drain", Problem::text);
+        .returns("drained node is unavailable", Problem::text)
+        .extracting(Problem::remedy)
+        .asString()
+        .startsWith("systemd units that run undrain restore their services at boot; otherwise");
     assertThat(problems(withReason(members, "check failed at noon")))
         .singleElement()
         .satisfies(problem(WARNING, NODE_FAILED, "web2"));
@@ -263,7 +267,8 @@ class ClusterProblemsTest {
         .extracting(Problem::remedy)
         .asString()
         .isEqualTo(
-            "check the network between them" + " and this node, and their keys: serf keys -list");
+            "check the network between this node and the failed nodes, and compare the"
+              + " encryption keys: serf keys -list");
   }
 
   @Test
@@ -277,8 +282,8 @@ class ClusterProblemsTest {
         .extracting(Problem::remedy)
         .asString()
         .isEqualTo(
-            "check the network between them"
-                + " and this node; where it works, start the Serf agent again");
+            "check the network between this node and the failed nodes; if they are"
+              + " reachable, start their Serf agents");
     assertThat(problems(half[0], half[1], half[2], node(4, FAILED)))
         .singleElement()
         .extracting(Problem::remedy)
@@ -299,12 +304,13 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
         .hasToString(
-            "web2: no instance of shop/a, shop/b, shop/c and 2 more is in service: shop/a:"
-                + " check failed at noon: shop/a:1; 0 of 1 in use; see each step: serf-handler why shop/a");
+            "web2: no instance of shop/a, shop/b, shop/c and 2 more is healthy: shop/a:"
+              + " check failed at noon: shop/a:1; 0 of 1 in rotation; for details, run:"
+              + " serf-handler why shop/a");
     assertThat(problems(node(1, ALIVE, "svc=" + services), web2))
         .singleElement()
         .satisfies(problem(WARNING, INSTANCE_UNHEALTHY, "web2"))
-        .returns("shop/a, shop/b, shop/c and 2 more are out of service", Problem::text)
+        .returns("shop/a, shop/b, shop/c and 2 more are unhealthy", Problem::text)
         .extracting(Problem::reason)
         .asString()
         .startsWith("shop/a: ");
@@ -326,15 +332,15 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
         .hasToString(
-            "web2: no instance of shop/web is in service: a check fails, or it is drained;"
-                + " 0 of 1 in use; see each step: serf-handler why shop/web");
+            "web2: no instance of shop/web is healthy: a check fails or the instance is"
+              + " drained; 0 of 1 in rotation; for details, run: serf-handler why shop/web");
     reasons = Map.of("web2", Map.of("shop/web:80", "drained since yesterday"));
     assertThat(problems(web1, web2)).isEmpty();
     assertThat(problems(web2))
         .singleElement()
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
         .returns("shop/web", Problem::about)
-        .returns("drained since yesterday; 0 of 1 in use", Problem::reason)
+        .returns("drained since yesterday; 0 of 1 in rotation", Problem::reason)
         .extracting(Problem::remedy)
         .asString()
         .endsWith(": serf-handler undrain shop/web");
@@ -343,8 +349,8 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(WARNING, INSTANCE_UNHEALTHY, "web2"))
         .hasToString(
-            "web2: shop/web is out of service: check failed at noon: HTTP 500; 1 of 2 in use; see each"
-                + " step: serf-handler why shop/web");
+            "web2: shop/web is unhealthy: check failed at noon: HTTP 500; 1 of 2 in"
+              + " rotation; for details, run: serf-handler why shop/web");
   }
 
   /** Consumers fail open: they never remove the last instances of a service from rotation. */
@@ -358,9 +364,10 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(WARNING, SERVICE_DRAINED, "web1", "web2"))
         .hasToString(
-            "web1, web2: all instances of shop/web are drained, so they stay in use: web1:"
-                + " drained since yesterday; web2: drained since yesterday; 2 of 2 in use; bring it back there:"
-                + " serf-handler undrain shop/web");
+            "web1, web2: all instances of shop/web are drained, so they stay in rotation"
+              + " (fail-open): web1: drained since yesterday; web2: drained since yesterday;"
+              + " 2 of 2 in rotation; to end the drain, run on each drained node:"
+              + " serf-handler undrain shop/web");
     assertThat(problems(web1, node(2, FAILED, "svc=shop/web:80"), node(3, ALIVE)))
         .first()
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web1", "web2"))
@@ -373,8 +380,8 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web1", "web2"))
         .asString()
-        .contains("; 2 of 2 still get requests, as no other is left;")
-        .endsWith("see each step: serf-handler why shop/web");
+        .contains("; 2 of 2 stay in rotation (fail-open);")
+        .endsWith("for details, run: serf-handler why shop/web");
   }
 
   @Test
@@ -398,7 +405,7 @@ class ClusterProblemsTest {
         .returns("shop/db", Problem::about)
         .extracting(Problem::reason)
         .asString()
-        .contains("0 of 2 in use");
+        .contains("0 of 2 in rotation");
   }
 
   @Test
@@ -407,7 +414,7 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(WARNING, TAG_INVALID, "web1", "web2"))
         .asString()
-        .startsWith("web1, web2: a tag cannot be used: tag \"svc\"")
+        .startsWith("web1, web2: a Serf tag is invalid: tag \"svc\"")
         .endsWith(
             // The remedy is a reload, because a tag set at run time would be lost.
             "then run: systemctl kill --kill-who=main -s HUP serf");
@@ -428,6 +435,7 @@ class ClusterProblemsTest {
         .hasToString(
             "web2: drained for more than a day: shop/web: "
                 + reason
-                + "; if it was forgotten, run there: serf-handler undrain shop/web");
+                + "; if the drain is no longer needed, run on that node: serf-handler undrain"
+              + " shop/web");
   }
 }

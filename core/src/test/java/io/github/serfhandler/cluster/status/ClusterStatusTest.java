@@ -64,7 +64,7 @@ class ClusterStatusTest {
     assertThat(status("web2", "web3").problems(snapshot))
         .singleElement()
         .satisfies(problem(CRITICAL, DAEMON_UNAVAILABLE, "web2", "web3"))
-        .returns("serf-handler does not answer", Problem::text);
+        .returns("serf-handler does not respond", Problem::text);
     assertThat(status("web3").incomplete()).containsExactly("web3");
     // The other nodes run only Serf, so no response is expected.
     assertThat(status().problems(snapshot)).isEmpty();
@@ -121,7 +121,7 @@ class ClusterStatusTest {
         .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
         .extracting(Problem::reason)
         .asString()
-        .startsWith("Serf takes others for alive, but nothing");
+        .startsWith("Serf reports the other nodes as alive, but this node cannot connect");
     status =
         new ClusterStatus(
             answers, others, Set.of(), Map.of("web2", Port.CLOSED, "web3", Port.OPEN));
@@ -147,7 +147,8 @@ class ClusterStatusTest {
     assertThat(status().problems(snapshot))
         .singleElement()
         .satisfies(problem(WARNING, MORE_PROBLEMS, "web2"))
-        .hasToString("web2: has more problems; see there: serf-handler status");
+        .hasToString("web2: the node has more problems than fit in its response; run on that"
+              + " node: serf-handler status");
   }
 
   @Test
@@ -203,7 +204,8 @@ class ClusterStatusTest {
         .returns(NODE_LOST_MEMBERS, Problem::code)
         .returns(List.of("web3"), Problem::nodes)
         .asString()
-        .startsWith("web3: it has lost members that other nodes reach: failed only there: web2");
+        .startsWith("web3: the node cannot reach members that other nodes can reach: only this"
+              + " node reports as failed: web2");
   }
 
   @Test
@@ -214,7 +216,8 @@ class ClusterStatusTest {
     assertThat(status().problems(snapshot))
         .singleElement()
         .satisfies(problem(WARNING, NODE_FAILED, "db1"))
-        .returns("web3 lists it; Serf has restarted here since", Problem::reason)
+        .returns("web3 reports it as failed; the local Serf agent has restarted and no longer"
+              + " lists it", Problem::reason)
         .extracting(Problem::remedy)
         .asString()
         .endsWith("run on web3: serf force-leave db1");
@@ -243,7 +246,7 @@ class ClusterStatusTest {
         .singleElement()
         .returns(FLEET_MISMATCH, Problem::code)
         .returns(List.of("web3"), Problem::nodes)
-        .returns("config.fleet is not the same as on the other nodes", Problem::text);
+        .returns("the cluster name (config.fleet) differs from that of the other nodes", Problem::text);
   }
 
   @Test

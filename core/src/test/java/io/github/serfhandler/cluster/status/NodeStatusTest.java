@@ -156,7 +156,7 @@ class NodeStatusTest {
         NodeStatus.of(
             "1.0", List.of(FILE, problem), Catalog.EMPTY, KnownNodes.NONE, Map.of(), "", List.of());
     assertThat(status.problems())
-        .containsExactly(FILE, problem.fix("see there: serf-handler status"));
+        .containsExactly(FILE, problem.fix("run on that node: serf-handler status"));
   }
 
   /** Users copy the commands that {@code status} shows, and any member can send a response. */
@@ -166,7 +166,7 @@ class NodeStatusTest {
       value = {
         "undo it: serf-handler config restore shop db | true",
         "then: systemctl restart serf-handler | true",
-        "see each step: serf-handler why shop/web | true",
+        "for details, run: serf-handler why shop/web | true",
         "start it: systemctl start haproxy | true",
         "correct the template | true",
         "undo it: serf-handler config restore shop db; touch /tmp/x | false",
@@ -186,7 +186,7 @@ class NodeStatusTest {
             "",
             List.of());
     assertThat(NodeStatus.parse(status.payload()).problems())
-        .containsExactly(FILE.fix(isKnown ? remedy : "see there: serf-handler status"));
+        .containsExactly(FILE.fix(isKnown ? remedy : "run on that node: serf-handler status"));
   }
 
   @Test

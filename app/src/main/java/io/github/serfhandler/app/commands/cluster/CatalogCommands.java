@@ -19,6 +19,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.discovery.GuardStateFile;
 import io.github.serfhandler.json.JsonArray;
@@ -54,7 +55,7 @@ public final class CatalogCommands {
   private CatalogCommands() {}
 
   public static Command services() {
-    return new Command("services", "prints the services of the cluster", CatalogCommands::services)
+    return new Command("services", "lists the service instances in the cluster and their states", CatalogCommands::services)
         .arguments("[PRODUCT[/SERVICE]]")
         .options(Rows.FORMAT)
         .settings("rpc products observe conf_dir");
@@ -167,7 +168,7 @@ public final class CatalogCommands {
             (name, count) -> {
               Integer kept = held.get(name);
               if (kept != null && count.used() < count.all()) {
-                lines.add(name + ": " + count + (kept == 0 ? "" : ", and " + kept + " held"));
+                lines.add(name + ": " + count + (kept == 0 ? "" : ", and " + kept + " " + InstanceState.RETAINED.word()));
               }
             });
     return lines;
@@ -246,14 +247,15 @@ public final class CatalogCommands {
    * Builds the result table. It has a reason column only if an instance is down or labels are
    * included.
    *
-   * @param withLabels whether to add the tags and metadata that applications have registered
+   * @param isJson whether to print the JSON status values instead of the {@link InstanceState}, and
+   *     to add the tags and metadata that applications have registered
    */
-  static Rows table(List<Row> rows, Catalog catalog, DownReasons reasons, boolean withLabels) {
+  static Rows table(List<Row> rows, Catalog catalog, DownReasons reasons, boolean isJson) {
     String[] names = {
       "product", "service", "node", "addr", "port", "status", "reason", "labels", "meta"
     };
     boolean isAnyDown = rows.stream().anyMatch(row -> row.status().equals(DOWN));
-    int columns = withLabels ? names.length : isAnyDown ? names.length - 2 : names.length - 3;
+    int columns = isJson ? names.length : isAnyDown ? names.length - 2 : names.length - 3;
     Rows table = new Rows(Arrays.copyOf(names, columns));
     for (Row row : rows) {
       Instance instance = row.instance();
@@ -265,9 +267,9 @@ public final class CatalogCommands {
                       .of(row.product(), row.service(), instance)
                       .map(Reason::text)
                       .orElse(
-                          "no answer from "
+                          "no response from "
                               + instance.node()
-                              + "; see \"serf-handler checks\" there")
+                              + "; run on that node: serf-handler checks")
                   + (RotationCount.failsOpen(instance.source(), catalog)
                       ? WhyInstance.FAIL_OPEN_SUFFIX
                       : "")
@@ -279,7 +281,7 @@ public final class CatalogCommands {
         instance.node(),
         addr,
         port,
-        row.status(),
+        isJson ? row.status() : state(row, catalog, reasons).word(),
         reason,
         labels.member("tags").orElse(null),
         labels.member("meta").orElse(null)
@@ -289,8 +291,20 @@ public final class CatalogCommands {
     return table;
   }
 
+  private static InstanceState state(Row row, Catalog catalog, DownReasons reasons) {
+    if (row.status().equals(HELD)) {
+      return InstanceState.RETAINED;
+    }
+    Instance instance = row.instance();
+    Reason reason = reasons.of(row.product(), row.service(), instance).orElse(Reason.NONE);
+    return catalog
+        .node(instance.node())
+        .map(node -> InstanceState.of(node.status(), instance.source(), reason))
+        .orElse(InstanceState.UNKNOWN);
+  }
+
   public static Command nodes() {
-    return new Command("nodes", "prints the nodes of the cluster", CatalogCommands::nodes)
+    return new Command("nodes", "lists the nodes of the cluster", CatalogCommands::nodes)
         .options(Rows.FORMAT)
         .settings("rpc conf_dir");
   }
@@ -299,7 +313,16 @@ public final class CatalogCommands {
     try (SerfClient client = Factories.client(invocation.settings())) {
       Catalog members =
           Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
-      nodes(members, invocation.value(Rows.FORMAT)).print(invocation);
+      boolean isJson = invocation.value(Rows.FORMAT);
+      nodes(members, isJson).print(invocation);
+      if (!isJson && members.nodes().stream().anyMatch(node -> !node.down().isEmpty())) {
+        invocation.out().flush();
+        invocation.note(
+            "DOWN counts unhealthy, drained, starting and standby instances; to list them, run:"
+                + " serf-handler services\n"
+                + "PROBLEMS counts only invalid Serf tags; for all problems, run: serf-handler"
+                + " status");
+      }
     }
     return ExitStatus.DONE;
   }

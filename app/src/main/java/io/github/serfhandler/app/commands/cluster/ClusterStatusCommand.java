@@ -36,13 +36,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterStatusCommand {
   private static final Setting<Boolean> WATCH =
-      Setting.ofSwitch("--watch", "go on, and print the result again when it changes");
+      Setting.ofSwitch("--watch", "keep running, and print the status whenever it changes");
 
   private static final Setting<Boolean> WAIT =
-      Setting.ofSwitch("--wait", "wait until all has been well for 5 s, as after a restart");
+      Setting.ofSwitch("--wait", "wait until the cluster has had no problems for 5 s");
 
   private static final Setting<Duration> TIMEOUT =
-      Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "longest time for --wait");
+      Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "maximum time for --wait");
 
   private static final Duration WATCH_INTERVAL = Duration.ofSeconds(5);
 
@@ -57,8 +57,8 @@ public final class ClusterStatusCommand {
    * healthy.
    */
   private static final Problem NO_HANDLER =
-      Problem.warning(ProblemCode.NO_DAEMONS, "serf-handler runs on none of the nodes")
-          .because("nobody checks the services, or updates files and configuration")
+      Problem.warning(ProblemCode.NO_DAEMONS, "serf-handler is not running on any node")
+          .because("health checks, file updates and configuration changes have stopped")
           .fix("start it on each node: systemctl enable --now serf-handler");
 
   private final Invocation invocation;
@@ -75,7 +75,7 @@ public final class ClusterStatusCommand {
   public static Command command() {
     return new Command(
             "status",
-            "prints whether all is well in the cluster, or what is wrong",
+            "shows the problems in the cluster, with causes and remedies",
             invocation -> new ClusterStatusCommand(invocation).run())
         .options(WATCH, WAIT, TIMEOUT, Rows.FORMAT)
         .settings("rpc conf_dir")
@@ -152,7 +152,7 @@ public final class ClusterStatusCommand {
       }
       List<Problem> problems = new ArrayList<>(settingsProblems(List.of()));
       problems.add(
-          Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer")
+          Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not respond")
               .because(reason(e)));
       return new ClusterReport(problems, 0, 0, 0, List.of(), ConsumerReports.NONE);
     }
@@ -172,9 +172,9 @@ public final class ClusterStatusCommand {
         : List.of(
             Problem.critical(
                     ProblemCode.SETTINGS_INVALID,
-                    "serf-handler does not start here with these settings")
+                    "the settings of this node are invalid, so serf-handler cannot start")
                 .because(String.join("; ", wrong))
-                .fix("correct them, then run: systemctl reload-or-restart serf-handler"));
+                .fix("correct the settings, then run: systemctl reload-or-restart serf-handler"));
   }
 
   /**

@@ -4,6 +4,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
@@ -21,6 +22,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
@@ -33,13 +35,22 @@ public final class MembersCommand implements Command.Work {
   private MembersCommand() {}
 
   public static Command command() {
-    return new Command("members", "updates the files once", new MembersCommand())
+    return new Command("members", "updates the generated files once", new MembersCommand())
         .settings("rpc conf_dir products observe files hosts guard");
   }
 
   @Override
   public int run(Invocation invocation) {
+    terminalNote(StandardStreams.errIsTerminal()).ifPresent(invocation::note);
     return run(invocation, invocation.settings());
+  }
+
+  /** Returns a note for people who expect a list of members, as Serf and Consul print it. */
+  static Optional<String> terminalNote(boolean isTerminal) {
+    return isTerminal
+        ? Optional.of(
+            "members rewrites the generated files; to list the nodes, run: serf-handler nodes")
+        : Optional.empty();
   }
 
   /**
@@ -99,7 +110,7 @@ public final class MembersCommand implements Command.Work {
       throw new SerfInterruptedException("interrupted while updating the files", true, e);
     } catch (ExecutionException e) {
       // Problems with the guard's file are warnings, so this is a bug.
-      throw new IllegalStateException("discovery could not be made", e.getCause());
+      throw new IllegalStateException("cannot initialise service discovery", e.getCause());
     }
     if (!result.updated().isEmpty()) {
       PassResult.messages(result.snapshot().catalog().problems()).forEach(warnings);

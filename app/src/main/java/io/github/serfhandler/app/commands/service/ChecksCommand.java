@@ -8,6 +8,7 @@ import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
@@ -24,7 +25,7 @@ public final class ChecksCommand {
 
   public static Command command() {
     return new Command(
-            "checks", "prints whether the services of this node work", ChecksCommand::run)
+            "checks", "shows the health of this node's services", ChecksCommand::run)
         .options(Rows.FORMAT)
         .settings("conf_dir");
   }
@@ -53,24 +54,25 @@ public final class ChecksCommand {
     } catch (JsonException e) {
       throw new FailedException(
           agent.file(ServiceMonitor.STATUS_FILE)
-              + " cannot be read: "
+              + " is damaged: "
               + e.getMessage()
-              + "; delete it");
+              + "; delete the file");
     }
     rows.print(invocation);
     if (isCurrent && hasWarning) {
       // Status 1 is only a warning, but many programs, such as grep, use it when a service is down.
       invocation.note(
-          "A warning leaves the instance in rotation. To take it out, add \"warning: fails\" to the"
-              + " check, or make the check critical (exit status 2 for a program).");
+          "An instance whose check reports a warning stays in rotation. To take it"
+              + " out, add \"warning: fails\" to the check, or make the check critical (exit"
+              + " status 2 for a program).");
     }
     agent.timeoutWarning().ifPresent(invocation::warn);
     if (!isCurrent) {
       invocation.warn(agent.notRunningWarning());
     } else if (rows.isEmpty()) {
       invocation.note(
-          "this node checks no services; name them in its settings (services), or register them"
-              + " over the HTTP API");
+          "this node checks no services; define them in the setting services, or"
+              + " register them through the HTTP API");
     }
     return ExitStatus.DONE;
   }
@@ -92,11 +94,16 @@ public final class ChecksCommand {
         reason = check.required("output").asText();
       }
     }
+    String shown = status;
+    if (!isJson) {
+      shown = InstanceState.ofChecks(status, service.required("drained").asBoolean()).word();
+      reason = status.equals("warning") ? "warning: " + reason : reason;
+    }
     rows.add(
         service.required("service").asText(),
-        isCurrent ? status : "unknown",
+        isCurrent ? shown : "unknown",
         service.required("since").asText(),
         isJson ? checks : checks.size(),
-        isCurrent ? (isJson ? reason : SafeText.shorten(reason, MAX_REASON)) : "was " + status);
+        isCurrent ? (isJson ? reason : SafeText.shorten(reason, MAX_REASON)) : "was " + shown);
   }
 }

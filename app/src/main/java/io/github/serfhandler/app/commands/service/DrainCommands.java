@@ -42,9 +42,9 @@ import java.util.Optional;
  */
 public final class DrainCommands {
   private static final Setting<Boolean> WAIT =
-      Setting.ofSwitch("--wait", "wait until all nodes have followed");
+      Setting.ofSwitch("--wait", "wait until all nodes have applied the change");
   private static final Setting<Duration> TIMEOUT =
-      Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "longest time for --wait");
+      Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "maximum time for --wait");
 
   private final Invocation invocation;
   private final SerfClient client;
@@ -66,11 +66,11 @@ public final class DrainCommands {
   }
 
   public static Command drain() {
-    return command("drain", "takes services of this node out of use", /* inUse= */ false);
+    return command("drain", "takes services of this node out of rotation", /* inUse= */ false);
   }
 
   public static Command undrain() {
-    return command("undrain", "brings drained services of this node back", /* inUse= */ true);
+    return command("undrain", "puts drained services of this node back into rotation", /* inUse= */ true);
   }
 
   private static Command command(String name, String summary, boolean inUse) {
@@ -105,7 +105,7 @@ public final class DrainCommands {
     Outcome outcome =
         fromDaemon.isPresent() ? fromDaemon.get() : applyToFiles(order, fault.isEmpty(), hasDaemon);
     if (!outcome.unsaved().isEmpty()) {
-      invocation.warn("this counts only until serf-handler restarts: " + outcome.unsaved());
+      invocation.warn("the change is not saved and applies only until serf-handler restarts: " + outcome.unsaved());
     }
     if (outcome.isNodeDrained()) {
       return keepDrained(outcome.service());
@@ -114,17 +114,17 @@ public final class DrainCommands {
     String name = isAll ? "this node" : outcome.service();
     outcome.changed().forEach(one -> invocation.note(one + (inUse ? " undrained" : " drained")));
     if (outcome.changed().isEmpty()) {
-      invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : " is drained"));
+      invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : " is already drained"));
     }
     agent.timeoutWarning().ifPresent(invocation::warn);
     if (!hasDaemon) {
-      invocation.warn(agent.notRunningWarning());
+      invocation.report(withoutDaemon(agent, UnitCommand.isBooting()));
     }
     for (String one : outcome.downByHand()) {
       invocation.warn(
           one
-              + " stays out of use: it is in the tag down, set by hand; remove it from the"
-              + " configuration of the Serf agent, and run: serf tags -delete down");
+              + " stays drained because it was added to the Serf tag down manually; remove"
+              + " it from the Serf agent's configuration, then run: serf tags -delete down");
     }
     if (!isWaiting) {
       if (!fault.isEmpty()) {
@@ -162,19 +162,41 @@ public final class DrainCommands {
       }
       return outcome;
     } catch (IllegalArgumentException e) {
+      String typed = order.typed();
+      if (hasSerf
+          && typed != null
+          && client.members().stream().anyMatch(member -> member.name().equals(typed))) {
+        throw new FailedException(notAService(typed));
+      }
       throw new FailedException(String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Returns the error for a node name that was typed in place of a service. */
+  private String notAService(String node) {
+    boolean isSelf = node.equals(client.stats().agentName());
+    return "%1$s is a node, but %2$s takes a service and acts only on the local node; to %2$s all services of %1$s, run%3$s: serf-handler %2$s"
+        .formatted(
+            SafeText.escape(node), inUse ? "undrain" : "drain", isSelf ? "" : " on that node");
+  }
+
+  /** Returns the message for a missing daemon. At boot, an application may simply start first. */
+  static String withoutDaemon(AgentClient agent, boolean isBooting) {
+    return isBooting
+        ? "the system is booting; the daemon applies this change when it has started"
+        : "warning: " + agent.notRunningWarning();
   }
 
   private int keepDrained(String service) {
     if (!invocation.value(WAIT)) {
       throw new FailedException(
-          "all services of this node are drained; bring all of them back, not one");
+          "cannot undrain a single service while the whole node is drained; to undrain"
+              + " the node, run: serf-handler undrain");
     }
     invocation.warn(
         SafeText.escape(service)
-            + " stays out of use, as all services of this node are drained; to bring them back,"
-            + " run: serf-handler undrain");
+            + " stays drained because the whole node is drained; to undrain the node, run:"
+              + " serf-handler undrain");
     return ExitStatus.DONE;
   }
 
@@ -240,7 +262,7 @@ public final class DrainCommands {
       return agent.hasLock();
     } catch (AccessDeniedException e) {
       throw new FailedException(
-          "cannot %s services: this user may not change %s; run it with sudo"
+          "cannot %s services: no permission to write to %s; run the command with sudo"
               .formatted(inUse ? "undrain" : "drain", confDir.toAbsolutePath()));
     }
   }

@@ -20,6 +20,7 @@ import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.ConsumerVerdict;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
+import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
@@ -149,7 +150,7 @@ public final class DrainWait {
       boolean isKept = open.values().stream().allMatch(reason -> reason.code() == Code.FAIL_OPEN);
       if (isOverdue() || (isKept && hasPassed(FAIL_OPEN_TIMEOUT))) {
         warnOfFailedNodes(name);
-        throw new FailedException("some nodes still use %s: %s".formatted(name, text(open)));
+        throw new FailedException("%s is still in rotation on some nodes: %s".formatted(name, text(open)));
       }
       pause();
       open = ask(awaited, hasDaemon);
@@ -165,7 +166,7 @@ public final class DrainWait {
             : new ProductNodes(client, invocation).failed(products);
     if (!failed.isEmpty()) {
       invocation.warn(
-          "Serf does not reach %s; what still runs there may send requests to %s until it stops"
+          "Serf reports %s as failed; programs that are still running there may keep sending requests to %s"
               .formatted(NodeReasons.names(failed), name));
     }
   }
@@ -188,7 +189,7 @@ public final class DrainWait {
         fault = String.valueOf(e.getMessage());
       }
       if (UnitCommand.hasEnded(System.getenv())) {
-        warnNotInRotation(name, "the main process of its unit has ended");
+        warnNotInRotation(name, "the main process of its systemd unit has exited");
         return ExitStatus.DONE; // systemd reports the exit and its cause.
       }
       hasDaemon = hasDaemon || agent.isRunning();
@@ -196,7 +197,7 @@ public final class DrainWait {
       boolean isStuck = !fault.isEmpty() || (!hasDaemon && open.containsKey(self));
       String failure = failure(awaited);
       if (isOverdue() && !failure.isEmpty()) {
-        invocation.report(failure + "; see: serf-handler checks");
+        invocation.report(failure + "; for details, run: serf-handler checks");
         return ExitStatus.FAILED;
       } else if (isOverdue() || (isStuck && failure.isEmpty() && isStartOverdue())) {
         String unreachableInstance = fault.isEmpty() ? unreachableInstance(open) : "";
@@ -221,7 +222,11 @@ public final class DrainWait {
         if (awaited.stream().anyMatch(service::is)
             && standbys.stream().noneMatch(service::is)
             && isRecent(check)) {
-          return SafeText.escape(service.endpoint()) + " does not work: " + check.output();
+          return "%s is %s: %s"
+              .formatted(
+                  SafeText.escape(service.endpoint()),
+                  InstanceState.UNHEALTHY.word(),
+                  check.output());
         }
       }
     }
@@ -301,7 +306,7 @@ public final class DrainWait {
   }
 
   void warnNotInRotation(String name, String reason) {
-    invocation.warn("not all nodes use %s yet: %s".formatted(name, reason));
+    invocation.warn("%s is not yet in rotation on all nodes: %s".formatted(name, reason));
   }
 
   /** Returns the services of this node that are in its service record but not in its tags. */
@@ -346,7 +351,7 @@ public final class DrainWait {
       found.removeIf(one -> standbys.contains(one.toString()));
       if (inUse && found.stream().anyMatch(ServiceRegistration::down)) {
         // Check locally, because other nodes fail open if all instances are down.
-        open.put(self, Reason.other(entry + " is still out of service"));
+        open.put(self, Reason.other(entry + " is still out of rotation"));
         return open;
       }
       services.addAll(found);
@@ -397,8 +402,8 @@ public final class DrainWait {
       invocation.warn(
           NodeReasons.text(silence)
               + (inUse
-                  ? "; not waiting for it"
-                  : "; what still uses the service there fails when the service stops")
+                  ? "; continuing without confirmation"
+                  : "; consumers there may get errors when the service stops")
               + (silence.containsValue(ProductNodes.NO_AGENT)
                   ? ". If serf-handler should run there, start it"
                   : ""));

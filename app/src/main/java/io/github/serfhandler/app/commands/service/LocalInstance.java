@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands.service;
 
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -70,10 +71,13 @@ record LocalInstance(String endpoint, String source, String state, List<Failure>
     }
     String endpoint = json.required("service").asText();
     String reason = json.required("reason").asText();
+    InstanceState state =
+        InstanceState.ofChecks(
+            json.required("status").asText(), json.required("drained").asBoolean());
     return new LocalInstance(
         endpoint,
         json.required("source").asText(),
-        reason.isEmpty() ? endpoint + " is " + json.required("status").asText() : reason,
+        reason.isEmpty() ? endpoint + " is " + state.word() : reason,
         failures);
   }
 

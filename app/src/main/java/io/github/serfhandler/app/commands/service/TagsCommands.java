@@ -33,7 +33,7 @@ public final class TagsCommands {
   public static Command add() {
     return new Command(
             "tags add",
-            "announces services that this node runs",
+            "adds services to this node's Serf tags",
             invocation ->
                 change(invocation, new AgentClient(invocation.settings()), TagsCommands::add))
         .arguments("PRODUCT/SERVICE[:ADDR][:PORT] ...")
@@ -42,7 +42,7 @@ public final class TagsCommands {
 
   public static Command remove() {
     return new Command(
-            "tags remove", "withdraws services that this node no longer runs", TagsCommands::remove)
+            "tags remove", "removes services from this node's Serf tags", TagsCommands::remove)
         .arguments("PRODUCT/SERVICE[:PORT] ...")
         .settings("rpc conf_dir");
   }
@@ -55,7 +55,7 @@ public final class TagsCommands {
       entries.addAll(ServiceRegistration.entries(argument));
     }
     if (entries.isEmpty()) {
-      throw new UsageException("a service is missing; write for example shop/web:8080");
+      throw new UsageException("missing argument; specify a service, for example shop/web:8080");
     }
     LocalTags.Change done;
     List<String> results = new ArrayList<>();
@@ -102,8 +102,8 @@ public final class TagsCommands {
                 .formatted(
                     SafeText.escape(own.endpoint()),
                     own.source().equals("settings")
-                        ? "comes from the settings; remove it there"
-                        : "was registered over the HTTP API; deregister it there"));
+                        ? "is defined in the settings; remove it there"
+                        : "was registered through the HTTP API; deregister it there"));
       }
     }
   }
@@ -121,7 +121,7 @@ public final class TagsCommands {
     ServiceTags result = tags.remove(entry);
     for (ServiceRegistration service : result.services(entry)) {
       throw new FailedException(
-          "cannot remove %s: it is described by the tag %s; remove it from the configuration of the Serf agent"
+          "cannot remove %s: it is defined by the tag %s; remove that tag from the Serf agent's configuration"
               .formatted(service, ServiceTags.longTag(service)));
     }
     if (result.equals(tags)) {
@@ -133,7 +133,7 @@ public final class TagsCommands {
       throw new FailedException(
           "cannot remove %s: this node has no such service%s"
               .formatted(
-                  SafeText.quote(entry), hint.isEmpty() ? "; see: serf-handler tags list" : hint));
+                  SafeText.quote(entry), hint.isEmpty() ? "; to list its services, run: serf-handler tags list" : hint));
     }
     return result;
   }
@@ -161,13 +161,13 @@ public final class TagsCommands {
     for (String added : after.entriesWithout(before)) {
       for (String old : before.entriesOf(added)) {
         invocation.note(
-            "%1$s stays as well; if the service moved: serf-handler tags remove %1$s"
+            "%1$s is still announced; if the service has moved, run: serf-handler tags remove %1$s"
                 .formatted(SafeText.escape(old)));
       }
     }
     String products = after.all().getOrDefault(ServiceTags.PRODUCTS, "");
     if (!products.equals(before.all().getOrDefault(ServiceTags.PRODUCTS, ""))) {
-      invocation.note("This node now belongs to: " + SafeText.escape(products));
+      invocation.note("This node now belongs to these products: " + SafeText.escape(products));
     }
     ServiceTags kept = after;
     for (LocalInstance own : LocalInstance.announced(agent)) {
@@ -184,14 +184,15 @@ public final class TagsCommands {
               }
             });
     invocation.note(
-        "Serf forgets this when its agent restarts, unless it uses -tags-file. To keep it, set in"
-            + " its configuration:");
+        "This change is lost when the Serf agent restarts, unless it runs with"
+              + " -tags-file. To make the change permanent, add this to the Serf agent's"
+              + " configuration:");
     invocation.note("  \"tags\": " + SafeText.escape(tags.build().compact()));
   }
 
   public static Command list() {
     return new Command(
-            "tags list", "prints the services that this node announces", TagsCommands::list)
+            "tags list", "lists the services in this node's Serf tags", TagsCommands::list)
         .options(Rows.FORMAT)
         .settings("rpc");
   }

@@ -68,13 +68,16 @@ public final class UnitCommand {
    * nobody is waiting for the result.
    */
   static boolean isStartedBySystemd() throws InterruptedException {
+    return isBooting() || (isInUnit(System.getenv()) && property("NRestarts").matches("[1-9].*"));
+  }
+
+  /** Returns whether this process runs in a unit while the system is booting. */
+  static boolean isBooting() throws InterruptedException {
     if (!isInUnit(System.getenv())) {
       return false;
     }
     String state = systemctl("is-system-running");
-    return state.equals("initializing")
-        || state.equals("starting")
-        || property("NRestarts").matches("[1-9].*");
+    return state.equals("initializing") || state.equals("starting");
   }
 
   /**

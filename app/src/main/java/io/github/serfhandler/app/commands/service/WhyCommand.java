@@ -85,7 +85,7 @@ public final class WhyCommand {
 
   public static Command command() {
     return new Command(
-            "why", "explains why this node does not use a service of another", WhyCommand::run)
+            "why", "explains why an instance is in or out of rotation on this node", WhyCommand::run)
         .arguments("SERVICE [NODE]")
         .options(Rows.FORMAT)
         .settings(
@@ -125,7 +125,7 @@ public final class WhyCommand {
       String example =
           node.get().services().isEmpty() ? "SERVICE" : node.get().services().get(0).toString();
       throw new UsageException(
-          "%1$s is a node; name a service of it, too: serf-handler why %2$s %1$s"
+          "%1$s is a node, not a service; specify the service first: serf-handler why %2$s %1$s"
               .formatted(SafeText.escape(typed), ServiceTags.withoutPort(example)));
     }
     Optional<String> product =
@@ -137,7 +137,7 @@ public final class WhyCommand {
         .orElseThrow(
             () ->
                 new UsageException(
-                    "write the product, too: "
+                    "cannot determine the product; specify it, as in "
                         + (products.isEmpty() ? "PRODUCT" : products.iterator().next())
                         + "/"
                         + SafeText.escape(typed)));
@@ -199,7 +199,7 @@ public final class WhyCommand {
     String agentFault =
         agent.isRunning()
             ? ""
-            : "no serf-handler agent runs with the directory " + confDir.toAbsolutePath();
+            : "serf-handler is not running with the directory " + confDir.toAbsolutePath();
     Map<String, String> problems = agentFault.isEmpty() ? WhyFile.problems(agent) : Map.of();
     List<WhyFile> shown = new ArrayList<>();
     if (snapshot.subscription().sees(service.product(), service.service())) {
@@ -303,7 +303,7 @@ public final class WhyCommand {
           String names = NodeReasons.names(same.stream().map(WhyInstance::name).toList());
           if (faults.isEmpty()) {
             print("");
-            print("used: " + names);
+            print("in rotation: " + names);
           } else {
             print("");
             explain(names, same);
@@ -325,7 +325,7 @@ public final class WhyCommand {
       }
     }
     if (!places.isEmpty()) {
-      print("  ok    used by " + String.join(", ", places));
+      print("  ok    in rotation in " + String.join(", ", places));
     }
     String remedy = one.remedy();
     if (!remedy.isEmpty()) {

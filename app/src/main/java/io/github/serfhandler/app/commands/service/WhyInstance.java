@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
@@ -41,10 +42,10 @@ public record WhyInstance(String name, List<Step> steps) {
    * see {@link RotationCount#failsOpen}.
    */
   public static final String FAIL_OPEN_SUFFIX =
-      "; it stays in use, as all others are out of service, too";
+      "; it stays in rotation because no instance is healthy (fail-open)";
 
   private static final String HAPROXY = "HAProxy";
-  private static final String START_REMEDY = "start it: systemctl start serf-handler";
+  private static final String START_REMEDY = "start the daemon: systemctl start serf-handler";
   private static final Set<Result> USED = Set.of(Result.OK, Result.WARN);
 
   /** The result of a step, ordered from best to worst. */
@@ -142,7 +143,7 @@ public record WhyInstance(String name, List<Step> steps) {
     String status =
         node.name()
             + (node.status() == MemberStatus.FAILED
-                ? " has failed: the Serf agent of this node does not reach it"
+                ? " has failed: the local Serf agent cannot reach it"
                 : node.status() == MemberStatus.LEAVING ? " is leaving" : " has left the cluster");
     boolean seesOthers =
         snapshot.nodes().stream()
@@ -150,15 +151,15 @@ public record WhyInstance(String name, List<Step> steps) {
                 one -> one.status() == MemberStatus.ALIVE && !one.name().equals(snapshot.self()));
     String remedy =
         seesOthers
-            ? "look at its Serf agent, on " + node.name() + ": systemctl status serf"
-            : "this node sees no other: " + PassResult.CUT_OFF_REMEDY;
+            ? "check the Serf agent on " + node.name() + ": systemctl status serf"
+            : "this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY;
     for (RetainedInstance one : snapshot.view().retained()) {
       if (one.instance().equals(instance)) {
         String until = one.until().truncatedTo(ChronoUnit.SECONDS).toString();
         return condition(
             Result.WARN,
             "node",
-            "%s; the mass-loss guard keeps the instance until %s, as %s"
+            "%s; the instance is retained by the mass-loss guard until %s, because %s"
                 .formatted(status, until, one.cause().reason()),
             remedy);
       }
@@ -172,29 +173,29 @@ public record WhyInstance(String name, List<Step> steps) {
       return condition(
           Result.WARN,
           "service",
-          "nobody checks it: serf-handler does not answer on " + node.name(),
-          "see why, on " + node.name() + ": systemctl status serf-handler");
+          "its health is unknown: serf-handler does not respond on " + node.name(),
+          "check the daemon on " + node.name() + ": systemctl status serf-handler");
     } else if (!service.down()) {
-      return condition(Result.OK, "service", service + " is in service", "");
+      return condition(Result.OK, "service", service + " is " + InstanceState.HEALTHY.word(), "");
     }
+    Optional<Reason> reported = known.reasons.of(service.product(), service.service(), instance);
     Reason why =
-        known
-            .reasons
-            .of(service.product(), service.service(), instance)
-            .orElse(
-                Reason.other("it is in the tag down of its node, where no serf-handler says why"));
-    String reason = why.text();
+        reported.orElse(
+                Reason.other("its node lists it in the Serf tag down and has not reported the reason"));
+    String reason =
+        InstanceState.of(node.status(), service, reported.orElse(Reason.NONE)).describe(why);
     Catalog catalog = known.snapshot.catalog();
     boolean hasHealthy = !catalog.healthy(service.product(), service.service()).isEmpty();
     if (service.isStandby() && hasHealthy) {
       return condition(
-          Result.FAIL, "service", "it is a standby, and another instance is active; " + reason, "");
+          Result.FAIL, "service", reason + "; another instance is active", "");
     } else if (service.isStandby()) {
       reason += "; no instance is active, and an active/standby service does not fail open";
     } else if (service.starting()
         && !hasHealthy
         && known.snapshot.withFailed().instances(service.product(), service.service()).size() > 1) {
-      reason += "; it is excluded from fail-open, as it has never been healthy or has failed alone";
+      reason += "; it is excluded from fail-open because it has never been healthy, or"
+              + " failed while others were healthy";
     }
     boolean isUsed = RotationCount.failsOpen(service, catalog);
     return condition(
@@ -205,35 +206,35 @@ public record WhyInstance(String name, List<Step> steps) {
   }
 
   private static String remedy(Node node, ServiceRegistration service, Reason reason) {
-    String there = ", on " + node.name() + ": ";
+    String there = " on " + node.name() + ": ";
     if (reason.code() == Code.DRAINED) {
-      return "bring it back"
+      return "to put it back into rotation, run"
           + there
           + "serf-handler undrain "
           + ServiceTags.withoutPort(service.toString());
     } else if (reason.code() == Code.SET_BY_HAND) {
-      return "remove it from the configuration of the Serf agent, and"
+      return "remove it from the Serf agent's configuration, then run"
           + there
           + "serf tags -delete down";
     }
     return reason.isPlanned()
-        ? "wait some seconds"
-        : "see its checks" + there + "serf-handler checks";
+        ? "wait a few seconds"
+        : "for the check results, run" + there + "serf-handler checks";
   }
 
   private static Step ofProduct(ServiceRegistration service, boolean isSeen, Snapshot snapshot) {
     String product = service.product();
     if (isSeen) {
-      return condition(Result.OK, "product", "this node sees " + product, "");
+      return condition(Result.OK, "product", "this node subscribes to " + product, "");
     }
     String remedy =
-        "add %s to the tag products of this node, or to the setting products".formatted(product);
+        "add %s to this node's Serf tag products, or to the setting products".formatted(product);
     return condition(
         Result.FAIL,
         "product",
         snapshot.subscription().observed().contains(product)
-            ? "this node only observes %s, and sees no service of it but public".formatted(product)
-            : "this node does not see the product " + product,
+            ? "this node only observes %s, so it sees only the service named public".formatted(product)
+            : "this node does not subscribe to the product " + product,
         remedy);
   }
 
@@ -243,7 +244,7 @@ public record WhyInstance(String name, List<Step> steps) {
         known.snapshot.view().instances(service.product(), service.service()).contains(instance);
     if (!isWanted && steps.stream().noneMatch(step -> step.result == Result.FAIL)) {
       steps.add(
-          condition(Result.FAIL, "view", "this node leaves it out", "see: serf-handler doctor"));
+          condition(Result.FAIL, "view", "this node excludes it for an unknown reason", "run: serf-handler doctor"));
     }
     for (WhyFile file : known.files) {
       Step step = ofFile(file, instance, isWanted, known.daemonProblem);
@@ -262,7 +263,7 @@ public record WhyInstance(String name, List<Step> steps) {
               "this node",
               "cannot connect to %s:%d: %s"
                   .formatted(Addresses.text(instance.addr()), instance.port(), refusal),
-              "let it listen on all addresses, and open its port, on " + node(instance)));
+              "make the service listen on all addresses and open its port; check on " + node(instance)));
     }
     if (service.weight() == 0) {
       String tag = service.product() + "." + service.service() + ".weight";
@@ -278,21 +279,21 @@ public record WhyInstance(String name, List<Step> steps) {
               "load balancers",
               "send it no requests: its weight is 0",
               isTag
-                  ? "set another one in the tag " + tag
-                  : "its application has registered that; register it with other Weights"));
+                  ? "set a positive weight in the tag " + tag
+                  : "the application registered this weight; register it again with positive Weights"));
     } else if (service.port() == 0 && known.files.stream().anyMatch(file -> !file.hasService())) {
       steps.add(
           place(
               Result.WARN,
               "load balancers",
-              "leave it out: it has no port",
+              "omit it because it has no port",
               "announce it as " + service + ":PORT"));
     }
     for (String server : known.servers) {
       steps.add(
           known.daemonProblem.isEmpty()
-              ? place(Result.OK, server, "answers with it", "")
-              : place(Result.FAIL, server, "does not answer", START_REMEDY));
+              ? place(Result.OK, server, "returns it", "")
+              : place(Result.FAIL, server, "does not respond", START_REMEDY));
     }
     if (!known.daemonProblem.isEmpty()) {
       steps.add(condition(Result.WARN, "agent", known.daemonProblem, START_REMEDY));
@@ -308,25 +309,25 @@ public record WhyInstance(String name, List<Step> steps) {
       WhyFile file, Instance instance, boolean isWanted, String daemonProblem) {
     if (!file.hasService()) {
       return file.isNamed() && isWanted
-          ? place(Result.SKIP, file.name(), "does not show this service", "")
+          ? place(Result.SKIP, file.name(), "does not include this service", "")
           : null;
     }
     String reason = file.problem();
     if (reason.isEmpty() && !file.isCurrent()) {
-      reason = daemonProblem.isEmpty() ? "it is updated within seconds" : "nothing updates it";
+      reason = daemonProblem.isEmpty() ? "the file will be updated within seconds" : "no daemon is updating the file";
     }
     String remedy =
         !daemonProblem.isEmpty()
             ? START_REMEDY
             : file.isCurrent()
-                ? "fix what the reason says; serf-handler tries again"
-                : "see what it should be: serf-handler render --dry-run";
+                ? "correct the error above; serf-handler retries automatically"
+                : "to see the expected content, run: serf-handler render --dry-run";
     String because = reason.isEmpty() ? "" : ": " + reason;
     if (file.unused().isPresent()) {
       Problem unused = file.unused().get().get(instance);
       if (isWanted) {
         return unused == null
-            ? place(Result.OK, HAPROXY, "uses it", "")
+            ? place(Result.OK, HAPROXY, "has it in rotation", "")
             : new Step(
                 Result.FAIL,
                 /* isOutput= */ true,
@@ -335,20 +336,20 @@ public record WhyInstance(String name, List<Step> steps) {
                 unused.remedy().isEmpty() ? remedy : unused.remedy(),
                 /* namesSubject= */ true);
       }
-      return unused == null ? place(Result.FAIL, HAPROXY, "still uses it" + because, remedy) : null;
+      return unused == null ? place(Result.FAIL, HAPROXY, "still has it in rotation" + because, remedy) : null;
     }
     boolean isShown = file.shown().contains(instance);
     if (file.isCurrent() && reason.isEmpty()) {
-      return isWanted ? place(Result.OK, file.name(), "shows it", "") : null;
+      return isWanted ? place(Result.OK, file.name(), "lists it", "") : null;
     } else if (file.isCurrent()) {
-      String verb = isWanted ? "may not use it yet" : "may still use it";
+      String verb = isWanted ? "may not have it in rotation yet" : "may still have it in rotation";
       return place(Result.FAIL, "the program that reads " + file.name(), verb + because, remedy);
     } else if (!isWanted) {
-      return isShown ? place(Result.FAIL, file.name(), "still shows it" + because, remedy) : null;
+      return isShown ? place(Result.FAIL, file.name(), "still lists it" + because, remedy) : null;
     } else if (isShown) {
       return place(Result.WARN, file.name(), "is out of date" + because, remedy);
     }
-    String verb = file.isCertain() ? "does not show it" : "may not show it";
+    String verb = file.isCertain() ? "does not list it" : "may not list it";
     return place(Result.FAIL, file.name(), verb + because, remedy);
   }
 
@@ -393,16 +394,16 @@ public record WhyInstance(String name, List<Step> steps) {
     Optional<Step> end = first(Result.FAIL, false);
     Optional<Step> place = first(Result.FAIL, true);
     if (end.isPresent() && place.isPresent()) {
-      return "%s out of use (%s), but %s".formatted(they, end.get().finding, place.get().text());
+      return "%s out of rotation (%s), but %s".formatted(they, end.get().finding, place.get().text());
     } else if (end.isPresent()) {
-      return "%s not used: %s".formatted(they, end.get().finding);
+      return "%s out of rotation: %s".formatted(they, end.get().finding);
     } else if (place.isPresent()) {
       boolean isUsedSomewhere =
           steps.stream().anyMatch(step -> step.isOutput && USED.contains(step.result));
-      return "%s not used%s: %s"
-          .formatted(they, isUsedSomewhere ? " everywhere" : "", place.get().text());
+      return "%s %sout of rotation: %s"
+          .formatted(they, isUsedSomewhere ? "partly " : "", place.get().text());
     }
-    return they + " used" + decisive().map(step -> ", but " + step.text()).orElse("");
+    return they + " in rotation" + decisive().map(step -> ", but " + step.text()).orElse("");
   }
 
   /** Returns the remedy for the deciding step; may be empty. */

@@ -65,20 +65,20 @@ record WhyMissing(
       return WhyInstance.unannounced(
           service,
           "no node announces it"
-              + (alive.isEmpty() ? "" : ", but " + Names.of(alive) + " did not answer")
+              + (alive.isEmpty() ? "" : ", but " + Names.of(alive) + " did not respond")
               + hint(service, names, problems),
           alive.isEmpty()
-              ? "see all services: serf-handler services"
-              : "see why they do not answer: serf-handler status");
+              ? "to list all services, run: serf-handler services"
+              : "to find out why, run: serf-handler status");
     }
     Node node = snapshot.node(typed.get()).orElse(null);
     if (node == null) {
       List<String> names = snapshot.nodes().stream().map(Node::name).toList();
       return WhyInstance.unannounced(
           service + " on " + typed.get(),
-          "the Serf agent of this node knows no such node"
+          "the local Serf agent knows no such node"
               + NameSuggestions.hint(typed.get(), names),
-          "see all nodes: serf-handler nodes");
+          "to list all nodes, run: serf-handler nodes");
     }
     String name = node.name();
     boolean isSelf = name.equals(snapshot.self());
@@ -87,7 +87,7 @@ record WhyMissing(
     String finding =
         name
             + " does not announce it"
-            + (isSilent(answers, name) ? ", and its serf-handler did not answer" : "")
+            + (isSilent(answers, name) ? ", and serf-handler did not respond there" : "")
             + hint(service, names(node), node.problems());
     return on(name, service, reason.isEmpty() ? finding : reason);
   }
@@ -101,7 +101,7 @@ record WhyMissing(
 
   private static WhyInstance on(String node, String service, String finding) {
     return WhyInstance.unannounced(
-        service + " on " + node, finding, "see its services, on " + node + ": serf-handler checks");
+        service + " on " + node, finding, "to list that node's services, run on " + node + ": serf-handler checks");
   }
 
   /**
@@ -129,7 +129,7 @@ record WhyMissing(
     List<String> others =
         names.stream().filter(one -> ServiceTags.withoutPort(one).equals(name)).toList();
     if (!others.isEmpty()) {
-      return " at this port, but " + String.join(", ", others);
+      return " on this port, only " + String.join(", ", others);
     } else if (!problems.isEmpty()) {
       return "; invalid tag: " + problems.get(0).message();
     }

@@ -68,11 +68,11 @@ class CatalogCommandsTest {
                     false)))
         .isEqualTo(
             """
-            PRODUCT    SERVICE   NODE      ADDR        PORT   STATUS   REASON
-            product1   web       te\\nst3   10.0.0.3    80     left     -
-            product1   web       test2     10.0.0.2    80     failed   -
-            product1   web       test10    10.0.0.10   80     down     no answer from test10; see "serf-handler checks" there
-            product2   public    test10    10.0.0.10   90     alive    -
+            PRODUCT    SERVICE   NODE      ADDR        PORT   STATUS        REASON
+            product1   web       te\\nst3   10.0.0.3    80     node left     -
+            product1   web       test2     10.0.0.2    80     node failed   -
+            product1   web       test10    10.0.0.10   80     unknown       no response from test10; run on that node: serf-handler checks
+            product2   public    test10    10.0.0.10   90     healthy       -
             """);
   }
 
@@ -81,7 +81,7 @@ class CatalogCommandsTest {
     List<CatalogCommands.Row> rows =
         CatalogCommands.rows(Catalog.of(MEMBERS), GuardState.EMPTY, NOW);
     assertThat(
-            CatalogCommands.table(rows.subList(3, 4), Catalog.of(MEMBERS), DownReasons.NONE, false)
+            CatalogCommands.table(rows.subList(3, 4), Catalog.of(MEMBERS), DownReasons.NONE, true)
                 .json()
                 .indented())
         .isEqualTo(
@@ -115,7 +115,8 @@ class CatalogCommandsTest {
                 CatalogCommands.table(
                     CatalogCommands.rows(catalog, GuardState.EMPTY, NOW), catalog, reasons, false)))
         .contains(
-            "down     drained since noon; it stays in use, as all others are out of service, too");
+            "drained   drained since noon; it stays in rotation because no instance is"
+              + " healthy (fail-open)");
   }
 
   @Test
@@ -135,6 +136,12 @@ class CatalogCommandsTest {
     assertThat(CatalogCommands.rows(Catalog.of(after), guard.state(), NOW))
         .extracting(CatalogCommands.Row::status)
         .containsExactly("held", "held");
+    Catalog lost = Catalog.of(after);
+    List<CatalogCommands.Row> held = CatalogCommands.rows(lost, guard.state(), NOW);
+    assertThat(printed(CatalogCommands.table(held, lost, DownReasons.NONE, false)))
+        .contains(" retained\n");
+    assertThat(CatalogCommands.table(held, lost, DownReasons.NONE, true).json().compact())
+        .contains("\"status\":\"held\"");
     assertThat(CatalogCommands.rows(Catalog.of(before), guard.state(), NOW))
         .extracting(CatalogCommands.Row::status)
         .containsExactly("alive", "alive");
@@ -144,6 +151,14 @@ class CatalogCommandsTest {
     assertThat(CatalogCommands.rows(Catalog.of(after), guard.state(), NOW.plusSeconds(60)))
         .extracting(CatalogCommands.Row::status)
         .containsExactly("failed", "failed");
+  }
+
+  @Test
+  void membersPointsToNodesOnlyOnATerminal() {
+    assertThat(MembersCommand.terminalNote(/* isTerminal= */ true).orElseThrow())
+        .contains("rewrites the generated files")
+        .endsWith("serf-handler nodes");
+    assertThat(MembersCommand.terminalNote(/* isTerminal= */ false)).isEmpty();
   }
 
   @Test

@@ -40,8 +40,8 @@ class ClusterStatusCommandTest {
       assertThat(run.out())
           .endsWith(
               """
-              warning   serf-handler runs on none of the nodes
-                        nobody checks the services, or updates files and configuration
+              warning   serf-handler is not running on any node
+                        health checks, file updates and configuration changes have stopped
                         start it on each node: systemctl enable --now serf-handler
               """);
       assertThat(problems(Run.of("status", fleet.option(), "--conf-dir=" + conf, "--format=json")))
@@ -66,7 +66,7 @@ class ClusterStatusCommandTest {
       Run run = Run.of("status", "--rpc-addr=" + agent.rpcAddr(), "--conf-dir=" + conf);
       assertThat(run.out())
           .isEqualTo("all is well: 1 node, 0 services; serf-handler runs on 1 node\n");
-      assertThat(run.err()).contains("no serf-handler agent runs with the directory " + conf);
+      assertThat(run.err()).contains("serf-handler is not running with the directory " + conf);
     }
   }
 

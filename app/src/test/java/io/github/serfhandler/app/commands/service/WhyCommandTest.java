@@ -104,20 +104,20 @@ class WhyCommandTest {
       assertThat(out("why shop/web web1", 0))
           .isEqualTo(
               """
-              shop/web:80 on web1 is used
+              shop/web:80 on web1 is in rotation
                 ok    web1 announces shop/web:80
                 ok    web1 is alive
-                ok    shop/web:80 is in service
-                ok    this node sees shop
-                ok    used by services.json, services.yml, fakedhosts.txt, CONF/web.conf
+                ok    shop/web:80 is healthy
+                ok    this node subscribes to shop
+                ok    in rotation in services.json, services.yml, fakedhosts.txt, CONF/web.conf
               """
                   .replace("CONF", conf.toString()));
       assertThat(out("why web:80", 0))
           .isEqualTo(
               """
-              shop/web:80: 2 of 2 in use on this node
+              shop/web:80: 2 of 2 in rotation on this node
 
-              used: shop/web:80 on web1, shop/web:80 on web2
+              in rotation: shop/web:80 on web1, shop/web:80 on web2
               """);
       assertThat(out("why shop/web web1 --format=json", 0))
           .contains(
@@ -131,14 +131,14 @@ class WhyCommandTest {
     assertThat(run("members").status()).isZero();
     members("shop/web:81");
     assertThat(out("why shop/web web2", 1))
-        .startsWith("shop/web:81 on web2 is not used")
+        .startsWith("shop/web:81 on web2 is partly out of rotation")
         .contains(
-            "fail  " + conf + "/web.conf does not show it: nothing updates it",
-            "warn  no serf-handler agent runs with the directory " + conf,
-            "Start it: systemctl start serf-handler\n");
+            "fail  " + conf + "/web.conf does not list it: no daemon is updating the file",
+            "warn  serf-handler is not running with the directory " + conf,
+            "Start the daemon: systemctl start serf-handler\n");
     Files.delete(conf.resolve("web.conf"));
     assertThat(out("why shop/web", 1))
-        .startsWith("shop/web: 0 of 2 in use on this node\n\nshop/web:80 on web1 ");
+        .startsWith("shop/web: 0 of 2 in rotation on this node\n\nshop/web:80 on web1 ");
   }
 
   /** Simulates a full disk, on which the status file keeps its last content. */
@@ -182,9 +182,9 @@ class WhyCommandTest {
   @Test
   void findsWhatNobodyAnnounces() {
     assertThat(out("why shop/wbe", 1))
-        .startsWith("shop/wbe is not used: no node announces it; did you mean shop/web?\n")
-        .endsWith("See all services: serf-handler services\n");
-    assertThat(out("why shop/web:81", 1)).contains("at this port, but shop/web:80\n");
+        .startsWith("shop/wbe is out of rotation: no node announces it; did you mean shop/web?\n")
+        .endsWith("To list all services, run: serf-handler services\n");
+    assertThat(out("why shop/web:81", 1)).contains("on this port, only shop/web:80\n");
     assertThat(out("why shop/api", 1)).contains("no node announces it; invalid tag: node \"bad\"");
     assertThat(out("why shop/web bad", 1)).contains("bad does not announce it; invalid tag: ");
     assertThat(out("why shop/web web3", 1)).contains("no such node; did you mean web1?");
@@ -196,7 +196,7 @@ class WhyCommandTest {
     assertThat(run("members").status()).isZero();
     answer("fake", "web1");
     assertThat(out("why shop/web web2", 0))
-        .doesNotContain("nobody checks"); // So far, web2 is known to run only Serf.
+        .doesNotContain("health is unknown"); // So far, web2 is known to run only Serf.
     Files.writeString(
         conf.resolve(".serf-handler/nodes.json"),
         """
@@ -205,10 +205,11 @@ class WhyCommandTest {
         """);
     assertThat(out("why shop/web web2", 0))
         .startsWith(
-            "shop/web:80 on web2 is used, but nobody checks it: serf-handler does not answer")
-        .endsWith("See why, on web2: systemctl status serf-handler\n");
+            "shop/web:80 on web2 is in rotation, but its health is unknown: serf-handler"
+              + " does not respond")
+        .endsWith("Check the daemon on web2: systemctl status serf-handler\n");
     answer("web2");
-    assertThat(out("why shop/web web2", 0)).doesNotContain("nobody checks");
+    assertThat(out("why shop/web web2", 0)).doesNotContain("health is unknown");
   }
 
   @Test
@@ -227,9 +228,9 @@ class WhyCommandTest {
             .withTag("svc", "shop/web:1")
             .withStatus("failed"));
     assertThat(run("members").status()).isZero();
-    assertThat(out("why shop/web", 1)).startsWith("shop/web: 1 of 2 in use on this node\n");
+    assertThat(out("why shop/web", 1)).startsWith("shop/web: 1 of 2 in rotation on this node\n");
     Run services = Run.of("services", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr());
-    assertThat(services.err()).isEqualTo("shop/web: 1 of 2 in use\n");
+    assertThat(services.err()).isEqualTo("shop/web: 1 of 2 in rotation\n");
     assertThat(services.out().lines()).hasSize(4);
   }
 
@@ -238,11 +239,11 @@ class WhyCommandTest {
     answer("fake", "web1", "bad");
     assertThat(out("why shop/wbe", 1))
         .startsWith(
-            "shop/wbe is not used: no node announces it, but web2 did not answer; did you mean"
-                + " shop/web?\n")
-        .endsWith("See why they do not answer: serf-handler status\n");
+            "shop/wbe is out of rotation: no node announces it, but web2 did not"
+              + " respond; did you mean shop/web?\n")
+        .endsWith("To find out why, run: serf-handler status\n");
     assertThat(out("why shop/wbe web2", 1))
-        .contains("web2 does not announce it, and its serf-handler did not answer; did you mean");
+        .contains("web2 does not announce it, and serf-handler did not respond there; did you mean");
   }
 
   @Test

@@ -102,7 +102,7 @@ class WhyInstanceTest {
   void isInRotationIfEveryOutputIsCurrent() {
     servers = List.of("DNS");
     WhyInstance why = why(file(true, true, ""), haproxy());
-    assertThat(why.answer()).isEqualTo(WEB + "is used");
+    assertThat(why.answer()).isEqualTo(WEB + "is in rotation");
     assertThat(why.isUsed()).isTrue();
     assertThat(why.remedy()).isEmpty();
     assertThat(why.faults()).isEmpty();
@@ -114,26 +114,26 @@ class WhyInstanceTest {
     WhyInstance why = why(file(true, true, ""));
     assertThat(why.answer())
         .isEqualTo(
-            WEB + "is used, but this node cannot connect to 127.0.0.1:80: Connection refused");
+            WEB + "is in rotation, but this node cannot connect to 127.0.0.1:80: Connection refused");
     assertThat(why.remedy()).endsWith("on web1: ss -ltn 'sport = :80'");
   }
 
-  /** Each row has the reason that the instance's node reports, and the suggested remedy. */
+  /** Each row has the reason that the node sends, the text that is shown, and the remedy. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          drained since 2026-01-01T00:00:00Z | bring it back, on web1: serf-handler undrain shop/web
-          check failed at 02:00: 500 | see its checks, on web1: serf-handler checks
-          works again, announced within seconds | wait some seconds
-          set by hand in the tag down | remove it from the configuration of the Serf agent, and, on web1: serf tags -delete down
+          drained since 2026-01-01T00:00:00Z | drained since 2026-01-01T00:00:00Z | to put it back into rotation, run on web1: serf-handler undrain shop/web
+          check failed at 02:00: 500 | unhealthy: check failed at 02:00: 500 | for the check results, run on web1: serf-handler checks
+          works again, announced within seconds | starting: its checks pass again; it returns to rotation within seconds | wait a few seconds
+          set by hand in the tag down | drained: added to the Serf tag down manually | remove it from the Serf agent's configuration, then run on web1: serf tags -delete down
           """)
-  void namesTheReasonOfAServiceThatIsDown(String why, String remedy) {
+  void namesTheReasonOfAServiceThatIsDown(String why, String shown, String remedy) {
     tags = Map.of("svc", "shop/web:80", "down", "shop/web");
     reason = why;
     WhyInstance down = why(file(true, false, ""));
-    assertThat(down.answer()).isEqualTo(WEB + "is not used: " + why);
+    assertThat(down.answer()).isEqualTo(WEB + "is out of rotation: " + shown);
     assertThat(down.remedy()).isEqualTo(remedy);
     assertThat(down.isUsed()).isFalse();
   }
@@ -142,70 +142,71 @@ class WhyInstanceTest {
   void findsOutputsThatKeepADrainedServiceInRotation() {
     tags = Map.of("svc", "shop/web:80", "down", "shop/web");
     reason = "drained since today";
-    String out = WEB + "is out of use (drained since today), but ";
+    String out = WEB + "is out of rotation (drained since today), but ";
     assertThat(why(file(false, true, "its check rejects it")).answer())
-        .isEqualTo(out + "lb.cfg still shows it: its check rejects it");
+        .isEqualTo(out + "lb.cfg still lists it: its check rejects it");
     assertThat(why(file(true, false, "the reload failed")).answer())
-        .isEqualTo(out + "the program that reads lb.cfg may still use it: the reload failed");
-    assertThat(why(haproxy()).answer()).isEqualTo(out + "HAProxy still uses it");
+        .isEqualTo(out + "the program that reads lb.cfg may still have it in rotation: the reload failed");
+    assertThat(why(haproxy()).answer()).isEqualTo(out + "HAProxy still has it in rotation");
   }
 
   @Test
   void namesNodesThatSerfDoesNotReach() {
     status = MemberStatus.FAILED;
     WhyInstance failed = why();
-    assertThat(failed.answer()).startsWith(WEB + "is not used: web1 has failed: ");
+    assertThat(failed.answer()).startsWith(WEB + "is out of rotation: web1 has failed: ");
     assertThat(failed.remedy()).endsWith("on web1: systemctl status serf");
     isRetained = true;
     assertThat(why().isUsed()).isTrue();
-    assertThat(why().answer()).contains("is used, but web1 has failed", "the mass-loss guard");
+    assertThat(why().answer()).contains("is in rotation, but web1 has failed", "the mass-loss guard");
     isRetained = false;
     other = MemberStatus.FAILED;
-    assertThat(why().remedy()).isEqualTo("this node sees no other: " + PassResult.CUT_OFF_REMEDY);
+    assertThat(why().remedy()).isEqualTo("this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY);
     status = MemberStatus.LEFT;
-    assertThat(why().answer()).isEqualTo(WEB + "is not used: web1 has left the cluster");
+    assertThat(why().answer()).isEqualTo(WEB + "is out of rotation: web1 has left the cluster");
   }
 
   @Test
   void namesProductsThatThisNodeDoesNotSee() {
     subscribed = "blog";
     assertThat(why().answer())
-        .isEqualTo(WEB + "is not used: this node does not see the product shop");
+        .isEqualTo(WEB + "is out of rotation: this node does not subscribe to the product shop");
     observed = "shop";
     assertThat(why().answer())
         .isEqualTo(
             WEB
-                + "is not used: this node only observes shop, and sees no service of it but public");
+                + "is out of rotation: this node only observes shop, so it sees only the"
+              + " service named public");
   }
 
   @Test
   void namesOutdatedOutputs() {
     String rejected = "its check rejects the new one: unknown keyword 'foo'";
     assertThat(why(file(false, false, rejected)).answer())
-        .isEqualTo(WEB + "is not used: lb.cfg does not show it: " + rejected);
+        .isEqualTo(WEB + "is out of rotation: lb.cfg does not list it: " + rejected);
     WhyInstance old = why(file(false, true, rejected));
-    assertThat(old.answer()).isEqualTo(WEB + "is used, but lb.cfg is out of date: " + rejected);
+    assertThat(old.answer()).isEqualTo(WEB + "is in rotation, but lb.cfg is out of date: " + rejected);
     assertThat(old.isUsed()).isTrue();
     assertThat(why(file(true, true, "the reload failed"), file(true, true, "")).answer())
         .isEqualTo(
             WEB
-                + "is not used everywhere: the program that reads lb.cfg may not use it yet: the"
-                + " reload failed");
+                + "is partly out of rotation: the program that reads lb.cfg may not have it in"
+              + " rotation yet: the reload failed");
     Problem check =
         Problem.critical(Problem.Kind.FILE, "HAProxy's own check of a fails").fix("curl a");
     assertThat(why(haproxy(check)).answer())
-        .isEqualTo(WEB + "is not used: HAProxy's own check of a fails");
+        .isEqualTo(WEB + "is out of rotation: HAProxy's own check of a fails");
     assertThat(why(haproxy(check)).remedy()).isEqualTo("curl a");
   }
 
   @Test
   void saysThatTheAgentIsStopped() {
     agentFault = "no agent runs";
-    assertThat(why(file(true, true, "")).answer()).isEqualTo(WEB + "is used, but no agent runs");
+    assertThat(why(file(true, true, "")).answer()).isEqualTo(WEB + "is in rotation, but no agent runs");
     servers = List.of("DNS");
     WhyInstance stopped = why(file(true, true, ""));
-    assertThat(stopped.answer()).isEqualTo(WEB + "is not used everywhere: DNS does not answer");
-    assertThat(stopped.remedy()).isEqualTo("start it: systemctl start serf-handler");
+    assertThat(stopped.answer()).isEqualTo(WEB + "is partly out of rotation: DNS does not respond");
+    assertThat(stopped.remedy()).isEqualTo("start the daemon: systemctl start serf-handler");
   }
 
   @Test
@@ -213,6 +214,6 @@ class WhyInstanceTest {
     tags = Map.of("svc", "shop/web:80", "shop.web.weight", "0");
     assertThat(why(file(true, true, "")).answer())
         .isEqualTo(
-            WEB + "is not used everywhere: load balancers send it no requests: its weight is 0");
+            WEB + "is partly out of rotation: load balancers send it no requests: its weight is 0");
   }
 }
