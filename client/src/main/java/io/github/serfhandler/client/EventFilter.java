@@ -95,7 +95,7 @@ public final class EventFilter {
   private static EventFilter named(String type, String name) {
     if (name.isEmpty() || name.contains(",")) {
       throw new IllegalArgumentException(
-          "a filter cannot name an event with an empty name or a comma: '" + name + "'");
+          "an event name in a filter must not be empty or contain a comma: '" + name + "'");
     }
     return parse(type + name);
   }
@@ -171,9 +171,9 @@ public final class EventFilter {
             || MemberEvent.Type.ofWord(term) != null;
     if (!known) {
       throw new IllegalArgumentException(
-          ("'%s' is no kind of event; write %smember-join, member-leave, member-failed,"
-                  + " member-update, member-reap, user, user:NAME, query, query:NAME or *, with a"
-                  + " comma between several")
+          ("'%s' is not an event type; use %smember-join, member-leave, member-failed, "
+              + "member-update, member-reap, user, user:NAME, query, query:NAME or *, "
+              + "separated by commas")
               .formatted(
                   term,
                   term.matches("[a-z][\\w-]*")

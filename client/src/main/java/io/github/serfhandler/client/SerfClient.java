@@ -276,7 +276,7 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
       throw new IllegalArgumentException("the key is not base64");
     }
     if (bytes != 16 && bytes != 24 && bytes != 32) {
-      throw new IllegalArgumentException("a key has 16, 24 or 32 bytes, this one " + bytes);
+      throw new IllegalArgumentException("the key must have 16, 24 or 32 bytes but has " + bytes);
     }
     return keys(command, w -> w.map(1).string("Key").string(key));
   }

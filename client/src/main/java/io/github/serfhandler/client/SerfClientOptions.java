@@ -156,7 +156,7 @@ public record SerfClientOptions(
     @CanIgnoreReturnValue
     public Builder queueCapacity(int records) {
       if (records < 1) {
-        throw new IllegalArgumentException("queueCapacity must be over 0 but is " + records);
+        throw new IllegalArgumentException("queueCapacity must be positive but is " + records);
       }
       this.queueCapacity = records;
       return this;
@@ -211,7 +211,7 @@ public record SerfClientOptions(
     private static Duration positive(String name, Duration value) {
       if (value.isZero() || value.isNegative() || value.compareTo(Duration.ofDays(1)) > 0) {
         throw new IllegalArgumentException(
-            name + " must be over 0 and at most a day but is " + value);
+            name + " must be positive and at most one day but is " + value);
       }
       return value;
     }

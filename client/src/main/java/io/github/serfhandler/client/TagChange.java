@@ -19,7 +19,7 @@ public record TagChange(Map<String, String> set, Set<String> delete) {
     delete = Set.copyOf(delete);
     for (String name : delete) {
       if (set.containsKey(name)) {
-        throw new IllegalArgumentException("tag " + name + " is to be set and to be deleted");
+        throw new IllegalArgumentException("tag " + name + " cannot be both set and deleted");
       }
     }
     if (set.containsKey("") || delete.contains("")) {

@@ -172,7 +172,7 @@ class RunningQueryTest {
         SerfClient.open(options().commandTimeout(TestClients.MEDIUM_TIMEOUT).build())) {
       QueryRequest request = QueryRequest.builder("q").timeout(Duration.ofMillis(10)).build();
       assertThatThrownBy(() -> shortTimeoutClient.query(request))
-          .hasMessageContaining("no complete reply to 'query'");
+          .hasMessageContaining("no complete response to 'query'");
     }
   }
 

@@ -93,7 +93,7 @@ class SerfClientTest {
     assertThatThrownBy(() -> client.join(List.of(), false))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> client.installKey("c2hvcnQ="))
-        .hasMessage("a key has 16, 24 or 32 bytes, this one 5");
+        .hasMessage("the key must have 16, 24 or 32 bytes but has 5");
     assertThatThrownBy(() -> client.useKey("%secret%"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("secret");

@@ -99,7 +99,7 @@ class TimeoutsFakeAgentTest {
                     MsgpackValues.header(x.request().seq(), ""),
                     MsgpackValues.map(
                         "Members", List.of(many).stream().map(FakeMember::toMap).toList()))));
-    assertThatThrownBy(shortTimeoutClient::members).hasMessageContaining("no complete reply");
+    assertThatThrownBy(shortTimeoutClient::members).hasMessageContaining("no complete response");
   }
 
   @Test

@@ -102,7 +102,7 @@ class TestNodeTest {
 
   @Test
   void replacesAResponseThatIsTooLongForSerf() {
-    assertThat(node.query("much", "").answerText()).startsWith("error: the answer of 2000 bytes");
+    assertThat(node.query("much", "").answerText()).startsWith("error: the response of 2000 bytes");
   }
 
   @Test
@@ -260,7 +260,7 @@ class TestNodeTest {
     TestNode node = TestNode.named("n1").role("web").running("web", new Interrupted());
 
     assertThat(node.query("load", "").answerText())
-        .isEqualTo("error: load failed on n1; its log says why");
+        .isEqualTo("error: load failed on n1; see the log on that node");
   }
 
   private static final class Interrupted extends SerfHandler {

@@ -22,32 +22,32 @@ public final class AgentErrors {
 
   // The first entry whose text occurs in the error applies.
   private static final KnownError[] TABLE = {
-    new KnownError("Unsupported command", Reason.UNSUPPORTED, "the agent is too old for it"),
+    new KnownError("Unsupported command", Reason.UNSUPPORTED, "upgrade Serf to a version that has this command"),
     new KnownError("Encoded length of tags", Reason.TOO_LARGE, "use fewer or shorter tags"),
     new KnownError(
         "user event", // "user event exceeds", "encoded user event exceeds"
         Reason.TOO_LARGE,
-        "shorten the event's name and payload, or raise the agent's user_event_size_limit"),
+        "shorten the event's name and payload, or raise the Serf agent's user_event_size_limit"),
     new KnownError(
         "query exceeds limit",
         Reason.TOO_LARGE,
-        "shorten the query's name, payload or filters, or raise the agent's query_size_limit"),
+        "shorten the query's name, payload or filters, or raise the Serf agent's query_size_limit"),
     new KnownError(
         "response exceeds limit",
         Reason.TOO_LARGE,
-        "shorten the answer, or raise the agent's query_response_size_limit"),
+        "shorten the response, or raise the Serf agent's query_response_size_limit"),
     new KnownError(
-        "No pending queries", Reason.TOO_LATE, "answer sooner, or ask with a longer timeout"),
+        "No pending queries", Reason.TOO_LATE, "respond sooner, or send the query with a longer timeout"),
     new KnownError(
-        "past the deadline", Reason.TOO_LATE, "answer sooner, or ask with a longer timeout"),
+        "past the deadline", Reason.TOO_LATE, "respond sooner, or send the query with a longer timeout"),
     new KnownError(
         "response already sent",
         Reason.TOO_LATE,
-        "answer a query once, and run only one serf-handler agent beside each Serf agent"),
-    new KnownError("timed out broadcasting", Reason.OTHER, "others get the change later"),
-    new KnownError("waiting for update broadcast", Reason.OTHER, "others get the change later"),
-    new KnownError("can't Join after Leave", Reason.OTHER, "restart the agent"),
-    new KnownError("nodes reported", Reason.OTHER, "fix the other nodes, then repeat"),
+        "respond to a query only once, and run only one serf-handler daemon beside each Serf agent"),
+    new KnownError("timed out broadcasting", Reason.OTHER, "the other nodes will receive the change later"),
+    new KnownError("waiting for update broadcast", Reason.OTHER, "the other nodes will receive the change later"),
+    new KnownError("can't Join after Leave", Reason.OTHER, "restart the Serf agent"),
+    new KnownError("nodes reported", Reason.OTHER, "fix the other nodes, then retry"),
   };
 
   /** Returns the exception for an error of the agent. */
@@ -118,7 +118,7 @@ public final class AgentErrors {
    */
   public static SerfCommandException lateAnswer(String target) {
     return new SerfCommandException(
-        "the query cannot be answered: the connection to the Serf agent at "
+        "cannot respond to the query: the connection to the Serf agent at "
             + target
             + " that delivered it was closed",
         Reason.TOO_LATE,

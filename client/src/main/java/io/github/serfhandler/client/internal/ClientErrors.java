@@ -16,7 +16,7 @@ import java.time.Duration;
 /** Creates exceptions for connection failures, with their messages. */
 public final class ClientErrors {
   private static final String RPC_PORT =
-      "use the RPC address of the agent, by default port 7373, not its gossip port 7946";
+      "use the RPC address of the Serf agent, by default port 7373, not its gossip port 7946";
 
   private ClientErrors() {}
 
@@ -24,7 +24,7 @@ public final class ClientErrors {
   static SerfException noConnection(String target, Duration timeout, IOException e) {
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
-          "no connection to the Serf agent at %s within %s: check the address and the firewalls"
+          "cannot connect to the Serf agent at %s within %s: check the address and the firewalls"
               .formatted(target, Texts.duration(timeout)),
           true,
           e);
@@ -41,8 +41,8 @@ public final class ClientErrors {
   static SerfException noHandshake(String target, Duration timeout, IOException e) {
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
-          ("%s accepts connections but does not answer the Serf handshake within %s: the agent"
-                  + " hangs, or another program listens there")
+          ("%s accepts connections but does not respond to the Serf handshake within %s:"
+              + " the Serf agent hangs, or another program listens there")
               .formatted(target, Texts.duration(timeout)),
           true,
           e);
@@ -60,9 +60,9 @@ public final class ClientErrors {
    */
   static SerfException untrustedListener(String target, int uid) {
     return new SerfConnectionException(
-        ("not sending the RPC key to %s: the program there belongs to the user with the number %d,"
-                + " neither root nor this user; stop it, or if it is the Serf agent, set"
-                + " rpc.agent_uid=%d")
+        ("not sending the RPC key to %s: the listening process runs as UID %d, which "
+              + "is neither root nor this user; stop that process or, if it is the Serf "
+              + "agent, set rpc.agent_uid=%d")
             .formatted(target, uid, uid),
         true,
         null);
@@ -71,7 +71,7 @@ public final class ClientErrors {
   /** Returns the exception for a first reply that is not from a Serf agent. */
   static SerfException notSerf(String target, byte[] answer, IOException e) {
     return new SerfProtocolException(
-        "%s is not a Serf RPC port (its answer begins with %s): %s"
+        "%s is not a Serf RPC port (its response begins with %s): %s"
             .formatted(target, Texts.ascii(answer), RPC_PORT),
         true,
         e);
@@ -81,21 +81,21 @@ public final class ClientErrors {
   public static SerfException during(
       RpcCommand command, String target, Duration timeout, boolean retrySafe, IOException e) {
     String advice =
-        retrySafe ? "a retry is safe" : "the agent may have executed it; check before a retry";
+        retrySafe ? "a retry is safe" : "the Serf agent may have executed the command, so check before you retry";
     if (e instanceof DeadlineInput.InterruptedReadException) {
       return interrupted(command, target, retrySafe);
     }
     if (e instanceof MalformedException) {
       return new SerfProtocolException(
-          "the reply to '%s' from %s is invalid or exceeds a limit: %s"
+          "the response to '%s' from %s is invalid or exceeds a limit: %s"
               .formatted(command.word(), target, Texts.folded(reason(e))),
           retrySafe,
           e);
     }
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
-          ("no complete reply to '%s' from the Serf agent at %s within %s: the agent hangs or is"
-                  + " overloaded, or the timeout is too short; %s")
+          ("no complete response to '%s' from the Serf agent at %s within %s: the Serf "
+              + "agent hangs or is overloaded, or the timeout is too short; %s")
               .formatted(command.word(), target, Texts.duration(timeout), advice),
           retrySafe,
           e);

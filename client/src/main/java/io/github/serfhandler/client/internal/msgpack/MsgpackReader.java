@@ -335,7 +335,7 @@ public final class MsgpackReader {
 
   private void fill(int count) throws IOException {
     if (frameBytes() + count > maxBytes) {
-      throw new MalformedException("a reply of more than " + maxBytes + " bytes");
+      throw new MalformedException("the response is larger than " + maxBytes + " bytes");
     }
     System.arraycopy(buffer, position, buffer, 0, end - position);
     before += position;

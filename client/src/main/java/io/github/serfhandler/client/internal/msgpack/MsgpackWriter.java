@@ -156,7 +156,7 @@ public final class MsgpackWriter {
     long needed = (long) size + more;
     if (needed > maxBytes) {
       throw new IllegalArgumentException(
-          "the request takes more than " + maxBytes + " bytes; nothing was sent");
+          "the request is larger than " + maxBytes + " bytes; nothing was sent");
     }
     if (needed > buffer.length) {
       buffer =

@@ -104,7 +104,7 @@ class MsgpackReaderTest {
     oneFrame.string("s");
     assertThatThrownBy(() -> oneFrame.string("s"))
         .isInstanceOf(MalformedException.class)
-        .hasMessageContaining("more than 40000 bytes");
+        .hasMessageContaining("larger than 40000 bytes");
   }
 
   @ParameterizedTest

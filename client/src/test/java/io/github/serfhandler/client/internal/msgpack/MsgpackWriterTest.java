@@ -18,7 +18,7 @@ class MsgpackWriterTest {
     writer.string("x".repeat(MsgpackWriter.MAX_BYTES - 10));
     assertThatThrownBy(() -> writer.string("0123456789"))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("more than 65536 bytes");
+        .hasMessageContaining("larger than 65536 bytes");
     writer.reset();
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     writer.string("0123456789").writeTo(out);
