@@ -26,11 +26,11 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     /** The instance's node has failed. */
     FAILED("failed", "its node failed together with others"),
     /** The local Serf agent was restarted and does not know the instance's node. */
-    FORGOTTEN("forgotten", "the restarted Serf agent of this node has not found its node again"),
+    FORGOTTEN("forgotten", "the local Serf agent restarted and has not rediscovered the instance's node"),
     /** The instance's node has left gracefully, perhaps to restart. */
-    LEFT("left", "its Serf agent left, perhaps to restart"),
+    LEFT("left", "its node left the cluster, possibly because Serf is restarting"),
     /** The instance's node is alive, but its tags have stopped describing the instance. */
-    UNTAGGED("untagged", "the tags of its node disappeared, perhaps for a moment");
+    UNTAGGED("untagged", "the tags of its node disappeared, possibly only briefly");
 
     private final String word;
     private final String reason;

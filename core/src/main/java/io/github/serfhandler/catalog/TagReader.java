@@ -45,8 +45,8 @@ final class TagReader {
   static final int MAX_SERVICES = 256;
 
   static final String CHECK_RULE =
-      "not tcp, off or a path as /health of at most 128 visible ASCII characters, none of them"
-          + " \" ' \\ # % $ ; { } ` < > | ^";
+      "not tcp, off or a path such as /health with at most 128 visible ASCII "
+              + "characters, none of them \" ' \\ # % $ ; { } ` < > | ^";
 
   private static final String SERVICE_TYPE = ".service_type";
 
@@ -54,7 +54,7 @@ final class TagReader {
       "not an address that a client can connect to; write 10.0.0.1:5432 or [2001:db8::1]:5432";
 
   private static final String LOOPBACK_RULE =
-      "every machine would connect to itself; the address of the node is used";
+      "every node would connect to itself at this address; the node's address is used instead";
 
   private final Member member;
   private final Map<String, String> tags;
@@ -242,7 +242,7 @@ final class TagReader {
   private @Nullable ServiceRegistration entry(String tag, String entry) {
     int slash = entry.indexOf('/');
     if (entry.indexOf(';') >= 0) {
-      report(tag, entry, "; does not separate services; write a comma");
+      report(tag, entry, "a semicolon does not separate services; use a comma");
       return null;
     } else if (slash < 0) {
       report(tag, entry, "not of the form PRODUCT/SERVICE:PORT");
@@ -401,7 +401,7 @@ final class TagReader {
       }
     } else if (problems.size() < MAX_PROBLEMS) {
       problems.add(
-          new TagProblem(member.name(), tag, "", "more problems on this node; not listed"));
+          new TagProblem(member.name(), tag, "", "further problems on this node are not listed"));
     }
   }
 

@@ -90,7 +90,7 @@ public final class ChangeLogger implements SnapshotListener {
 
   @Override
   public void reached() {
-    log.log(Level.INFO, "the agent at " + agentAddr + " answers");
+    log.log(Level.INFO, "connected to the Serf agent at " + agentAddr);
     agentProblems = List.of();
     enter("following");
   }
@@ -101,7 +101,7 @@ public final class ChangeLogger implements SnapshotListener {
     String text = known.isEmpty() ? String.valueOf(reason.getMessage()) : known;
     agentProblems =
         List.of(
-            Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not answer")
+            Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not respond")
                 .because(text));
     // A restart of the Serf agent causes several different errors. Each is logged once.
     if (!wasReachable && text.equals(lastError)) {
@@ -148,7 +148,7 @@ public final class ChangeLogger implements SnapshotListener {
     result.retainedMessage().ifPresent(text -> log.log(Level.WARNING, text));
     result.restartMessage().ifPresent(text -> log.log(Level.INFO, text));
     if (result.view().retained().isEmpty() && !before.view().retained().isEmpty()) {
-      log.log(Level.INFO, "nothing is held in the files any more");
+      log.log(Level.INFO, "the mass-loss guard no longer retains any instances");
     }
     for (String failure : new HashSet<>(result.failures())) {
       if (!before.failures().contains(failure)) {

@@ -253,8 +253,9 @@ public final class Discovery {
       throw new SerfConnectionException(
           "the Serf agent "
               + (agentName.isEmpty() ? "without a name" : agentName)
-              + " is missing in its own list of members: another program answers at its address, or"
-              + " it was replaced at this moment; check the address, a retry is safe",
+              + " is missing from its own member list: another program is listening at its "
+              + "address, or the Serf agent was just replaced; check the RPC address (a retry"
+              + " is safe)",
           true,
           null);
     }

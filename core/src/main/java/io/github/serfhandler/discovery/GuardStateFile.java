@@ -86,7 +86,7 @@ public final class GuardStateFile {
       warnings.accept(String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       warnings.accept(
-          file + " is damaged and ignored: " + SafeText.escape(String.valueOf(e.getMessage())));
+          file + " is corrupt and is ignored: " + SafeText.escape(String.valueOf(e.getMessage())));
     }
     return last;
   }
@@ -209,7 +209,7 @@ public final class GuardStateFile {
       return LegacyGuardFormat.parse(text);
     }
     if (!text.startsWith(HEADER) || !text.endsWith("\n" + END)) {
-      throw new IllegalArgumentException("it is incomplete or of another version");
+      throw new IllegalArgumentException("it is incomplete or has an unknown format version");
     }
     SortedMap<String, SortedMap<String, List<Instance>>> alive = new TreeMap<>();
     SortedMap<String, SortedMap<String, List<Instance>>> down = new TreeMap<>();

@@ -86,11 +86,11 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   /** The machine at the address {@code theirs} claims the name of the one at {@code mine}. */
   private record Conflict(String name, String mine, String theirs) {
     Problem problem() {
-      return Problem.critical(ProblemCode.NODE_NAME_CONFLICT, "two machines have the name " + name)
+      return Problem.critical(ProblemCode.NODE_NAME_CONFLICT, "two machines have the node name " + name)
           .because(
-              "Serf runs at %s and at %s, where it ends again and again".formatted(mine, theirs))
+              "Serf runs at %s and at %s, where it exits repeatedly".formatted(mine, theirs))
           .fix(
-              "give one of them another name: node_name in the configuration of Serf, or else its host name");
+              "rename one of them: set node_name in Serf's configuration, or change the host name");
     }
 
     /** Returns whether the node is one of the two machines and is alive under a different name. */
@@ -189,7 +189,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
           String theirs = SafeText.escape(conflict.group(3));
           if (conflict.group(1).equals(self) && isWithin(STARTUP_WINDOW, reachedAt)) {
             reason =
-                "the machine at %s has the node name %s, too, so the Serf agent of this one (%s) ends; give this machine another name: node_name in the configuration of Serf, or else its host name. If it has only got a new address, Serf can join in a minute"
+                "the machine at %s also has the node name %s, so the Serf agent on this machine (%s) exits; rename this machine: set node_name in Serf's configuration, or change the host name. If only its address has changed, Serf can rejoin in a minute"
                     .formatted(theirs, name, mine);
           } else if (!isWithin(REPLAY_WINDOW, connectedAt) && !line.text().contains(DEAD)) {
             add(new Conflict(name, mine, theirs));

@@ -38,15 +38,15 @@ public record PassResult(
 
   /** The warning for a node that neither subscribes to nor observes any product. */
   public static final String NO_PRODUCTS =
-      "this node subscribes to nothing and observes nothing, so the files are empty; set the tag"
-          + " products of the local agent, or --products";
+      "this node does not subscribe to or observe any product, so the files are "
+              + "empty; set the tag products on the local Serf agent, or use --products";
 
   /**
    * The first remedy to try on a node that considers all other nodes failed, since those are
    * probably healthy.
    */
   public static final String CUT_OFF_REMEDY =
-      "check its own network, or the key (encrypt_key) of its Serf agent";
+      "check that node's network and the encryption key (encrypt_key) of its Serf agent";
 
   private static final int MAX_LISTED = 20;
 
@@ -99,7 +99,7 @@ public record PassResult(
     }
     int others = problems.size() - MAX_LISTED;
     if (others > 0) {
-      lines.add("and " + count(others, "more bad tag") + "; see: serf-handler nodes --format=json");
+      lines.add("and " + count(others, "more invalid tag") + "; see: serf-handler nodes --format=json");
     }
     return lines;
   }
@@ -110,8 +110,9 @@ public record PassResult(
    */
   public Optional<String> retainedMessage() {
     return message(
-        "this node has lost most nodes, or all instances of a service, or its Serf agent has just"
-            + " restarted, so the last known instances stay in the files: ",
+        "this node has lost contact with most nodes or with all instances of a "
+              + "service, or its Serf agent has just restarted, so the mass-loss guard "
+              + "retains the last known instances: ",
         retained.stream().filter(one -> one.cause().isOutOfSight()).toList());
   }
 
@@ -121,8 +122,8 @@ public record PassResult(
    */
   Optional<String> restartMessage() {
     return message(
-        "the last instance of a service has left or lost its tags; if Serf is restarting, it"
-            + " returns, so these stay in the files for some seconds: ",
+        "the last instance of a service has left or lost its tags, possibly because "
+              + "Serf is restarting, so these instances are retained for a few seconds: ",
         retained.stream().filter(one -> !one.cause().isOutOfSight()).toList());
   }
 

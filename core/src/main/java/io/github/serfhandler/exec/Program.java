@@ -39,7 +39,7 @@ public record Program(
     argv = List.copyOf(argv);
     environment = Map.copyOf(environment);
     if (argv.isEmpty() || argv.get(0).isBlank()) {
-      throw new IllegalArgumentException("there is nothing to run; write the path of a program");
+      throw new IllegalArgumentException("the command is empty; specify the path of a program");
     }
     for (int i = 0; i < argv.size(); i++) {
       requireNoNul(argv.get(i));
@@ -47,13 +47,13 @@ public record Program(
     for (Map.Entry<String, String> variable : environment.entrySet()) {
       if (variable.getKey().isEmpty() || variable.getKey().indexOf('=') >= 0) {
         throw new IllegalArgumentException(
-            "the name of a variable is empty or contains =; rename it");
+            "the name of an environment variable is empty or contains =; rename it");
       }
       requireNoNul(variable.getKey());
       requireNoNul(variable.getValue());
     }
     if (timeout.isNegative() || timeout.isZero()) {
-      throw new IllegalArgumentException("the timeout is not positive; write for example 10s");
+      throw new IllegalArgumentException("the timeout is not positive; use a value such as 10s");
     }
   }
 
@@ -131,8 +131,23 @@ public record Program(
   private static void requireNoNul(String text) {
     if (text.indexOf('\0') >= 0) {
       throw new IllegalArgumentException(
-          "an argument or variable contains a NUL, which no program can receive; remove it");
+          "an argument or variable contains a NUL character, which no program can receive; remove it");
     }
+  }
+
+  /**
+   * Identifies the command in messages, which may reach other nodes. Arguments may contain secrets,
+   * so the result is only the program's path. For a shell, it also has the program that the script
+   * starts with, as in {@code sh -c 'systemctl ...'}.
+   */
+  public String summary() {
+    if (!isShell(argv)) {
+      return toString();
+    }
+    String script = argv.get(2).strip();
+    String first = ScriptFile.firstWord(script);
+    String start = first.equals(script) ? first : (first + " ...").strip();
+    return this + " -c '" + start + "'";
   }
 
   /** Returns only the program's path, because arguments and variables may contain secrets. */

@@ -20,7 +20,7 @@ public record ProgramResult(
 
   /** The text that is logged instead of the output of a program that may have printed secrets. */
   public static final String HIDDEN =
-      "its output is not logged, since it may contain secrets; run it by hand";
+      "its output is not logged, since it may contain secrets; run the command manually to see it";
 
   /** How a run ended. */
   public enum End {
@@ -41,7 +41,10 @@ public record ProgramResult(
     return end == End.EXITED && status == 0;
   }
 
-  /** Describes how the run ended, without the output, for example {@code status 3}. */
+  /**
+   * Describes how the run ended, without the output, for example {@code status 3}. This short form
+   * is also a value in JSON output; for a sentence, use {@link #reason(Program)}.
+   */
   public String reason() {
     return switch (end) {
       case EXITED -> "status " + status;
@@ -55,8 +58,8 @@ public record ProgramResult(
     if (!problem.isEmpty()) {
       return problem;
     }
-    String remedy = end == End.TIMED_OUT ? "; raise the setting timeout if it needs more" : "";
-    return program + " " + reason() + remedy;
+    String remedy = end == End.TIMED_OUT ? "; increase its timeout setting if it needs more time" : "";
+    return program.summary() + (end == End.EXITED ? " exited with " : " ") + reason() + remedy;
   }
 
   @Override

@@ -76,7 +76,7 @@ public final class ScriptFile {
     }
     if (start.charAt(end - 1) == '\r') {
       return Optional.of(
-          "has the line ends of Windows (CR LF); convert them: sed -i 's/\\r$//' "
+          "has Windows line endings (CRLF); convert them: sed -i 's/\\r$//' "
               + file.getFileName());
     }
     String[] words = start.substring(2, end).strip().split("\\s+", 3);
@@ -95,7 +95,7 @@ public final class ScriptFile {
   private static String missing(String program) {
     return "needs "
         + program
-        + ", which this machine does not have; install it, or change the first line";
+        + ", which is not installed; install it, or change the #! line";
   }
 
   private static boolean isIn(String path, String program) {

@@ -155,12 +155,12 @@ public final class Directories {
     try {
       thread.start();
     } catch (OutOfMemoryError e) {
-      throw FileStat.problem(file, "no thread can open it: " + e.getMessage());
+      throw FileStat.problem(file, "cannot start a thread to open it: " + e.getMessage());
     }
     try {
       return opened.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw FileStat.problem(file, "it does not open; another user may have replaced it by a pipe");
+      throw FileStat.problem(file, "opening it timed out; another user may have replaced it with a pipe");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ClosedByInterruptException();
@@ -172,7 +172,7 @@ public final class Directories {
   private static FileChannel openHeld(Path file, Set<OpenOption> options) throws IOException {
     Path directory = SafePath.parent(file);
     if (!OPENING.tryAcquire()) {
-      throw FileStat.problem(file, "too many files of other users were replaced by pipes");
+      throw FileStat.problem(file, "too many files of other users were replaced with pipes");
     }
     try (SecureDirectoryStream<Path> open = PrivateDirectory.openHandle(directory)) {
       Path unused = PrivateDirectory.descriptor(directory, open);

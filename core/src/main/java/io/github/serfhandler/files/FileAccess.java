@@ -112,7 +112,7 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
     } catch (FileSystemException e) {
       String reason = e.getReason() == null ? "not permitted" : e.getReason();
       String problem = "its mode, owner or group cannot be set: " + reason;
-      throw FileStat.problem(file, problem + "; run as root, or drop owner and group");
+      throw FileStat.problem(file, problem + "; run as root, or remove the settings owner and group");
     }
   }
 
@@ -133,9 +133,9 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
       }
       return owners;
     } catch (UserPrincipalNotFoundException e) {
-      String problem = "there is no " + wanted + " here";
+      String problem = "there is no " + wanted + " on this machine";
       throw FileStat.problem(
-          file, problem + "; name one that exists, by name or number, or drop it");
+          file, problem + "; specify an existing name or numeric ID, or remove the setting");
     }
   }
 

@@ -141,7 +141,7 @@ public final class FileStore {
     } else if (existing.get().isDirectory()) {
       throw FileStat.problem(file, "it is a directory; move the directory away");
     } else if (!existing.get().isRegular()) {
-      throw FileStat.problem(file, "it is a device, pipe or socket; name a regular file");
+      throw FileStat.problem(file, "it is a device, pipe or socket; specify a regular file");
     }
     return target;
   }
@@ -200,7 +200,7 @@ public final class FileStore {
         Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
       long size = channel.size();
       if (size > maxBytes) {
-        throw new IOException(size + " bytes are too long, the limit is " + maxBytes);
+        throw new IOException(size + " bytes exceed the size limit of " + maxBytes);
       }
       return Optional.of(FileContents.read(channel, (int) size));
     } catch (NoSuchFileException e) {

@@ -135,7 +135,7 @@ public final class Originals {
       if (!isListed(file)) {
         throw FileStat.problem(
             file,
-            reason + ", and serf-handler did not write the file; remove it if nobody needs it");
+            reason + ", and serf-handler did not write the file; remove it if it is not needed");
       }
       if (!inPlace && isRemoved(file, batch)) {
         store.warn(target, "removed: " + reason);

@@ -120,7 +120,7 @@ final class PrivateDirectory implements AutoCloseable {
     }
     open.close();
     throw FileStat.problem(
-        directory, "other users may write here, which is not safe on this system");
+        directory, "other users can write to this directory, which is not safe on this system");
   }
 
   /**
@@ -147,7 +147,7 @@ final class PrivateDirectory implements AutoCloseable {
   }
 
   private static FileSystemException replaced(Path directory) {
-    return FileStat.problem(directory, "another user replaced a directory on the way to it");
+    return FileStat.problem(directory, "another user replaced a directory in its path");
   }
 
   /** Returns a temporary name that other users cannot predict. */

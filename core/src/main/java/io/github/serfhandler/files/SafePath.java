@@ -142,7 +142,7 @@ public record SafePath(Path file, boolean shared) {
         link,
         "the symbolic link "
             + link
-            + " belongs to another user, or others can replace it; name the file that it points"
-            + " to");
+            + " belongs to another user, or other users can replace it; specify the"
+              + " file that it points to");
   }
 }

@@ -223,7 +223,7 @@ public final class StagedFile implements AutoCloseable {
         store.warnOnce(
             target.file(),
             (keptOwner ? "its mode" : "owner " + old.uid() + " and group " + old.gid())
-                + " cannot be kept, because this user may not set it");
+                + " cannot be preserved, because this user lacks the permission");
       }
     }
     options.access.apply(temp);
@@ -330,8 +330,8 @@ public final class StagedFile implements AutoCloseable {
       if (target.shared()) {
         throw FileStat.problem(
             target.file(),
-            "its mode or owner cannot be changed in place, as other users may replace it; set them"
-                + " by hand, or drop mode, owner and in_place");
+            "its mode or owner cannot be changed in place, as other users may replace it;"
+              + " set them manually, or remove the settings mode, owner and in_place");
       }
       // Set the permissions before writing the content, which may be secret.
       options.access.apply(target.file());

@@ -50,9 +50,9 @@ public final class StoreException extends RuntimeException {
           + (place.isEmpty() || place.equals(path.toString()) ? "" : " at " + place)
           + (isRead
               ? "; use sudo, or make it readable for this user"
-              : "; let this user write in "
+              : "; give this user write permission on "
                   + path.toAbsolutePath().getParent()
-                  + ", or name another directory");
+                  + ", or choose another directory");
     } else if (e instanceof FileAlreadyExistsException || e instanceof NotDirectoryException) {
       return "not a directory at " + place + remedy("not a directory");
     }
@@ -65,11 +65,11 @@ public final class StoreException extends RuntimeException {
 
   private static String remedy(String reason) {
     if (reason.startsWith("not a directory")) {
-      return "; move the file away, a directory is needed there";
+      return "; move the file away, because a directory is needed there";
     } else if (reason.contains("name too long")) {
       return "; use a shorter path";
     } else if (reason.contains("read-only")) {
-      return "; make the file system writable (for a service of systemd: ReadWritePaths=), or name another directory";
+      return "; make the file system writable (for a systemd service: ReadWritePaths=), or choose another directory";
     } else if (reason.endsWith("not permitted")) {
       return "; if lsattr shows the attribute i, remove it: chattr -i";
     } else if (reason.contains("no space") || reason.contains("quota")) {

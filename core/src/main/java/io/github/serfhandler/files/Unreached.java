@@ -39,6 +39,6 @@ public record Unreached(String service, SortedMap<String, String> reasons, boole
                         + ": "
                         + LegacyReasons.readFailure(reasons.getOrDefault(reasons.firstKey(), ""))
                             .text())
-                .fix("set host (files.render) to the name that the application accepts"));
+                .fix("set host (files.render) to a host name that the application accepts"));
   }
 }

@@ -142,7 +142,7 @@ public class ConfigHandler extends SerfHandler {
         node().subscription().products().contains(message.product())
             || node().replica().keeps(message.product());
     if (!isInterested) {
-      node().log(Level.DEBUG, name() + ": not interested in " + message.product());
+      node().log(Level.DEBUG, name() + ": ignoring a message for the unrelated product " + message.product());
     }
     return isInterested;
   }
@@ -218,12 +218,12 @@ public class ConfigHandler extends SerfHandler {
     if (applied.changed()) {
       boolean isSudden =
           applied.result() == UpdateResult.Result.APPLIED && node().replica().requiresTurns(key);
-      log(update + (isSudden ? " applied at once, not in turns" : " applied"));
+      log(update + (isSudden ? " applied immediately, without a rolling update" : " applied"));
     } else {
       node()
           .log(
               Level.DEBUG,
-              name() + ": " + update + " ignored, stored is " + applied.stored().number());
+              name() + ": " + update + " ignored, the stored version is " + applied.stored().number());
     }
   }
 

@@ -158,7 +158,7 @@ public final class Messages {
    */
   public static Payload failedAnswer(QueryEvent query, String node) {
     return Payload.ofText(
-        ResponseToken.ERROR.write(query.name() + " failed on " + node + "; its log says why"));
+        ResponseToken.ERROR.write(query.name() + " failed on " + node + "; see the log on that node"));
   }
 
   /**
@@ -166,6 +166,6 @@ public final class Messages {
    * limit.
    */
   public static String tooLong(Payload answer) {
-    return "the answer of " + answer.size() + " bytes is longer than Serf's limit";
+    return "the response of " + answer.size() + " bytes exceeds Serf's limit";
   }
 }

@@ -111,16 +111,16 @@ public final class ScriptHandler implements Handler {
         // The output goes only to the log, because the exception message has a wider audience.
       } else if (!secret) {
         node.log(Level.WARNING, name() + " printed: " + String.join(" | ", result.output()));
-        end = "; the log of serf-handler has the end of its output";
+        end = "; see the log of serf-handler for its last lines of output";
       }
       // These exit statuses have a fixed meaning in shells.
       String meaning =
           switch (result.status()) {
-            case 126 -> " (permission denied, or no program)";
-            case 127 -> " (a program was not found)";
+            case 126 -> " (permission denied, or not executable)";
+            case 127 -> " (command not found)";
             default -> "";
           };
-      throw new HandlerException("ended with status " + result.status() + meaning + end);
+      throw new HandlerException("exited with status " + result.status() + meaning + end);
     }
     if (!secret) {
       for (String line : output.lines(DEBUG_LINES)) {

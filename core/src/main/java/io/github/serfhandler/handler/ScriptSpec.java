@@ -55,7 +55,7 @@ public record ScriptSpec(
           "the role is empty or contains a colon; write one entry for each role");
     }
     if (isShell(argv) && argv.get(2).isBlank()) {
-      throw new IllegalArgumentException("there is nothing to run; write the path of a script");
+      throw new IllegalArgumentException("the command is empty; specify the path of a script");
     }
     Program unused = new Program(argv, timeout.orElse(Duration.ofDays(1)), Map.of(), dir);
     name = SafeText.replace(name.isBlank() ? shortName(on, argv) : name, ' ');

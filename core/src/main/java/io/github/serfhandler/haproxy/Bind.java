@@ -33,12 +33,12 @@ public record Bind(ServiceName service, String addr, int port) {
     if (addr == null || port > Addresses.MAX_PORT || owner.isEmpty()) {
       throw new IllegalArgumentException(
           text
-              + " is not a bind; write PRODUCT/SERVICE=ADDR:PORT with ADDR * or 10.0.0.1 or"
-              + " [2001:db8::1], for example shop/web=*:80");
+              + " is not a valid bind; use PRODUCT/SERVICE=ADDR:PORT, where ADDR is * or an "
+              + "address such as 10.0.0.1 or [2001:db8::1], for example shop/web=*:80");
     }
     if (!owner.equals(product.orElse(owner))) {
       throw new IllegalArgumentException(
-          text + " is of another product than its file, which shows only " + product.get());
+          text + " belongs to a different product than its file, which contains only " + product.get());
     }
     return new Bind(new ServiceName(owner, parts.group(2)), addr, port);
   }

@@ -234,8 +234,8 @@ public final class HaproxyRenderer implements Renderer {
                       new RenderException(
                           "there is no file "
                               + head
-                              + " for the head of HAProxy's file; write one with global and"
-                              + " defaults"));
+                              + " to use as the head of the HAProxy configuration; create it with the "
+              + "global and defaults sections"));
       String text =
           TextDecoder.withUnixLines(new String(TextDecoder.withoutUtf16(bytes), ISO_8859_1));
       return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";

@@ -79,7 +79,7 @@ public record HaproxySettings(
    */
   public static String requireHost(String host) {
     if (!host.matches("[A-Za-z0-9._-]{1,253}(:[0-9]{1,5})?")) {
-      throw new IllegalArgumentException("write the name of a host, for example shop.example.com");
+      throw new IllegalArgumentException("specify a host name, for example shop.example.com");
     }
     return host;
   }
@@ -207,8 +207,8 @@ public record HaproxySettings(
       String text = value.toString();
       if (!value.isAbsolute() || text.length() > MAX_SOCKET_BYTES || !text.matches(PLAIN_PATH)) {
         throw new IllegalArgumentException(
-            "HAProxy's socket must be an absolute path of at most 90 of A-Z a-z 0-9 / . _ + = -;"
-                + " write for example /run/haproxy/serf-handler.sock");
+            "HAProxy's socket must be an absolute path of at most 90 of the characters "
+              + "A-Z a-z 0-9 / . _ + = -; use a path such as /run/haproxy/serf-handler.sock");
       }
       socket = Optional.of(value);
       return this;

@@ -149,8 +149,8 @@ public final class HaproxyUpdater implements LiveUpdate {
         waitedMillis += ADDRESS_POLL_MILLIS;
       } else {
         throw new LiveUpdateException(
-            ("HAProxy ignores the command \"%s\"; reload HAProxy, and check that nobody else"
-                    + " changes its servers")
+            ("HAProxy ignores the command \"%s\"; reload HAProxy, and check that nothing"
+              + " else changes its servers")
                 .formatted(unapplied.get()));
       }
     } while (!plan.addresses.isEmpty());
@@ -279,9 +279,9 @@ public final class HaproxyUpdater implements LiveUpdate {
       return Optional.of(
           server.weight() == 0
               ? problem(state)
-              : problem(state + ", as an operator has set")
+              : problem(state + ", as set by an operator")
                   .fix(
-                      "bring it back: echo \"set server %s state ready\" | socat stdio %s"
+                      "put it back in rotation: echo \"set server %s state ready\" | socat stdio %s"
                           .formatted(path, settings.socket().orElseThrow())));
     }
     if (server.stopped()) {
@@ -333,7 +333,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       savedState = state;
       return "";
     } catch (StoreException e) {
-      return "cannot save which servers are down, so HAProxy checks them again after a reload: "
+      return "cannot save the server states, so HAProxy checks them again after a reload: "
           + e.getMessage();
     }
   }

@@ -35,7 +35,7 @@ final class RuntimeResponses {
 
     private LiveUpdateException invalid(String name) {
       return new LiveUpdateException(
-          "HAProxy's state of a server has no valid %s: \"%s\"; reload HAProxy by hand, and report its version"
+          "HAProxy's server state has no valid %s: \"%s\"; reload HAProxy manually, and report its version"
               .formatted(name, excerpt(String.join(" ", fields))));
     }
 
@@ -68,7 +68,7 @@ final class RuntimeResponses {
   private static List<Row> rows(String answer) throws LiveUpdateException {
     String[] lines = answer.split("\n", -1);
     if (lines.length < 2 || !lines[0].equals("1") || !lines[1].startsWith("# ")) {
-      throw unexpected("state of servers", answer);
+      throw unexpected("server state", answer);
     }
     Map<String, Integer> columns = new HashMap<>();
     for (String name : lines[1].substring(2).split(" ", -1)) {
@@ -191,7 +191,7 @@ final class RuntimeResponses {
 
   private static LiveUpdateException unexpected(String what, String answer) {
     return new LiveUpdateException(
-        "HAProxy's %s cannot be read, they begin with \"%s\"; check that the socket is HAProxy's, with level admin"
+        "cannot parse HAProxy's %s: the response begins with \"%s\"; check that this is HAProxy's stats socket and has level admin"
             .formatted(what, excerpt(answer)));
   }
 

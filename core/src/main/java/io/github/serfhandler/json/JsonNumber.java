@@ -19,7 +19,7 @@ public record JsonNumber(String text) implements JsonValue {
    */
   public JsonNumber {
     if (!isNumber(text)) {
-      throw new IllegalArgumentException("not a number of JSON");
+      throw new IllegalArgumentException("not a valid JSON number");
     }
   }
 
@@ -75,7 +75,7 @@ public record JsonNumber(String text) implements JsonValue {
     try {
       return isInteger() ? Long.parseLong(text) : asBigDecimal().longValueExact();
     } catch (NumberFormatException | ArithmeticException e) {
-      throw new JsonException("expected an integer of 64 bits, found another number");
+      throw new JsonException("expected a 64-bit integer, found another number");
     }
   }
 

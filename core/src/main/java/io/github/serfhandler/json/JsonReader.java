@@ -92,13 +92,13 @@ final class JsonReader {
       do {
         skipSpace();
         if (peek() != '"') {
-          throw unquoted(members.isEmpty() ? "a member name or '}'" : "a member name");
+          throw unquoted(members.isEmpty() ? "a field name or '}'" : "a field name");
         }
         int start = at;
         String name = quoted();
         if (members.containsKey(name)) {
           at = start;
-          throw problem(at, "expected each member name once in an object");
+          throw problem(at, "expected each field name only once in an object");
         }
         skipSpace();
         if (!take(':')) {
@@ -142,7 +142,7 @@ final class JsonReader {
   private void enter() {
     if (++depth > JsonValue.MAX_DEPTH) {
       throw problem(
-          at, "expected at most " + JsonValue.MAX_DEPTH + " arrays and objects in each other");
+          at, "expected at most " + JsonValue.MAX_DEPTH + " levels of nested arrays and objects");
     }
     at++;
   }
@@ -184,11 +184,11 @@ final class JsonReader {
     char next = text.charAt(end);
     boolean isZero = text.charAt(end - 1) == '0' && (end - at == 1 || text.charAt(end - 2) == '-');
     if (isZero && next >= '0' && next <= '9') {
-      return "a number that begins with 0, which JSON does not have";
+      return "a number that begins with 0, which JSON does not allow";
     }
     return isZero && (next == 'x' || next == 'X')
-        ? "a hexadecimal number, which JSON does not have"
-        : "a text without double quotes";
+        ? "a hexadecimal number, which JSON does not allow"
+        : "a string without double quotes";
   }
 
   private static boolean isWord(char c) {
@@ -257,7 +257,7 @@ final class JsonReader {
     }
     if (Character.isSurrogate(c)) {
       at = start;
-      throw expected("the escapes of surrogates in pairs");
+      throw expected("surrogate escapes in pairs");
     }
   }
 
@@ -280,11 +280,11 @@ final class JsonReader {
    */
   private char character() {
     if (at >= text.length()) {
-      throw expected("a quote at the end of the text");
+      throw expected("a closing quote");
     }
     char c = text.charAt(at);
     if (c < ' ') {
-      throw expected("control characters as escapes only");
+      throw expected("control characters to be escaped");
     }
     return c;
   }

@@ -19,7 +19,7 @@ public record JsonText(String text) implements JsonValue {
   static String requireWellFormed(String text) {
     if (loneSurrogate(text) >= 0) {
       throw new IllegalArgumentException(
-          "half of a surrogate pair is no Unicode text; it cannot be sent or stored");
+          "half of a surrogate pair is not valid Unicode; it cannot be sent or stored");
     }
     return text;
   }
@@ -39,7 +39,7 @@ public record JsonText(String text) implements JsonValue {
 
   @Override
   public String kind() {
-    return "a text";
+    return "a string";
   }
 
   @Override
@@ -49,6 +49,6 @@ public record JsonText(String text) implements JsonValue {
 
   @Override
   public String toString() {
-    return "a text of " + text.length() + " characters";
+    return "a string of " + text.length() + " characters";
   }
 }

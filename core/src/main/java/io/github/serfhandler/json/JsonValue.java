@@ -142,7 +142,7 @@ public sealed interface JsonValue
 
   /** Returns the content of a JSON string. */
   default String asText() {
-    throw JsonException.typeMismatch("a text", this);
+    throw JsonException.typeMismatch("a string", this);
   }
 
   /**
@@ -171,7 +171,7 @@ public sealed interface JsonValue
   default JsonValue required(String name) {
     Optional<JsonValue> member = member(name);
     if (member.isEmpty()) {
-      throw new JsonException("the member " + name + " is missing");
+      throw new JsonException("the field " + name + " is missing");
     }
     return member.get();
   }

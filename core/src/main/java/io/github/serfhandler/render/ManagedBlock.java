@@ -43,7 +43,7 @@ public final class ManagedBlock {
     }
     if (beginLine.length != 2 || endLine.length != 2 || beginLine[1] > endLine[0]) {
       throw new RenderException(
-          "a marker of the block is missing, doubled or in the wrong place; leave one line \"%s\" and one \"%s\" after it, or delete all of them"
+          "a marker of the block is missing, duplicated or misplaced; leave one line \"%s\" and one \"%s\" after it, or delete all of them"
               .formatted(begin, end));
     }
     return (text.substring(0, beginLine[1])

@@ -158,12 +158,12 @@ public final class RetainedSections {
     }
     try {
       if (Files.size(file) > MAX_BYTES) {
-        throw new RenderException(file + " is longer than 64 MiB; delete it");
+        throw new RenderException(file + " is larger than 64 MiB; delete it");
       }
       return Files.readString(file, StandardCharsets.ISO_8859_1); // The names are ASCII.
     } catch (IOException e) {
       throw new RenderException(
-          "cannot read " + file + " to keep its sections; let this user read it: " + e, e);
+          "cannot read " + file + " to keep its sections; give this user read permission: " + e, e);
     }
   }
 
@@ -212,9 +212,9 @@ public final class RetainedSections {
     return emptySections < WARNING_THRESHOLD
         ? List.of()
         : List.of(
-            ("more than %d services without instances have a section; of more than %d, those that"
-                    + " ran for the shortest time lose it. Delete the file to remove them all: it is"
-                    + " written again")
+            ("more than %d services without instances have a section; above %d, the "
+              + "sections of the shortest-lived services are removed. To remove them all, "
+              + "delete the file, which is then regenerated")
                 .formatted(WARNING_THRESHOLD, MAX_EMPTY));
   }
 }

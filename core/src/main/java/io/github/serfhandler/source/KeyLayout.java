@@ -35,7 +35,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
         || key != pattern.lastIndexOf(KEY)
         || pattern.length() > MAX_LENGTH) {
       throw new IllegalArgumentException(
-          "needs the words PRODUCT and KEY, each once; write for example /config/PRODUCT/KEY");
+          "must contain PRODUCT and KEY exactly once each; use a pattern such as /config/PRODUCT/KEY");
     }
     boolean productFirst = product < key;
     String first = productFirst ? PRODUCT : KEY;
@@ -49,7 +49,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
     }
     if (!separates) { // Without a separator, the end of the first name would be ambiguous.
       throw new IllegalArgumentException(
-          "needs something between PRODUCT and KEY that no name can have, as /");
+          "must separate PRODUCT and KEY with a character that names cannot contain, such as /");
     }
     return new KeyLayout(
         productFirst,
@@ -107,7 +107,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
         || !storeKey.endsWith(tail)
         || at < 0
         || at + between.length() > end) {
-      throw new RejectedException("not of the pattern " + this);
+      throw new RejectedException("it does not match the pattern " + this);
     }
     String first = storeKey.substring(head.length(), at);
     String second = storeKey.substring(at + between.length(), end);
@@ -119,7 +119,7 @@ public record KeyLayout(boolean productFirst, String head, String between, Strin
     }
     if (!NameRules.isLegal(first) || !NameRules.isLegal(second)) {
       throw new RejectedException(
-          "its names of product and key must be 1 to 63 of A-Z a-z 0-9 . _ -, begin with a letter or digit and hold no .. (the pattern is %s)"
+          "its product and key names must have 1 to 63 of the characters A-Z a-z 0-9 . _ -, begin with a letter or digit and not contain .. (the pattern is %s)"
               .formatted(this));
     }
     return productFirst ? new Key(first, second) : new Key(second, first);

@@ -80,7 +80,7 @@ public final class LegacyYaml extends YamlReader {
                   ? new BigInteger(text.substring(2), 8).toString()
                   : new BigDecimal(text).toString());
     } catch (IllegalArgumentException e) {
-      throw new RejectedException("not a number of JSON");
+      throw new RejectedException("not a valid JSON number");
     }
   }
 }

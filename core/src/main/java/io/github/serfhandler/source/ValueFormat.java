@@ -73,7 +73,7 @@ public enum ValueFormat {
     }
     if (this == TEXT) {
       SuspectText.encrypted(text)
-          .ifPresent(found -> notes.accept("the nodes get " + found + " as it is"));
+          .ifPresent(found -> notes.accept("the nodes receive " + found + " unchanged"));
       UnprocessedContent.reject(new JsonText(text));
       String asItIs = new String(TextDecoder.withoutUtf16(bytes), StandardCharsets.UTF_8);
       return JsonObject.builder().put(TEXT_MEMBER, asItIs).build();

@@ -102,7 +102,7 @@ class YamlReader {
     } catch (StackOverflowError e) {
       throw new RejectedException("YAML that is " + TOO_DEEP);
     } catch (RuntimeException e) {
-      throw new RejectedException("not YAML: too many aliases, or a name that is no text");
+      throw new RejectedException("not YAML: too many aliases, or a key that is not a string");
     }
     throw new RejectedException(
         "not a YAML mapping"
@@ -118,7 +118,7 @@ class YamlReader {
     size += node instanceof ScalarNode scalar ? scalar.getValue().length() + 2 : 2;
     if (size > Update.MAX_FILE_BYTES) {
       throw rejected(
-          node, "more than " + Update.MAX_FILE_BYTES + " bytes with its aliases written out");
+          node, "more than " + Update.MAX_FILE_BYTES + " bytes with its aliases expanded");
     }
     if (node instanceof ScalarNode scalar) {
       return scalar(scalar);
@@ -137,12 +137,12 @@ class YamlReader {
           throw rejected(
               member.getKeyNode(),
               isTemplate(member.getKeyNode())
-                  ? "{{ of a template that nobody has filled in; put quotes around a text"
-                  : "a key that is a list or a mapping; write a text");
+                  ? "{{ of an unrendered template; render it, or quote the string"
+                  : "a key that is a list or a mapping; use a string");
         }
         size += key.getValue().length() + 2;
         if (members.put(key(key), value(member.getValueNode(), depth + 1)) != null) {
-          throw rejected(key, "a key that occurs twice; remove one");
+          throw rejected(key, "a duplicate key; remove one");
         }
       }
       return JsonObject.ofWritten(members);
@@ -181,7 +181,7 @@ class YamlReader {
             scalar,
             "a number of more than "
                 + JsonNumber.MAX_LENGTH
-                + " characters; write quotes around it");
+                + " characters; put it in quotes");
       }
       if (JsonNumber.isNumber(value) && !TextDecoder.isHash(value)) {
         notes.number(scalar);
@@ -229,7 +229,7 @@ class YamlReader {
   }
 
   private static RejectedException rejected(Node node, String what) {
-    return new RejectedException("YAML of " + position(node.getStartMark()) + ": " + what);
+    return new RejectedException("YAML at " + position(node.getStartMark()) + ": " + what);
   }
 
   private static String position(Optional<Mark> mark) {

@@ -166,7 +166,7 @@ final class Functions extends AbstractExtension {
       return model.original(value.toString());
     }
     throw new IllegalArgumentException(
-        "the argument \"" + name + (value == null ? "\" is missing" : "\" must be text"));
+        "the argument \"" + name + (value == null ? "\" is missing" : "\" must be a string"));
   }
 
   /**
@@ -253,7 +253,7 @@ final class Functions extends AbstractExtension {
           null,
           "this node has no configuration \""
               + name
-              + (known.isEmpty() ? "\", nor any other" : "\", only: " + String.join(", ", known)),
+              + (known.isEmpty() ? "\", or any other configuration" : "\", only: " + String.join(", ", known)),
           name,
           line,
           file);
@@ -300,7 +300,7 @@ final class Functions extends AbstractExtension {
     if (input == null
         || input instanceof Iterable
         || (input instanceof Map && !(input instanceof ModelFields))) {
-      throw new IllegalArgumentException("the filter shell takes text or a number");
+      throw new IllegalArgumentException("the filter shell takes a string or a number");
     }
     String text = model.original(input.toString());
     return "'" + text.replace("'", "'\\''").replace('\0', '\ufffd') + "'";

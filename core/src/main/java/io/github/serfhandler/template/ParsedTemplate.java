@@ -190,7 +190,7 @@ final class ParsedTemplate {
     }
     String text = root.getMessage();
     if (root instanceof StackOverflowError) {
-      text = "its parts call each other without end";
+      text = "its macros or includes recurse endlessly";
     } else if (root instanceof PebbleException known) {
       text =
           found(

@@ -63,7 +63,7 @@ final class RenderTime implements AutoCloseable {
       throw new RenderException(
           "rendering takes longer than "
               + limit.toSeconds()
-              + " s; look for loops inside loops, or for a macro that calls itself");
+              + " s; look for nested loops, or for a macro that calls itself");
     }
     if (used > QUICK && (!hasSlice || now - sliceBegan > SLICE_NANOS)) {
       waitForSlice();
@@ -78,7 +78,7 @@ final class RenderTime implements AutoCloseable {
       hasSlice = SLICE_PERMIT.tryAcquire(MAX_WAIT, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new RenderException("rendering was ended", e);
+      throw new RenderException("rendering was interrupted", e);
     }
   }
 

@@ -12,7 +12,7 @@ public final class Addresses {
   public static final int MAX_PORT = 65_535;
 
   /** The error text for a value that {@link #port} rejects. */
-  public static final String PORT_RULE = "not a port: a decimal number from 1 to 65535";
+  public static final String PORT_RULE = "not a valid port: use a decimal number from 1 to 65535";
 
   private Addresses() {}
 

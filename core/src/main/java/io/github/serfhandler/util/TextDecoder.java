@@ -56,7 +56,7 @@ public final class TextDecoder {
       throw new EncodingException(
           (int) text.chars().filter(c -> c == '\n').count() + 1,
           startsWith(bytes, GIT_CRYPT)
-              ? "what git-crypt has encrypted (run git-crypt unlock)"
+              ? "data encrypted with git-crypt (run git-crypt unlock)"
               : isBinary(bytes)
                   ? "not text; was it encrypted or compressed? Save it as text in UTF-8"
                   : "not " + encoding + "; save the file as UTF-8");

@@ -49,7 +49,7 @@ public final class TimedExchange {
       boolean unused = Thread.interrupted();
       throw new InterruptedException("while waiting for " + server);
     } catch (ClosedChannelException e) {
-      throw new SocketTimeoutException("no reply within " + timeout.toSeconds() + " s");
+      throw new SocketTimeoutException("no response within " + timeout.toSeconds() + " s");
     }
   }
 

@@ -129,7 +129,7 @@ public final class WorkerThread implements AutoCloseable {
   /** Describes an unexpected error for the log, with the remedy if the heap is exhausted. */
   public static String describe(Throwable error) {
     return error instanceof OutOfMemoryError && !isLackOfThreads(error)
-        ? "Java has too little memory; set for example SERF_HANDLER_HEAP="
+        ? "the Java heap is too small; set, for example, SERF_HANDLER_HEAP="
             + 2 * (Runtime.getRuntime().maxMemory() >> 20)
             + "m in the environment" // Avoid formatted(), whose classes may not be loaded yet.
         : error.toString();

@@ -64,7 +64,7 @@ class NameRulesTest {
   void showsTheInvalidNameOnOneLine() {
     assertThatThrownBy(() -> NameRules.requireLegal("product", "a\nb"))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageStartingWith("product \"a\\nb\": not a legal name: ");
+        .hasMessageStartingWith("product \"a\\nb\": not a valid name: ");
   }
 
   @Property

@@ -33,7 +33,7 @@ class ProductSubscriptionTest {
   void rejectsInvalidNames() {
     assertThatThrownBy(() -> ProductSubscription.of(List.of("a/b"), List.of()))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageStartingWith("product \"a/b\": not a legal name");
+        .hasMessageStartingWith("product \"a/b\": not a valid name");
     assertThatThrownBy(() -> ProductSubscription.of(List.of(), List.of("")))
         .isInstanceOf(IllegalArgumentException.class);
   }

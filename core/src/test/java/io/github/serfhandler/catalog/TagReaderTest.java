@@ -357,7 +357,7 @@ class TagReaderTest {
         read(
             "products=" + "a:".repeat(100_000), "svc=" + services, "role=" + "r".repeat(1_000_000));
     assertThat(node.problems()).hasSize(TagReader.MAX_PROBLEMS);
-    assertThat(node.problems().get(TagReader.MAX_PROBLEMS - 1).reason()).contains("more problems");
+    assertThat(node.problems().get(TagReader.MAX_PROBLEMS - 1).reason()).contains("further problems");
     assertThat(node.products()).isEmpty();
     assertThat(node.roles()).isEmpty();
   }
@@ -440,7 +440,7 @@ class TagReaderTest {
     "p/other, this node has no such service; ignored",
     "q/web:80, this node has no such service; ignored",
     "web, not of the form PRODUCT/SERVICE:PORT",
-    "p/web:x, not a port: a decimal number from 1 to 65535",
+    "p/web:x, not a valid port: use a decimal number from 1 to 65535",
   })
   void reportsADownEntryThatNamesNoService(String entry, String reason) {
     Node node = read("svc=p/web:80", "down=" + entry);

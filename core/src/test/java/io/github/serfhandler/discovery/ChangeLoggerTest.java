@@ -100,7 +100,7 @@ class ChangeLoggerTest {
     assertThat(logger.problems()).isEmpty();
     assertThat(log.take())
         .containsExactly(
-            "INFO the agent at 127.0.0.1:7373 answers",
+            "INFO connected to the Serf agent at 127.0.0.1:7373",
             "INFO updated services.json, services.yml: 1 instance in 1 product, 2 members");
     assertThat(status("state")).isEqualTo("\"following\"");
     assertThat(status("agentName")).isEqualTo("\"node1\"");
@@ -128,8 +128,8 @@ class ChangeLoggerTest {
     pass(member("node1", MemberStatus.ALIVE));
     assertThat(log.take())
         .containsExactly(
-            "WARNING this node subscribes to nothing and observes nothing, so the files are empty;"
-                + " set the tag products of the local agent, or --products",
+            "WARNING this node does not subscribe to or observe any product, so the files"
+              + " are empty; set the tag products on the local Serf agent, or use --products",
             "INFO updated services.json, services.yml: 0 instances in 0 products, 1 member");
   }
 
@@ -156,7 +156,7 @@ class ChangeLoggerTest {
       logger.lost(fault("connection refused"), false);
       assertThat(log.take())
           .containsExactly(
-              "INFO the agent at 127.0.0.1:7373 answers",
+              "INFO connected to the Serf agent at 127.0.0.1:7373",
               "WARNING it closed the connection (keeping the files; retrying)",
               "WARNING connection refused (keeping the files; retrying)");
       assertThat(status("state")).isEqualTo("\"agent-away\"");
@@ -164,7 +164,7 @@ class ChangeLoggerTest {
       assertThat(status("agentLosses")).isEqualTo(i + "");
       assertThat(logger.problems().get(0))
           .returns(ProblemCode.SERF_UNAVAILABLE, Problem::code)
-          .hasToString("the Serf agent does not answer: connection refused");
+          .hasToString("the Serf agent does not respond: connection refused");
     }
   }
 
@@ -217,7 +217,7 @@ class ChangeLoggerTest {
     assertThat(status("held")).doesNotContain("node2").contains("node3");
 
     pass(SELF, web("node2", MemberStatus.ALIVE), web("node3", MemberStatus.ALIVE));
-    assertThat(log.take()).containsExactly("INFO nothing is held in the files any more");
+    assertThat(log.take()).containsExactly("INFO the mass-loss guard no longer retains any instances");
     assertThat(status("held")).isEqualTo("[]");
     assertThat(status("holds")).isEqualTo("2");
   }

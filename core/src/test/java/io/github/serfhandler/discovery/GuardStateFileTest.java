@@ -156,7 +156,7 @@ class GuardStateFileTest {
       Files.writeString(path, text);
       assertThat(file().read(warnings::add)).isEqualTo(GuardState.EMPTY);
       assertThat(warnings).hasSize(1);
-      assertThat(warnings.get(0)).startsWith(path + " is damaged and ignored: ");
+      assertThat(warnings.get(0)).startsWith(path + " is corrupt and is ignored: ");
     }
   }
 }

@@ -111,6 +111,6 @@ class LegacyGuardFormatTest {
     Files.writeString(guard, text.substring(0, text.indexOf("end")));
     GuardStateFile file = new GuardStateFile(new FileStore(clock, warnings::add), folder);
     assertThat(file.read(warnings::add)).isEqualTo(GuardState.EMPTY);
-    assertThat(warnings).containsExactly(guard + " is damaged and ignored: it is incomplete");
+    assertThat(warnings).containsExactly(guard + " is corrupt and is ignored: it is incomplete");
   }
 }

@@ -41,7 +41,7 @@ class NameConflictTest {
       await().until(() -> !conflict.reason().isEmpty());
       conflict.lost(LOST, true);
       assertThat(conflict.reason())
-          .startsWith("the machine at 10.0.0.2:7946 has the node name fake, too")
+          .startsWith("the machine at 10.0.0.2:7946 also has the node name fake")
           .contains("(10.0.0.9:7946)");
       now.addAndGet(60_000_000_000L);
       conflict.lost(LOST, true);
@@ -79,7 +79,7 @@ class NameConflictTest {
           .satisfies(
               problem -> {
                 assertThat(problem.code()).isEqualTo(ProblemCode.NODE_NAME_CONFLICT);
-                assertThat(problem.text()).isEqualTo("two machines have the name web1");
+                assertThat(problem.text()).isEqualTo("two machines have the node name web1");
                 assertThat(problem.reason()).contains("10.0.0.9:7946", "10.0.0.2:7946");
               });
       conflict.passed(pass("web1", "10.0.0.9"));

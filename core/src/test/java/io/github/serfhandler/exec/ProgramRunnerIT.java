@@ -41,6 +41,21 @@ class ProgramRunnerIT {
   }
 
   @Test
+  void identifiesAFailedCommandWithoutItsArguments() throws Exception {
+    assertThat(failureOf("false", "--token=s3cret")).isEqualTo("false exited with status 1");
+    assertThat(failureOf("sh", "-c", "false")).isEqualTo("sh -c 'false' exited with status 1");
+    assertThat(failureOf("sh", "-c", "false --token=s3cret"))
+        .isEqualTo("sh -c 'false ...' exited with status 1");
+    assertThat(failureOf("sh", "-c", "TOKEN=s3cret false"))
+        .isEqualTo("sh -c '...' exited with status 1");
+  }
+
+  private String failureOf(String... argv) throws InterruptedException {
+    Program program = Program.of(List.of(argv), LONG);
+    return runner.run(program, ProgramRunner.NO_INPUT).reason(program);
+  }
+
+  @Test
   void passesInputEnvironmentAndDirectory() throws Exception {
     Program program =
         new Program(
@@ -114,7 +129,7 @@ class ProgramRunnerIT {
         List.of(List.of(script.toString()), List.of("/bin/sh", "-c", "./deploy.sh now"))) {
       Program program = new Program(argv, LONG, Map.of(), Optional.of(folder));
       assertThat(runner.run(program, ProgramRunner.NO_INPUT).problem())
-          .contains("deploy.sh has the line ends of Windows (CR LF); convert them");
+          .contains("deploy.sh has Windows line endings (CRLF); convert them");
     }
     assertThat(run("exit 127", LONG).problem()).isEmpty();
   }
@@ -169,7 +184,7 @@ class ProgramRunnerIT {
       assertThat(result.problem())
           .matches(
               "cannot start " + path + ": (No such file or directory|Permission denied); check .*")
-          .contains("check the path")
+          .contains("check that")
           .doesNotContain("secret");
     }
   }

@@ -18,9 +18,9 @@ class ProgramTest {
 
   @Test
   void rejectsInvalidCommands() {
-    assertThatThrownBy(() -> Program.of(List.of(), SECOND)).hasMessageContaining("nothing to run");
+    assertThatThrownBy(() -> Program.of(List.of(), SECOND)).hasMessageContaining("the command is empty");
     assertThatThrownBy(() -> Program.of(List.of(" "), SECOND))
-        .hasMessageContaining("nothing to run");
+        .hasMessageContaining("the command is empty");
     assertThatThrownBy(() -> Program.of(List.of("a", "b\0"), SECOND)).hasMessageContaining("NUL");
     assertThatThrownBy(() -> Program.of(List.of("a"), Duration.ZERO))
         .hasMessageContaining("timeout");

@@ -156,7 +156,7 @@ class FileStoreTest {
             () ->
                 Directories.openWithTimeout(
                     file, Set.of(StandardOpenOption.READ), Duration.ofMillis(1)))
-        .hasMessageContaining("replaced it by a pipe");
+        .hasMessageContaining("replaced it with a pipe");
     new TempFiles(Clock.systemUTC(), (path, text) -> notices.add(text)).sweep(file);
     assertThat(notices).singleElement().asString().contains("cannot be searched");
   }
@@ -293,7 +293,7 @@ class FileStoreTest {
     Path file = Files.writeString(folder.resolve("f"), "four");
     assertThatThrownBy(() -> store.read(file, 3))
         .isInstanceOf(StoreException.class)
-        .hasMessage("cannot read " + file + ": 4 bytes are too long, the limit is 3");
+        .hasMessage("cannot read " + file + ": 4 bytes exceed the size limit of 3");
     assertThatThrownBy(() -> store.read(folder, 1 << 20))
         .isInstanceOf(StoreException.class)
         .hasMessageStartingWith("cannot read " + folder);

@@ -82,8 +82,8 @@ class FileStoreUserIT {
         .isEqualTo(
             "notice: "
                 + file
-                + ": owner 0 and group 0 cannot be kept, because this user may not set it"
-                + "\nUPDATED\n");
+                + ": owner 0 and group 0 cannot be preserved, because this user lacks "
+              + "the permission\nUPDATED\n");
     assertThat(file).hasContent("xx");
     assertThat(Files.getAttribute(file, "unix:uid")).isEqualTo(OTHER);
     // The new owner does not get the permissions of the old one.
@@ -312,8 +312,8 @@ class FileStoreUserIT {
         .isEqualTo(
             "refused: cannot write "
                 + file
-                + ": its mode, owner or group cannot be set: Operation not permitted; run as root,"
-                + " or drop owner and group\n");
+                + ": its mode, owner or group cannot be set: Operation not permitted; run as "
+              + "root, or remove the settings owner and group\n");
     assertThat(directory).isEmptyDirectory();
   }
 }

@@ -151,13 +151,13 @@ class StagedFileTest {
         .hasMessage(
             "cannot write "
                 + file
-                + ": there is no user no-such-user here; name one that exists, by name or number,"
-                + " or drop it");
+                + ": there is no user no-such-user on this machine; specify an existing name or"
+              + " numeric ID, or remove the setting");
     FileAccess group =
         new FileAccess(OptionalInt.empty(), Optional.empty(), Optional.of("no-such-group"));
     assertThatThrownBy(() -> store.stage(file, bytes("x"), checked(group)))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("there is no group no-such-group here");
+        .hasMessageContaining("there is no group no-such-group on this machine");
     assertThat(file).doesNotExist();
   }
 

@@ -23,23 +23,23 @@ class StoreExceptionTest {
         Arguments.of(new ClosedByInterruptException(), "interrupted"),
         Arguments.of(
             new AccessDeniedException("/conf/x"),
-            "permission denied at /conf/x; let this user write in /conf, or name another"
-                + " directory"),
+            "permission denied at /conf/x; give this user write permission on /conf, or"
+              + " choose another directory"),
         Arguments.of(
             new FileAlreadyExistsException("/conf"),
-            "not a directory at /conf; move the file away, a directory is needed there"),
+            "not a directory at /conf; move the file away, because a directory is needed there"),
         Arguments.of(
             new NotDirectoryException("/conf"),
-            "not a directory at /conf; move the file away, a directory is needed there"),
+            "not a directory at /conf; move the file away, because a directory is needed there"),
         Arguments.of(
             new FileSystemException("/conf/f", null, "Not a directory"),
-            "Not a directory; move the file away, a directory is needed there"),
+            "Not a directory; move the file away, because a directory is needed there"),
         Arguments.of(
             new FileSystemException("/conf/f", null, "File name too long"),
             "File name too long; use a shorter path"),
         Arguments.of(
             new FileSystemException("/conf/f", null, "Read-only file system"),
-            "Read-only file system; make the file system writable (for a service of systemd: ReadWritePaths=), or name another directory"),
+            "Read-only file system; make the file system writable (for a systemd service: ReadWritePaths=), or choose another directory"),
         Arguments.of(
             new FileSystemException("/conf/f", null, "Operation not permitted"),
             "Operation not permitted; if lsattr shows the attribute i, remove it: chattr -i"),

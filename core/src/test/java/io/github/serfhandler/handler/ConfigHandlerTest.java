@@ -111,8 +111,8 @@ class ConfigHandlerTest {
     assertThat(lines)
         .containsExactly(
             "INFO ConfigHandler: product1/security version 12 applied",
-            "DEBUG ConfigHandler: product1/security version 12 ignored, stored is 12",
-            "DEBUG ConfigHandler: product1/security version 11 ignored, stored is 12");
+            "DEBUG ConfigHandler: product1/security version 12 ignored, the stored version is 12",
+            "DEBUG ConfigHandler: product1/security version 11 ignored, the stored version is 12");
     assertThat(handler.rejected()).isZero();
   }
 
@@ -126,7 +126,7 @@ class ConfigHandlerTest {
     HandlerCall result = query(payload);
     assertThat(result.outcome()).isEqualTo(Outcome.HANDLED);
     assertThat(result.answer()).isEqualTo(Payload.EMPTY);
-    assertThat(lines).singleElement().asString().startsWith("DEBUG ConfigHandler: not interested");
+    assertThat(lines).singleElement().asString().startsWith("DEBUG ConfigHandler: ignoring a message for the unrelated product");
     assertThat(folder).isEmptyDirectory();
     assertThat(handler.rejected()).isZero();
   }

@@ -86,7 +86,7 @@ class ScriptHandlerIT {
     Path file = folder.resolve("runs");
     String script = "echo \"$(wc -l) ${#SERF_HANDLER_MEMBERS}\" >> " + file + "; exit 3";
     assertThatThrownBy(() -> run(script, Events.join(Events.members(1000))))
-        .hasMessageContaining("ended with status 3");
+        .hasMessageContaining("exited with status 3");
     assertThat(file).content().matches("(500 [0-9]{5}\n){2}");
   }
 
@@ -112,21 +112,21 @@ class ScriptHandlerIT {
     assertThatThrownBy(
             () -> run("echo first; echo 'no \u001b[31mspace' >&2; exit 3", Events.user("q", "")))
         .isInstanceOf(HandlerException.class)
-        .hasMessage("ended with status 3; the log of serf-handler has the end of its output");
+        .hasMessage("exited with status 3; see the log of serf-handler for its last lines of output");
     assertThat(node.logged)
         .singleElement()
         .asString()
         .startsWith("WARNING echo … printed: first | no ")
         .endsWith("first | no space");
     assertThatThrownBy(() -> run("cat; exit 3", Events.user("config_updated", "a password")))
-        .hasMessage("ended with status 3");
+        .hasMessage("exited with status 3");
     assertThatThrownBy(() -> run("echo secret; exit 3", Events.query("q", "")))
         .as("output of a failed script")
-        .hasMessage("ended with status 3");
+        .hasMessage("exited with status 3");
     assertThatThrownBy(() -> run("exit 1", Events.user("q", "")))
-        .hasMessage("ended with status 1 and printed nothing");
+        .hasMessage("exited with status 1 and printed nothing");
     assertThatThrownBy(() -> run("kill -9 $$", Events.user("q", "")))
-        .hasMessageContaining("ended with status 137");
+        .hasMessageContaining("exited with status 137");
   }
 
   @Test
@@ -144,7 +144,7 @@ class ScriptHandlerIT {
       assertThatThrownBy(() -> new ScriptHandler(spec).handle(Events.user("e", ""), node))
           .isInstanceOf(HandlerException.class)
           .hasMessageContaining("cannot start " + program)
-          .hasMessageContaining("check the path");
+          .hasMessageContaining("check that");
     }
   }
 

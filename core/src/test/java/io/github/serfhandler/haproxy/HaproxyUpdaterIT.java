@@ -184,7 +184,7 @@ class HaproxyUpdaterIT {
         .hasEntrySatisfying(
             instances.get(0),
             problem -> {
-              assertThat(problem.text()).endsWith(" in maintenance, as an operator has set");
+              assertThat(problem.text()).endsWith(" in maintenance, as set by an operator");
               assertThat(problem.remedy()).contains("state ready\" | socat stdio " + dir);
             })
         .hasEntrySatisfying(
@@ -264,7 +264,7 @@ class HaproxyUpdaterIT {
   @Test
   void savesTheStateAgainAfterAFailure() throws Exception {
     Path state = Files.createDirectory(dir.resolve("cfg.state"));
-    assertThat(live.update(HaproxySnapshots.of()).done()).startsWith("cannot save which servers");
+    assertThat(live.update(HaproxySnapshots.of()).done()).startsWith("cannot save the server states");
     // The error is reported only once.
     assertThat(live.update(HaproxySnapshots.of()).done()).isEmpty();
     Files.delete(state);
@@ -301,7 +301,7 @@ class HaproxyUpdaterIT {
     haproxy.kill();
     assertThatThrownBy(() -> live.update(HaproxySnapshots.of(at(one))))
         .isInstanceOf(NotRunningException.class)
-        .hasMessageContaining("check that it runs");
+        .hasMessageContaining("check that HAProxy is running");
     Files.delete(dir.resolve("s")); // The socket is missing, as it is after a reboot.
     assertThatThrownBy(() -> live.update(HaproxySnapshots.of(at(one))))
         .isInstanceOf(NoSocketException.class);

@@ -260,17 +260,17 @@ class JsonReaderTest {
       value = {
         "{\\n  'a': 1,\\n  'b' 2\\n}|3|7|expected ':'",
         "[1,\\n]|2|1|expected a value, found ']'",
-        "{'a':1,'b':2,'a':3}|1|14|expected each member name once in an object",
+        "{'a':1,'b':2,'a':3}|1|14|expected each field name only once in an object",
         "['é\uD83D\uDE00',x]|1|7|expected a value, found a word without double quotes",
         "['\\x41']|1|4|expected one of ' \\ / b f n r t u after a backslash",
-        "['a\\u0000b|1|11|expected a quote at the end of the text, found the end",
+        "['a\\u0000b|1|11|expected a closing quote, found the end",
         "[1|1|3|expected ',' or ']', found the end",
         "{'a':1|1|7|expected ',' or '}', found the end",
-        "{1|1|2|expected a member name or '}'",
-        "{'a':1,}|1|8|expected a member name, found '}'",
+        "{1|1|2|expected a field name or '}'",
+        "{'a':1,}|1|8|expected a field name, found '}'",
         "[-x]|1|3|expected a digit",
         "[1]]|1|4|expected nothing after the value, found ']'",
-        "['\\ud800']|1|3|expected the escapes of surrogates in pairs",
+        "['\\ud800']|1|3|expected surrogate escapes in pairs",
         "['\\ud8zz']|1|7|expected a hexadecimal digit",
       })
   void reportsThePositionAndWhatItExpected(String example, int line, int column, String problem) {
@@ -285,7 +285,7 @@ class JsonReaderTest {
     String deep = "[".repeat(128) + "]".repeat(128);
     assertThat(JsonValue.parse(deep)).isNotNull();
     assertThatThrownBy(() -> JsonValue.parse("[" + deep + "]"))
-        .hasMessage("line 1, column 129: expected at most 128 arrays and objects in each other");
+        .hasMessage("line 1, column 129: expected at most 128 levels of nested arrays and objects");
     assertThatThrownBy(() -> JsonValue.parse("[".repeat(1_000_000)))
         .hasMessageContaining("expected at most 128");
     assertThatThrownBy(() -> JsonValue.parse("{\"a\":".repeat(200_000)))

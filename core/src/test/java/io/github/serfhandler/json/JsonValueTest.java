@@ -72,15 +72,15 @@ class JsonValueTest {
   @Test
   void reportsTheActualTypeWithoutTheContent() {
     JsonValue value = JsonValue.of("hunter2");
-    assertThatThrownBy(value::asLong).hasMessage("expected a number, found a text");
-    assertThatThrownBy(value::asArray).hasMessage("expected an array, found a text");
-    assertThatThrownBy(value::asBoolean).hasMessage("expected true or false, found a text");
-    assertThatThrownBy(() -> value.member("a")).hasMessage("expected an object, found a text");
+    assertThatThrownBy(value::asLong).hasMessage("expected a number, found a string");
+    assertThatThrownBy(value::asArray).hasMessage("expected an array, found a string");
+    assertThatThrownBy(value::asBoolean).hasMessage("expected true or false, found a string");
+    assertThatThrownBy(() -> value.member("a")).hasMessage("expected an object, found a string");
     assertThatThrownBy(() -> JsonArray.EMPTY.asText())
-        .hasMessage("expected a text, found an array");
-    assertThatThrownBy(() -> EXAMPLE.asText()).hasMessage("expected a text, found an object");
-    assertThatThrownBy(() -> JsonNull.NULL.asText()).hasMessage("expected a text, found null");
-    assertThatThrownBy(() -> EXAMPLE.required("other")).hasMessage("the member other is missing");
+        .hasMessage("expected a string, found an array");
+    assertThatThrownBy(() -> EXAMPLE.asText()).hasMessage("expected a string, found an object");
+    assertThatThrownBy(() -> JsonNull.NULL.asText()).hasMessage("expected a string, found null");
+    assertThatThrownBy(() -> EXAMPLE.required("other")).hasMessage("the field other is missing");
   }
 
   @Test
@@ -95,7 +95,7 @@ class JsonValueTest {
                 JsonNull.NULL))
         .extracting(String::valueOf)
         .containsExactly(
-            "a text of 7 characters",
+            "a string of 7 characters",
             "a number of 4 characters",
             "an array of 1",
             "an object of 1",

@@ -69,9 +69,9 @@ class ManagedBlockTest {
     assertThatThrownBy(() -> merge(text, "a\n"))
         .isInstanceOf(RenderException.class)
         .hasMessage(
-            "a marker of the block is missing, doubled or in the wrong place; leave one line \"#"
-                + " BEGIN serf-handler\" and one \"# END serf-handler\" after it, or delete all of"
-                + " them");
+            "a marker of the block is missing, duplicated or misplaced; leave one line "
+              + "\"# BEGIN serf-handler\" and one \"# END serf-handler\" after it, or delete "
+              + "all of them");
   }
 
   @Test

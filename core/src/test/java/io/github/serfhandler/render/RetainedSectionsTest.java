@@ -107,7 +107,7 @@ class RetainedSectionsTest {
     assertThat(written.warnings()).isEmpty();
     unused = write(names);
     ignored = write(List.of());
-    assertThat(written.warnings()).singleElement().asString().contains("Delete the file to remove");
+    assertThat(written.warnings()).singleElement().asString().contains("To remove them all, delete the file");
   }
 
   @Test

@@ -170,15 +170,15 @@ class ValueFormatTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "a: 01067\\nb: 5\\nc: 1e6|text, not a number, in line 1, 3.",
-        "a: NO\\nb: [on, Norway]\\nc: off|text, neither true nor false, in line 1, 2, 3.",
-        "a: 2026-11-25\\nb: 22:22|text, not a date or time, in line 1, 2.",
-        "a: 3.10\\nb: 0.10|a number whose last 0 many programs drop in line 1.",
-        "a:\\n  b: 1\\n\u00a0\u00a0c: 2|a text that begins or ends with a typographic quote or an invisible character in line 3.",
-        "a: \u201cx\u201d|a text that begins or ends with a typographic quote or an invisible character",
+        "a: 01067\\nb: 5\\nc: 1e6|a string, not a number, in line 1, 3.",
+        "a: NO\\nb: [on, Norway]\\nc: off|a string, not a boolean, in line 1, 2, 3.",
+        "a: 2026-11-25\\nb: 22:22|a string, not a date or time, in line 1, 2.",
+        "a: 3.10\\nb: 0.10|a number whose trailing 0 many programs drop in line 1.",
+        "a:\\n  b: 1\\n\u00a0\u00a0c: 2|a string that begins or ends with a typographic quote or an invisible character in line 3.",
+        "a: \u201cx\u201d|a string that begins or ends with a typographic quote or an invisible character",
         "color: #fff\\nb: #a0b1c2|no value, since # begins a comment, in line 1, 2.",
-        "a: 1e+06|a number with an exponent, which some programs take for text, in line 1.",
-        "a: \u00a05|a text that begins or ends with a typographic quote or an invisible character in line 1.",
+        "a: 1e+06|a number with an exponent, which some programs read as a string, in line 1.",
+        "a: \u00a05|a string that begins or ends with a typographic quote or an invisible character in line 1.",
       })
   void notesWhatOtherProgramsReadOtherwise(String written, String note) {
     List<String> notes = new ArrayList<>();
@@ -229,34 +229,34 @@ class ValueFormatTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "{\"a\":\u00a01}|line 1, column 6: expected a value, found a no-break or other special blank (U+00A0)",
+        "{\"a\":\u00a01}|line 1, column 6: expected a value, found a no-break or other special space (U+00A0)",
         "```json\\n{}|line 1, column 1: expected a value, found ``` as in Markdown",
-        "{\"a\": NaN}|line 1, column 7: expected a value, found NaN, which JSON does not have",
-        "{// x\\n 'a': 1}|line 2, column 2: expected a member name or '}', found a single quote",
+        "{\"a\": NaN}|line 1, column 7: expected a value, found NaN, which JSON does not allow",
+        "{// x\\n 'a': 1}|line 2, column 2: expected a field name or '}', found a single quote",
         "{\"a\": \u201cx\u201d}|line 1, column 7: expected a value, found a typographic quote (U+201C)",
         "{\"a\": 1 # x\\n}|line 1, column 9: expected ',' or '}', found #; comments begin with //",
-        "{\"a\": 1,,}|line 1, column 9: expected a member name",
-        "{\"a\": 1 /* x}|line 1, column 9: expected ',' or '}', found a comment without an end",
+        "{\"a\": 1,,}|line 1, column 9: expected a field name",
+        "{\"a\": 1 /* x}|line 1, column 9: expected ',' or '}', found an unterminated comment",
         "{\"a\": 1\\n \"b\": 2}|line 2, column 2: expected ',' or '}', found a quote",
         "{\"a\": [1, 2}|line 1, column 12: expected ',' or ']', found '}'",
         "{\"a\": {\"b\": 1}|line 1, column 15: expected ',' or '}', found the end",
         "{}\\n{}|line 2, column 1: expected nothing after the value, found '{'",
-        "{\\n<<<<<<< HEAD|line 2, column 1: expected a member name or '}', found <<<<<<<, a conflict",
+        "{\\n<<<<<<< HEAD|line 2, column 1: expected a field name or '}', found <<<<<<<, an unresolved git merge conflict",
         "{\"a\": 007}|line 1, column 7: expected a value, found a number that begins with 0, which",
         "{\"a\": -0x1F}|line 1, column 7: expected a value, found a hexadecimal number, which JSON",
-        "{\"a\": 10.0.0.1}|line 1, column 7: expected a value, found a text without double quotes",
+        "{\"a\": 10.0.0.1}|line 1, column 7: expected a value, found a string without double quotes",
         "{\"a\": +5}|line 1, column 7: expected a value, found '+'",
         "{\"a\": .5}|line 1, column 7: expected a value, found '.'",
-        "{\"a\": 10s}|line 1, column 7: expected a value, found a text without double quotes",
-        "{user: \"me\"}|line 1, column 2: expected a member name or '}', found a word without double",
+        "{\"a\": 10s}|line 1, column 7: expected a value, found a string without double quotes",
+        "{user: \"me\"}|line 1, column 2: expected a field name or '}', found a word without double",
         "{\"a\": me}|line 1, column 7: expected a value, found a word without double quotes",
         "{\"a\": \"x\"; \"b\": 1}|line 1, column 10: expected ',' or '}', found ';'",
-        "{\"a\": {{ host }}}|line 1, column 8: expected a member name or '}', found {{ of a template",
-        "{\"a\": ${PORT}}|line 1, column 7: expected a value, found ${ of a template that nobody",
-        "version https://git-lfs.github.com/spec/v1\\noid sha256:4d|line 1, column 1: expected a value, found a pointer of Git LFS",
-        "$ANSIBLE_VAULT;1.1;AES256\\n3061|line 1, column 1: expected a value, found what Ansible Vault has encrypted",
-        "-----BEGIN PGP MESSAGE-----\\n\\nhQ|line 1, column 1: expected a value, found what PGP has encrypted",
-        "U2FsdGVkX19l|line 1, column 1: expected a value, found what transcrypt or openssl has encrypted",
+        "{\"a\": {{ host }}}|line 1, column 8: expected a field name or '}', found {{ of an unrendered template",
+        "{\"a\": ${PORT}}|line 1, column 7: expected a value, found ${ of an unrendered template",
+        "version https://git-lfs.github.com/spec/v1\\noid sha256:4d|line 1, column 1: expected a value, found a Git LFS pointer",
+        "$ANSIBLE_VAULT;1.1;AES256\\n3061|line 1, column 1: expected a value, found data encrypted with Ansible Vault",
+        "-----BEGIN PGP MESSAGE-----\\n\\nhQ|line 1, column 1: expected a value, found data encrypted with PGP",
+        "U2FsdGVkX19l|line 1, column 1: expected a value, found data encrypted with transcrypt or openssl",
       })
   void saysWhatJsonDoesNotHave(String written, String expected) {
     byte[] bytes = written.replace("\\n", "\n").getBytes(UTF_8);
@@ -267,31 +267,31 @@ class ValueFormatTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "a:\\n  b: 1\\n \u00a0c: 2|line 3 has a no-break or other special blank (U+00A0), in column 2",
+        "a:\\n  b: 1\\n \u00a0c: 2|line 3 has a no-break or other special space (U+00A0), in column 2",
         "```yaml\\na: 1\\n```|line 1 has ``` as in Markdown, in column 1",
-        "a: 1\\n\\tb: 2|line 2, column 1; line 2 has a tab, which cannot indent, in column 1",
-        "a: 1\\n---\\nb: 2|line 2, column 1; a second document (---) begins; leave one",
-        "a: *.log|line 1, column 5; an alias (*) without its anchor (&); put quotes around",
-        "a: &|line 1, column 5; & begins an anchor; put quotes",
-        "a: 1\\n  b: 2|line 2, column 4; a colon where none can be; look at the blanks",
-        "a: it: is|line 1, column 6; a colon where none can be; look at the blanks",
-        "a: 'x|line 1, column 6; the quote of line 1, column 4 has no end",
-        "a: {b: 1|line 1, column 9; the bracket of line 1, column 4 has no end, or a comma",
+        "a: 1\\n\\tb: 2|line 2, column 1; line 2 has a tab, which is not allowed as indentation, in column 1",
+        "a: 1\\n---\\nb: 2|line 2, column 1; a second document (---) begins; use one document",
+        "a: *.log|line 1, column 5; an alias (*) without its anchor (&); quote a string",
+        "a: &|line 1, column 5; & begins an anchor; quote a string",
+        "a: 1\\n  b: 2|line 2, column 4; an unexpected colon; check the indentation",
+        "a: it: is|line 1, column 6; an unexpected colon; check the indentation",
+        "a: 'x|line 1, column 6; the quote of line 1, column 4 is not closed",
+        "a: {b: 1|line 1, column 9; the bracket of line 1, column 4 is not closed, or a comma",
         "a: \"C:\\dir\"|line 1, column 8; a backslash in double quotes; write two, or use single",
-        "a: @x|line 1, column 4; a text cannot begin with @; put quotes around it",
-        "a: 1\\nb\\nc: 2|line 3, column 1; there is no colon with a blank behind it after the name"
-            + " of line 2, column 1",
-        "a:\\n  b: 1\\n c: 2|line 3, column 2; the line has other blanks before it than those above",
-        "a: 'it's'|line 1, column 8; text after the end of a value; put quotes around all of it",
-        "a: 1\\n<<<<<<< HEAD\\nb: 1|line 2 has <<<<<<<, a conflict in git that nobody has resolved",
-        "a:\u00a01|line 1 has a no-break or other special blank (U+00A0), in column 3",
-        "version https://git-lfs.github.com/spec/v1\\noid sha256:4d\\nsize 5|line 1 has a pointer of Git LFS",
-        "$ANSIBLE_VAULT;1.1;AES256\\n3061|line 1 has what Ansible Vault has encrypted (run ansible-vault decrypt)",
-        "-----BEGIN PGP MESSAGE-----\\nVersion: GnuPG v2\\n\\nhQ|line 1 has what PGP has encrypted (run gpg --decrypt)",
-        "-----BEGIN AGE ENCRYPTED FILE-----\\nYWdl|line 1 has what age has encrypted (run age --decrypt)",
-        "U2FsdGVkX19l|line 1 has what transcrypt or openssl has encrypted (run transcrypt)",
-        "a: {{ host }}:80|line 1 has {{ of a template that nobody has filled in, in column 4",
-        "{% if x %}\\na: 1|line 1 has {% of a template that nobody has filled in, in column 1",
+        "a: @x|line 1, column 4; an unquoted string cannot begin with @; put quotes around it",
+        "a: 1\\nb\\nc: 2|line 3, column 1; there is no colon and space after the"
+              + " key of line 2, column 1",
+        "a:\\n  b: 1\\n c: 2|line 3, column 2; the line is indented differently from the lines above",
+        "a: 'it's'|line 1, column 8; text after the end of a value; quote the whole value",
+        "a: 1\\n<<<<<<< HEAD\\nb: 1|line 2 has <<<<<<<, an unresolved git merge conflict",
+        "a:\u00a01|line 1 has a no-break or other special space (U+00A0), in column 3",
+        "version https://git-lfs.github.com/spec/v1\\noid sha256:4d\\nsize 5|line 1 has a Git LFS pointer",
+        "$ANSIBLE_VAULT;1.1;AES256\\n3061|line 1 has data encrypted with Ansible Vault (run ansible-vault decrypt)",
+        "-----BEGIN PGP MESSAGE-----\\nVersion: GnuPG v2\\n\\nhQ|line 1 has data encrypted with PGP (run gpg --decrypt)",
+        "-----BEGIN AGE ENCRYPTED FILE-----\\nYWdl|line 1 has data encrypted with age (run age --decrypt)",
+        "U2FsdGVkX19l|line 1 has data encrypted with transcrypt or openssl (run transcrypt)",
+        "a: {{ host }}:80|line 1 has {{ of an unrendered template, in column 4",
+        "{% if x %}\\na: 1|line 1 has {% of an unrendered template, in column 1",
       })
   void saysWhatYamlDoesNotHave(String written, String expected) {
     String text = written.replace("\\n", "\n").replace("\\t", "\t");
@@ -302,14 +302,14 @@ class ValueFormatTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "YAML|a: 1\\npassword: ENC[AES256_GCM,data:b=,iv:c=,tag:b=,type:str]\\nsops: {}"
-            + "|/password has what SOPS has encrypted (run sops -d)",
-        "JSON|{\"db\": [\"x\", \"ENC[AES256_GCM,data:b=]\"]}|/db/1 has what SOPS has encrypted",
-        "YAML|key: >-\\n  $ANSIBLE_VAULT;1.1;AES256\\n  30|/key has what Ansible Vault has encrypted",
-        "TEXT|\ufeff$ANSIBLE_VAULT;1.1;AES256\\n30|the text has what Ansible Vault has encrypted",
-        "TEXT|version https://git-lfs.github.com/spec/v1\\noid|the text has a pointer of Git LFS",
-        "JSON|{\"a\": \"version https://git-lfs.github.com/spec/v1\"}|/a has a pointer of Git LFS",
-        "TEXT|a\\n<<<<<<< HEAD\\nb\\n=======\\nc\\n>>>>>>> 1a2b\\n|the text has <<<<<<<, a conflict in git",
+        "YAML|a: 1\\npassword: ENC[AES256_GCM,data:b=,iv:c=,tag:b=,type:str]\\nsops: "
+              + "{}|/password has data encrypted with SOPS (run sops -d)",
+        "JSON|{\"db\": [\"x\", \"ENC[AES256_GCM,data:b=]\"]}|/db/1 has data encrypted with SOPS",
+        "YAML|key: >-\\n  $ANSIBLE_VAULT;1.1;AES256\\n  30|/key has data encrypted with Ansible Vault",
+        "TEXT|\ufeff$ANSIBLE_VAULT;1.1;AES256\\n30|the text has data encrypted with Ansible Vault",
+        "TEXT|version https://git-lfs.github.com/spec/v1\\noid|the text has a Git LFS pointer",
+        "JSON|{\"a\": \"version https://git-lfs.github.com/spec/v1\"}|/a has a Git LFS pointer",
+        "TEXT|a\\n<<<<<<< HEAD\\nb\\n=======\\nc\\n>>>>>>> 1a2b\\n|the text has <<<<<<<, an unresolved git merge conflict",
         "YAML|kind: SealedSecret\\nspec: {encryptedData: {a: Ag}}|a SealedSecret, which only its",
       })
   void rejectsWhatAToolMustProcessFirst(ValueFormat format, String written, String expected) {
@@ -321,7 +321,7 @@ class ValueFormatTest {
   void saysWhatIsNoText(ValueFormat format) {
     byte[] locked = "\0GITCRYPT\0\u0001".getBytes(UTF_8);
     assertThat(reason(format, locked))
-        .endsWith("what git-crypt has encrypted (run git-crypt unlock)");
+        .endsWith("data encrypted with git-crypt (run git-crypt unlock)");
     byte[] gzip = {0x1f, (byte) 0x8b, 8, 0, 'a'};
     assertThat(reason(format, gzip)).contains("not text; was it encrypted or compressed?");
   }
@@ -333,7 +333,7 @@ class ValueFormatTest {
     assertThat(ValueFormat.TEXT.parse(message, notes::add).required("value").asText())
         .startsWith("-----BEGIN PGP");
     assertThat(notes)
-        .containsExactly("the nodes get what PGP has encrypted (run gpg --decrypt) as it is");
+        .containsExactly("the nodes receive data encrypted with PGP (run gpg --decrypt) unchanged");
     for (String value : List.of("a <<<<<<< b", "=======", "ENC[PKCS7,MII]", "$ANSIBLE_VAULT")) {
       assertThat(yaml("a: '" + value + "'").required("a").asText()).isEqualTo(value);
     }
@@ -369,22 +369,22 @@ class ValueFormatTest {
       value = {
         "a: 'secret|not YAML: line 1, column 11",
         "a: [secret|not YAML: line 1, column 11",
-        "secret: x\\n\\tsecret: y|not YAML: line 2, column 1; line 2 has a tab, which cannot indent",
+        "secret: x\\n\\tsecret: y|not YAML: line 2, column 1; line 2 has a tab, which is not allowed as indentation",
         "x: 1\\na: \"\\\\q secret\"|not YAML: line 2, column 6",
         "a: 1\\nb: secret\\u0007|not YAML: a control character",
-        "a: 1\\nsecret: 1\\nsecret: 2|YAML of line 3, column 1: a key that occurs twice",
-        "{secret: {secret: 1, \"secret\": 2}}|YAML of line 1, column 22: a key that occurs",
-        "a: !secret x|YAML of line 1, column 4: a tag",
-        "a: !vault secret|YAML of line 1, column 4: a value that Ansible Vault has encrypted",
-        "a: {{ secret }}|YAML of line 1, column 5: {{ of a template that nobody has filled in",
-        "a: !!binary c2VjcmV0|YAML of line 1, column 4: a tag",
-        "a: !!timestamp 2026-11-25|YAML of line 1, column 4: a tag",
-        "1: secret\\n'1': secret|YAML of line 2, column 1: a key that occurs twice",
-        "? [secret]\\n: 1|YAML of line 1, column 3: a key that is a list",
-        "a: &s [secret]\\n*s : 1|YAML of line 1, column 4: a key that is a list",
+        "a: 1\\nsecret: 1\\nsecret: 2|YAML at line 3, column 1: a duplicate key",
+        "{secret: {secret: 1, \"secret\": 2}}|YAML at line 1, column 22: a duplicate key",
+        "a: !secret x|YAML at line 1, column 4: a tag",
+        "a: !vault secret|YAML at line 1, column 4: a value that Ansible Vault has encrypted",
+        "a: {{ secret }}|YAML at line 1, column 5: {{ of an unrendered template",
+        "a: !!binary c2VjcmV0|YAML at line 1, column 4: a tag",
+        "a: !!timestamp 2026-11-25|YAML at line 1, column 4: a tag",
+        "1: secret\\n'1': secret|YAML at line 2, column 1: a duplicate key",
+        "? [secret]\\n: 1|YAML at line 1, column 3: a key that is a list",
+        "a: &s [secret]\\n*s : 1|YAML at line 1, column 4: a key that is a list",
         "a: &s secret\\nb:\\n  <<: *s|not YAML: line 3, column 9",
         "a: *secret|not YAML: line 1, column 4",
-        "a: &s [secret, *s]|YAML of line 1, column 8: nested deeper",
+        "a: &s [secret, *s]|YAML at line 1, column 8: nested deeper",
         "a: \"secret \\\\ud800\"|not YAML",
         "--- {a: secret}\\n--- {b: 2}|not YAML: line 2, column 1",
         "[secret]|not a YAML mapping",
@@ -440,7 +440,7 @@ class ValueFormatTest {
       String one = "*a" + (i - 1);
       text.append("a" + i + ": &a" + i + " [" + one + ", " + one + ", " + one + "]\n");
     }
-    assertThat(reason(text.toString())).contains("with its aliases written out");
+    assertThat(reason(text.toString())).contains("with its aliases expanded");
   }
 
   @Test

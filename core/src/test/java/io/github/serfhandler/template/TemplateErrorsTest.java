@@ -90,10 +90,10 @@ class TemplateErrorsTest {
         "{{ 1 / 0 }}§line 2: / by zero",
         "{{ instances(\"p\") }}§line 2: the argument \"service\" is missing",
         "{{ nodes() | sort }}§a function, filter or operator got a value of the wrong type",
-        "{{ nodes() | shell }}§line 2: the filter shell takes text or a number",
+        "{{ nodes() | shell }}§line 2: the filter shell takes a string or a number",
         "{% for i in self %}{% endfor %}§line 2: Not an iterable object. Value = [test2]",
-        "{% macro m(x) %}{{ m(x) }}{% endmacro %}{{ m(1) }}§its parts call each other without end",
-        "{% include \"x.peb\" %}§its parts call each other without end",
+        "{% macro m(x) %}{{ m(x) }}{% endmacro %}{{ m(1) }}§its macros or includes recurse endlessly",
+        "{% include \"x.peb\" %}§its macros or includes recurse endlessly",
         "{% for i in 1..90000 %}{{ \"0123456789\" | json | json | json | json | json | json | json"
             + " | json | json | json }}{% endfor %}§Tried to write more than 16777216 chars",
       })
@@ -127,8 +127,8 @@ class TemplateErrorsTest {
             "{% for i in 1..90000 %}{% for j in 1..90000 %}{{ self }}{% endfor %}{% endfor %}");
     fails(
         new TemplateRenderer(file, PublishedConfig.none(), Duration.ZERO),
-        "rendering takes longer than 0 s; look for loops inside loops, or for a macro that"
-            + " calls itself");
+        "rendering takes longer than 0 s; look for nested loops, or for a "
+              + "macro that calls itself");
   }
 
   @ParameterizedTest
@@ -173,7 +173,7 @@ class TemplateErrorsTest {
         new TemplateRenderer(file, PublishedConfig.none(), Duration.ofMillis(200));
     assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
         .hasMessageStartingWith("cannot render " + file)
-        .hasMessageContaining("rendering takes longer than 0 s; look for loops inside loops");
+        .hasMessageContaining("rendering takes longer than 0 s; look for nested loops");
     Files.writeString(file, "{% for a in range(1, 999999999) %}{% endfor %}");
     assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
         .hasMessageContaining("line 1: range has more than a million numbers");

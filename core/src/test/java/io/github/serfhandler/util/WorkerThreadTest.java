@@ -79,7 +79,7 @@ class WorkerThreadTest {
   @Test
   void namesTheRemedyForALackOfMemoryOnlyWhereItHelps() {
     assertThat(WorkerThread.describe(new OutOfMemoryError("Java heap space")))
-        .matches("Java has too little memory; set for example SERF_HANDLER_HEAP=\\d+m in .*");
+        .matches("the Java heap is too small; set, for example, SERF_HANDLER_HEAP=\\d+m in .*");
     Error noThread = new OutOfMemoryError("unable to create native thread: possibly out of memory");
     assertThat(WorkerThread.describe(noThread)).isEqualTo(noThread.toString());
     assertThat(WorkerThread.isLackOfThreads(noThread)).isTrue();

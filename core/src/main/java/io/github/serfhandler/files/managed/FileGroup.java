@@ -431,7 +431,7 @@ final class FileGroup {
     if (hangs && !isHanging) {
       context.log.accept(
           Level.WARNING,
-          "writing %s takes longer than %d s: its disk or network share does not answer. Check the mount; other files go on"
+          "writing %s takes longer than %d s: its disk or network share does not respond (other files are still updated); check the mount"
               .formatted(this, GroupFile.HANGING.toSeconds()));
     }
     isHanging = hangs;

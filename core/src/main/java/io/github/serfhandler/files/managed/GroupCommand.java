@@ -181,7 +181,7 @@ final class GroupCommand {
     if (followUp != null) {
       if (!followUp.pendingKeys().isEmpty()) {
         reported = true;
-        context.log().accept(Level.INFO, this + " is pending since the last run; running it");
+        context.log().accept(Level.INFO, this + " was still pending when serf-handler last stopped; running it now");
       }
       followUp.onChange(
           () -> {
@@ -400,9 +400,10 @@ final class GroupCommand {
     if (!result.succeeded()) {
       boolean hides = !showsOutput() && !result.output().isEmpty();
       failure = result.reason(command);
+      String what = specs.isEmpty() ? toString() : "the reload command for " + names();
       problem.report(
           Level.WARNING,
-          this + " failed: " + failure,
+          what + " failed: " + failure,
           hides ? List.of(ProgramResult.HIDDEN) : result.output());
     }
     return result;
@@ -411,7 +412,7 @@ final class GroupCommand {
   private void reportLate() {
     failure = "";
     problem.reportLate(
-        "%s takes longer than its timeout of %s s; it may go on for %d min. Raise the timeout if that is normal"
+        "%s has exceeded its timeout of %s s and may run for another %d min; increase the timeout if this is normal"
             .formatted(this, program.timeout().toMillis() / 1000.0, GRACE.toMinutes()));
   }
 
@@ -505,7 +506,7 @@ final class GroupCommand {
     if (reason.isEmpty()) {
       Long start = slot;
       long seconds = start == null ? 0 : (start - now()) / 1_000_000_000;
-      String turn = seconds > 0 ? ", whose turn on this node is in " + seconds + " s" : "";
+      String turn = seconds > 0 ? ", which is scheduled on this node in " + seconds + " s" : "";
       reason = LegacyReasons.write(Reason.of(Code.WAITING, "", this + turn));
     }
     return last.progress.and(Progress.inProgress(reason));

@@ -164,7 +164,7 @@ final class GroupFile extends ManagedFile {
       problem.report(Level.ERROR, String.valueOf(e.getMessage()), e.output);
       String cause = problem.cause();
       String reason =
-          cause.isEmpty() ? problem.text() : this + " is rejected by its check: " + cause;
+          cause.isEmpty() ? problem.text() : this + " was rejected by its check command: " + cause;
       last = new Result(Progress.failed(reason), /* isRejected= */ true);
     } catch (MissingInputException e) {
       fail(
@@ -173,7 +173,7 @@ final class GroupFile extends ManagedFile {
       fail(Stage.FAILED, Level.ERROR, String.valueOf(e.getMessage()));
       // A bug or a failure to create a thread must not stop the other files.
     } catch (RuntimeException | Error e) {
-      String reason = "internal error while making " + path() + ": " + WorkerThread.describe(e);
+      String reason = "internal error while rendering " + path() + ": " + WorkerThread.describe(e);
       fail(Stage.FAILED, Level.ERROR, reason);
     } finally {
       rememberKeys(isMade);
@@ -189,7 +189,7 @@ final class GroupFile extends ManagedFile {
     conflict.written();
     if (!block.equals(block())) {
       warn(
-          "another serf-handler keeps a block in %s as well, so this one has a block of its own there, named %s; to choose a name, set block in files.render"
+          "another serf-handler also manages a block in %s, so this one uses a separate block named %s; to choose a name, set block in files.render"
               .formatted(path(), block()));
     }
     return result;
@@ -240,10 +240,10 @@ final class GroupFile extends ManagedFile {
       attempt = new Attempt(context.now(), /* isChecking= */ false);
     }
     if (!result.succeeded()) {
-      String old = Files.exists(path()) ? "the old file stays" : "there is no file yet";
+      String old = Files.exists(path()) ? "the old file is kept" : "there is no file yet";
       boolean hides = spec.hidesOutput() && !result.output().isEmpty();
       throw new RejectedFileException(
-          "the check rejected " + path() + ", " + old + ": " + result.reason(check),
+          "the check command rejected " + path() + ", " + old + ": " + result.reason(check),
           hides
               ? List.of(ProgramResult.HIDDEN)
               : result.output().stream()
@@ -291,7 +291,7 @@ final class GroupFile extends ManagedFile {
   private void warnOfMode() {
     if (spec.renderer().isSecret() && FileAccess.isPrivate(path())) {
       warn(
-          "%s shows published configuration now, so other users may not read it any more; set its mode or owner if a program of theirs needs it"
+          "%s now contains published configuration, so other users can no longer read it; set its mode or owner if their programs need it"
               .formatted(path()));
     }
   }
@@ -301,7 +301,7 @@ final class GroupFile extends ManagedFile {
     conflict.replaced(context.now());
     if (conflict.isDisputed() && !wasDisputed && !context.once()) {
       warn(
-          "%s was changed %d times by %s. This process (%d) writes it again after growing pauses; let only one program write it"
+          "%s was changed %d times by %s. This process (%d) rewrites it with increasing delays; make sure that only one program writes the file"
               .formatted(
                   path(),
                   WriteConflict.WARNING_THRESHOLD,
@@ -394,7 +394,7 @@ final class GroupFile extends ManagedFile {
         path(),
         state(scheduled),
         problem.toString(),
-        hasCause ? "its check rejects it: " + problem.cause() : problem.reason(),
+        hasCause ? "its check command rejected the new version: " + problem.cause() : problem.reason(),
         conflict.isDisputed(),
         program == null ? GroupStatus.Contact.POSSIBLE : program.contact());
   }

@@ -99,21 +99,21 @@ public record GroupStatus(
             Problem.critical(ProblemCode.FILE_OUTDATED, name() + " is out of date").because(cause));
       } else if (!reason.isEmpty()) {
         found.add(
-            Problem.warning(ProblemCode.FILE_WAITING, name() + " waits for configuration")
+            Problem.warning(ProblemCode.FILE_WAITING, name() + " is waiting for configuration")
                 .because(cause));
       }
       if (isStopped()) { // HAProxy is the only program that supports live updates.
         found.add(
-            Problem.critical(ProblemCode.HAPROXY_DOWN, "HAProxy does not run")
+            Problem.critical(ProblemCode.HAPROXY_DOWN, "HAProxy is not running")
                 .because(
                     "its socket refuses connections, so nothing serves the clients of " + name())
-                .fix("start it; if that fails, its log says why: systemctl start haproxy"));
+                .fix("start HAProxy, and see its log if that fails: systemctl start haproxy"));
       }
       if (isDisputed) {
         found.add(
-            Problem.warning(ProblemCode.FILE_CONFLICT, "another program writes " + name() + ", too")
-                .because(path + " was changed again and again")
-                .fix("let only one program write it"));
+            Problem.warning(ProblemCode.FILE_CONFLICT, "another program also writes " + name())
+                .because(path + " was changed repeatedly")
+                .fix("make sure that only one program writes the file"));
       }
       return found.stream().map(problem -> problem.naming(name())).toList();
     }
@@ -161,27 +161,27 @@ public record GroupStatus(
     if (isHanging) {
       found.add(
           Problem.critical(ProblemCode.FILE_WRITE_STUCK, name + " cannot be written")
-              .because("its disk or network share does not answer")
+              .because("its disk or network share does not respond")
               .fix("check the mount"));
     }
     // A stopped program needs no reload, because it reads its file when it starts.
     boolean isStopped = !files.isEmpty() && files.stream().allMatch(FileStatus::isStopped);
     if (!cause.isEmpty() && files.stream().anyMatch(file -> file.contact == Contact.NO_SOCKET)) {
       found.add(
-          Problem.critical(ProblemCode.HAPROXY_DOWN, "HAProxy does not run, or not with " + name)
+          Problem.critical(ProblemCode.HAPROXY_DOWN, "HAProxy is not running, or has not loaded " + name)
               .because(cause)
               .fix(
-                  "start it; if that fails, its log says why: systemctl reload-or-restart haproxy"));
+                  "start HAProxy, and see its log if that fails: systemctl reload-or-restart haproxy"));
     } else if (!cause.isEmpty() && !isStopped) {
       found.add(
           files.isEmpty()
-              ? Problem.critical(ProblemCode.COMMAND_FAILING, name + " fails")
+              ? Problem.critical(ProblemCode.COMMAND_FAILING, name + " is failing")
                   .because(failure.isEmpty() ? cause : failure)
               : Problem.critical(
                       ProblemCode.RELOAD_FAILED,
                       "the program that reads " + name + " is out of date")
                   .because(cause)
-                  .fix("see the log of that program; the reload is tried again"));
+                  .fix("see the log of that program; the reload is retried automatically"));
     }
     unreached.stream().flatMap(Unreached::rejection).forEach(found::add);
     return found;

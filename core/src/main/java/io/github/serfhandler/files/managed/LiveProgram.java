@@ -117,7 +117,7 @@ final class LiveProgram {
       return;
       // A bug or a failure to create a thread must not stop the other files.
     } catch (RuntimeException | Error e) {
-      reportUnreachable("internal error while updating the program of " + file + ": " + e);
+      reportUnreachable("internal error while updating the program that reads " + file + ": " + e);
       return;
     }
     schedule.succeeded();
@@ -134,18 +134,19 @@ final class LiveProgram {
     boolean reloadNeeded = result.needsReload() && !isFileOutdated;
     reloads = reloadNeeded && !fileReplaced ? reloads : 0;
     if (reloadNeeded && reload == null) {
-      problem.report(Level.ERROR, file + " needs a reload, and none is set; set one");
+      problem.report(Level.ERROR, file + " needs a reload but has no reload command; set reload for this file");
     } else if (reloads >= MAX_INEFFECTIVE_RELOADS) {
       // The reload command exits before the program has read the file, so it cannot report that
       // this failed.
       problem.report(
           Level.WARNING,
           file
-              + " is reloaded without effect: the program still has the old one; its log says why, for"
-              + " example a port in use: journalctl -u haproxy");
+              + " was reloaded without effect: the program still uses the old version; see "
+              + "its log for the cause, such as a port that is already in use: journalctl -u "
+              + "haproxy");
     } else {
       if (problem.clear()) {
-        context.log().accept(Level.INFO, "the program of " + file + " is up to date again");
+        context.log().accept(Level.INFO, "the program that reads " + file + " is up to date again");
       }
     }
     if (reload != null) {

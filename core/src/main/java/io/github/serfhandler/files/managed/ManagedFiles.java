@@ -105,7 +105,7 @@ public final class ManagedFiles implements AutoCloseable {
     return Incident.fallback(
         ProblemCode.THREAD_LIMIT,
         summary,
-        "%s, so slow ones delay the others: %s; raise the limit of processes"
+        "%s, so slow files delay the others: %s; raise the process limit"
             .formatted(summary, e.getMessage()));
   }
 
@@ -388,7 +388,7 @@ public final class ManagedFiles implements AutoCloseable {
     for (GroupStatus.State state : GroupStatus.State.values()) {
       sink.gauge(
           "serf_handler_files",
-          "Files that follow the cluster, by state.",
+          "Managed files, by state.",
           states.getOrDefault(state, 0),
           "state",
           state.name().toLowerCase(Locale.ROOT));
@@ -399,7 +399,7 @@ public final class ManagedFiles implements AutoCloseable {
         plainUpdates + sum(groups, Counters::updates));
     sink.counter(
         "serf_handler_file_checks_failed_total",
-        "New files that their check rejected, with each retry.",
+        "New file versions rejected by their check command, including retries.",
         sum(groups, Counters::checksFailed));
     sink.gauge(
         "serf_handler_reloads_pending",
@@ -411,7 +411,7 @@ public final class ManagedFiles implements AutoCloseable {
     sink.counter(name, help, sum(groups, Counters::reloadsFailed), "result", "failure");
     sink.counter(
         "serf_handler_live_updates_total",
-        "Changes of a running load balancer without a reload.",
+        "Updates applied to a running load balancer without a reload.",
         sum(groups, Counters::liveUpdates));
   }
 

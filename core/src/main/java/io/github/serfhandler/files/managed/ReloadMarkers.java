@@ -86,7 +86,7 @@ final class ReloadMarkers {
       try {
         boolean unused = Files.deleteIfExists(marker);
       } catch (IOException e) {
-        warn("cannot remove " + marker + ", so each start reloads: " + e);
+        warn("cannot remove " + marker + ", so every start triggers a reload: " + e);
       }
     }
   }

@@ -130,7 +130,7 @@ public final class AgentConnection implements AutoCloseable {
       if (stream != null) {
         return stream;
       } else if (closed) {
-        throw new SerfClosedException("the connection to the agent is closed", true, null);
+        throw new SerfClosedException("the connection to the Serf agent is closed", true, null);
       }
     }
     EventStream next = client.stream(FILTER);
@@ -279,7 +279,7 @@ public final class AgentConnection implements AutoCloseable {
         String reason = String.valueOf(e.getMessage());
         log.log(
             reason.equals(lastReason) ? Level.DEBUG : Level.WARNING,
-            reason + " (no user events and queries meanwhile; trying again)");
+            reason + " (not receiving user events or queries; retrying)");
         lastReason = reason;
         problem = reason;
         return RETRY_NANOS;
@@ -362,7 +362,7 @@ public final class AgentConnection implements AutoCloseable {
 
     /** Sends the response to a query on the stream that delivered the query. */
     private void answer(EventStream open, QueryEvent query, Payload answer, String handler) {
-      String what = "the answer of " + handler + " to the " + Messages.of(query);
+      String what = "the response of " + handler + " to the " + Messages.of(query);
       try {
         TimeUnit.MILLISECONDS.sleep(answerDelay.toMillis());
         try {

@@ -413,7 +413,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     sink.counter("serf_handler_events_total", help, counters.queries.get(), "type", "query");
     sink.counter(
         "serf_handler_event_gaps_total",
-        "Lost connections and overflows of the event stream, where events may be missing.",
+        "Lost connections and overflows of the event stream, during which events may have been missed.",
         counters.gaps.get());
     long rejected = 0;
     for (HandlerQueue queue : queues.values()) {
@@ -421,7 +421,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     }
     sink.counter(
         "serf_handler_config_rejected_total",
-        "Messages about configuration that this node rejected.",
+        "Configuration messages that this node rejected.",
         rejected);
     queues.forEach((name, queue) -> queue.collect(name, sink));
   }
@@ -471,7 +471,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     String reason = reader.problem();
     if (!reason.isEmpty() && isAgentReachable) {
       found.add(
-          Problem.critical(ProblemCode.EVENT_STREAM_DOWN, "no user events and queries arrive")
+          Problem.critical(ProblemCode.EVENT_STREAM_DOWN, "user events and queries are not being received")
               .because(reason));
     }
     return found;
@@ -563,12 +563,12 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
       lost += queue.stop();
     }
     if (lost > 0) {
-      log.log(Level.WARNING, lost + " events that waited for a handler are lost by the stop");
+      log.log(Level.WARNING, lost + " queued events were discarded at shutdown");
     }
     if (!finished) {
       queues.values().forEach(HandlerQueue::interrupt);
       if (!awaitIdle(AFTER_INTERRUPT)) {
-        log.log(Level.WARNING, "stopping though a handler still runs");
+        log.log(Level.WARNING, "stopping although a handler is still running");
       }
     }
   }

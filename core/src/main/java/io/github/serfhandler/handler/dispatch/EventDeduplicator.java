@@ -90,8 +90,8 @@ final class EventDeduplicator {
       counters.gaps.incrementAndGet();
       log.log(
           Level.WARNING,
-          "the event stream was interrupted and is open again; handlers miss the user events and"
-              + " queries of that time");
+          "the event stream was interrupted and has reconnected; handlers missed any "
+              + "user events and queries sent in between");
     }
     connection++;
     connectedAt = nanoTime.getAsLong();
@@ -149,7 +149,7 @@ final class EventDeduplicator {
     }
     counters.gaps.incrementAndGet();
     counters.missed.addAndGet(gap.lost());
-    String summary = "user events and queries arrived too fast and are lost";
+    String summary = "user events and queries arrived too fast and were dropped";
     log.log(
         Level.WARNING, Incident.loss(ProblemCode.EVENTS_LOST, summary, gap.lost() + " " + summary));
   }
@@ -206,7 +206,7 @@ final class EventDeduplicator {
       // The Serf agent has joined other nodes, so its clocks are those of the cluster.
     } else if (now.memberTime() > 1) {
       clocksChecked = true;
-      log.log(Level.INFO, "the Serf cluster was restarted: its Lamport clocks began again");
+      log.log(Level.INFO, "the Serf cluster was restarted: its Lamport clocks were reset");
       recent.clear();
       recentBytes = 0;
       hasSeenPeers = false;

@@ -65,8 +65,8 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
     String type = environment.getOrDefault("SERF_EVENT", "");
     if (type.isEmpty()) {
       throw new IllegalArgumentException(
-          "SERF_EVENT is not set: Serf sets it when it runs this for an event; name this command"
-              + " in the agent's event_handlers, or set the variables by hand");
+          "SERF_EVENT is not set: Serf sets it when it runs an event handler; add this "
+              + "command to the Serf agent's event_handlers, or set the variables manually");
     }
     List<String> notes = new ArrayList<>();
     Self self = self(environment, notes);
@@ -111,7 +111,7 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
     String name = environment.get(variable);
     if (name == null) {
       throw new IllegalArgumentException(
-          "SERF_EVENT is " + type + ", but " + variable + " is not set; set it to the name");
+          "SERF_EVENT is " + type + ", but " + variable + " is not set; set it to the name of the event or query");
     }
     return name;
   }
@@ -142,7 +142,7 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
     try {
       return input.readNBytes(max);
     } catch (IOException e) {
-      notes.add("cannot read standard input, which counts as empty: " + e.getMessage());
+      notes.add("cannot read standard input, so it is treated as empty: " + e.getMessage());
       return new byte[0];
     }
   }

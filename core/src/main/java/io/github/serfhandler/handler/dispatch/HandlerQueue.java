@@ -150,7 +150,7 @@ final class HandlerQueue {
       executor.execute(this::work);
       // This error also means that the process has reached its thread limit.
     } catch (OutOfMemoryError e) {
-      log(Level.ERROR, " cannot start and gets its events later: " + e.getMessage());
+      log(Level.ERROR, " cannot be started and will receive its events later: " + e.getMessage());
     }
   }
 
@@ -225,7 +225,7 @@ final class HandlerQueue {
           overflowed = true;
           log(
               Level.WARNING,
-              " is too slow: %d events wait for it, and the oldest are dropped (handlers.queue)"
+              " is too slow: %d events are queued for it, and the oldest are dropped (handlers.queue)"
                   .formatted(waiting.size()));
         }
         removed.add(next());
@@ -292,7 +292,7 @@ final class HandlerQueue {
     }
     sink.gauge(
         "serf_handler_handler_queue_length",
-        "Events that wait for a handler.",
+        "Events queued for a handler.",
         waiting.size(),
         "handler",
         name);
@@ -331,7 +331,7 @@ final class HandlerQueue {
     }
     return "the handler %s %s %s"
         .formatted(
-            handler.name(), call.stuck ? "hangs in" : "still works on", Messages.of(call.event));
+            handler.name(), call.stuck ? "is stuck on" : "is still processing", Messages.of(call.event));
   }
 
   /**
@@ -482,7 +482,7 @@ final class HandlerQueue {
     }
     log(
         Level.WARNING,
-        " takes longer than %d ms (handlers.timeout, or its own) for %s and is interrupted"
+        " exceeded its timeout of %d ms (handlers.timeout, or its own) on %s and is being interrupted"
             .formatted(timeout.toMillis(), Messages.of(call.event)));
     call.thread.interrupt();
     Future<?> unused = after(context.limits().stuckAfter(), () -> markStuck(call));
@@ -496,9 +496,9 @@ final class HandlerQueue {
     notifyAll();
     log(
         Level.ERROR,
-        " is stuck: it ignored its interrupt and still handles "
+        " is stuck: it ignored its interrupt and is still processing "
             + Messages.of(call.event)
-            + ", and gets no other event until it ends; fix the handler and restart serf-handler");
+            + ", and receives no further events until it returns; fix the handler and restart serf-handler");
   }
 
   private void log(Level level, String text) {

@@ -69,17 +69,17 @@ public record HandlerStatus(
     if (state == State.STUCK) {
       found.add(
           Problem.critical(ProblemCode.HANDLER_STUCK, handler + " is stuck")
-              .because("it ignored its interrupt, and gets no other event until it ends")
-              .fix("correct it, then run: systemctl restart serf-handler"));
+              .because("it ignored its interrupt and receives no further events until it returns")
+              .fix("fix the handler, then run: systemctl restart serf-handler"));
     } else if (failedInRow >= FAILURE_THRESHOLD) {
       found.add(
-          Problem.warning(ProblemCode.HANDLER_FAILING, handler + " fails again and again")
+          Problem.warning(ProblemCode.HANDLER_FAILING, handler + " fails repeatedly")
               .because(lastFailure));
     }
     if (isTooSlow) {
       found.add(
           Problem.warning(ProblemCode.HANDLER_TOO_SLOW, handler + " is too slow")
-              .because("more events wait for it than handlers.queue allows; the oldest are lost"));
+              .because("more events are queued than handlers.queue allows, so the oldest are dropped"));
     }
     return found;
   }

@@ -122,7 +122,7 @@ public final class OneShotRun {
         }
       }
       if (!answer.isEmpty()) {
-        text.append("; answered ").append(answer.size()).append(" bytes");
+        text.append("; responded with ").append(answer.size()).append(" bytes");
       }
       return text.toString();
     }
@@ -176,8 +176,9 @@ public final class OneShotRun {
         String problem = Messages.tooLong(answer) + " of " + max;
         warnings.add(
             problem
-                + ", so the sender gets an error; shorten it, or raise query_response_size_limit of"
-                + " all agents and handlers.answer_limit here");
+                + ", so the sender gets an error; shorten it, or raise "
+              + "query_response_size_limit on all Serf agents and handlers.answer_limit on "
+              + "this node");
         answer = Payload.ofText(ResponseToken.ERROR.write(problem));
       }
     }
@@ -217,7 +218,7 @@ public final class OneShotRun {
             handler.name(),
             Outcome.TIMED_OUT,
             Payload.EMPTY,
-            Optional.of(new HandlerException("it ignored its interrupt and still runs")),
+            Optional.of(new HandlerException("it ignored its interrupt and is still running")),
             Duration.ofNanos(System.nanoTime() - begin));
   }
 

@@ -63,7 +63,7 @@ final class DirectoryScan {
 
   private static final int MAX_NAMES_PER_FOLDER = 100;
 
-  private static final String REMEDY = "; move what is no configuration to another directory";
+  private static final String REMEDY = "; move files that are not configuration to another directory";
 
   private static final String RULE = "files must be named PRODUCT/KEY.json, .yml or .yaml";
 
@@ -326,8 +326,8 @@ final class DirectoryScan {
             .toList();
     product.setValue(rest);
     String what =
-        "has %d files, and all products together more than %d, the maximum; %s"
-            .formatted(files.size(), maxKeys, rest.isEmpty() ? "it waits" : "its new ones wait");
+        "has %d files, and all products together exceed the maximum of %d; %s"
+            .formatted(files.size(), maxKeys, rest.isEmpty() ? "it is not published yet" : "its new files are not published yet");
     unreadable.putIfAbsent(product.getKey(), what + REMEDY);
     return files.size() - rest.size();
   }
@@ -357,7 +357,7 @@ final class DirectoryScan {
               .filter(same -> same.file().equals(entry)) // The target of a link may have changed.
               .orElseGet(() -> inspect(new Item(key, format, entry, FileFingerprint.MISSING, "")));
       if (items.put(key, item) != null) {
-        items.put(key, item.unusable("has several files, with different endings; leave one"));
+        items.put(key, item.unusable("has several files with different extensions; keep only one"));
       }
     } catch (RejectedException e) {
       skip(product + "/" + name, e.reason());
@@ -368,7 +368,7 @@ final class DirectoryScan {
     try {
       Path file = target(item.file());
       if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-        return item.unusable("is no file; put one there, or remove it");
+        return item.unusable("is not a regular file; replace it with one, or remove it");
       }
       FileFingerprint fingerprint = FileFingerprint.withStatusTime(file, LinkOption.NOFOLLOW_LINKS);
       return fingerprint.size() > Update.MAX_FILE_BYTES
@@ -390,7 +390,7 @@ final class DirectoryScan {
     Path target = entry.toRealPath();
     if (!target.startsWith(root)) {
       throw new FileSystemException(
-          entry.toString(), null, "it is a link that leads out of the directory");
+          entry.toString(), null, "it is a symbolic link that points outside the directory");
     }
     return target;
   }
@@ -445,11 +445,11 @@ final class DirectoryScan {
   static String problem(IOException e) {
     String reason = "cannot be read";
     if (e instanceof NoSuchFileException) {
-      reason = "it does not exist; create it, or name another";
+      reason = "it does not exist; create it, or specify another directory";
     } else if (e instanceof NotDirectoryException) {
-      reason = "it is no directory; name another";
+      reason = "it is not a directory; specify a directory";
     } else if (e instanceof AccessDeniedException) {
-      reason = "permission denied; let the user of this process read it";
+      reason = "permission denied; give the user of this process read permission";
     } else if (e instanceof FileSystemException fault && fault.getReason() != null) {
       reason = fault.getReason();
     }

@@ -162,11 +162,11 @@ public final class DirectorySource implements ConfigSource {
       feed.hint(
           "not read: "
               + Names.of(scan.otherFormats)
-              + "; configuration is JSON or YAML. Write it so, or as the member of such a file");
+              + "; configuration must be JSON or YAML, so convert the content, or put it in a field of such a file");
     }
     if (!scan.tooDeep.isEmpty()) {
       feed.hint(
-          "not read: %s; files must be named PRODUCT/KEY.json, without a folder between"
+          "not read: %s; files must be named PRODUCT/KEY.json, with no further subdirectory"
               .formatted(Names.of(scan.tooDeep)));
     }
     scan.unreadable.forEach(feed::unreadable);
@@ -359,7 +359,7 @@ public final class DirectorySource implements ConfigSource {
     if (found.isEmpty()) {
       boolean isRecent = !listed || nanoTime.getAsLong() - lastLoss < MISSING;
       if (isRecent || files.containsKey(key)) {
-        throw failed(key, "is missing; it may be replaced now");
+        throw failed(key, "is missing; it may be in the middle of being replaced");
       }
       return Optional.empty();
     }
@@ -368,10 +368,10 @@ public final class DirectorySource implements ConfigSource {
       throw failed(key, item.problem());
     }
     if (git.inspect().isIncomplete(item.fingerprint())) {
-      throw failed(key, "waits until git has written all files of the commit");
+      throw failed(key, "is not read until git has written all files of the commit");
     }
     try {
-      byte[] bytes = item.read().orElseThrow(() -> failed(key, "is being written; trying again"));
+      byte[] bytes = item.read().orElseThrow(() -> failed(key, "is being written; retrying"));
       return Optional.of(SourceEntry.of(key, 0, item.format(), bytes));
     } catch (IOException e) {
       throw failed(key, DirectoryScan.problem(e));

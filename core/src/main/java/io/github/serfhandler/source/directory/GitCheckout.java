@@ -177,7 +177,7 @@ final class GitCheckout {
           isFull
               ? "free some space; the next pull continues"
               : lock.exists()
-                  ? "if no git runs there, delete " + git.resolve("index.lock") + " and pull again"
+                  ? "if no git process is running there, delete " + git.resolve("index.lock") + " and pull again"
                   : "start config-pull.service again; its log has the reason";
     } else if (isFailing) {
       String reason = reason(read(git.resolve("fetch.log")));
@@ -196,10 +196,10 @@ final class GitCheckout {
       } else if (!commit.isEmpty() && !contains(git, commit, next.group(1), lastFetch)) {
         isBehind = true;
         problem =
-            "git has fetched commit %s, and %s is still in place"
+            "git has fetched commit %s, and %s is still checked out"
                 .formatted(shorten(next.group(1)), shorten(commit));
         remedy =
-            "run: %1$sstatus; to continue with all that is local: %1$spull --rebase --autostash"
+            "run: %1$sstatus; to continue and keep all local changes: %1$spull --rebase --autostash"
                 .formatted(git(top));
       }
     }

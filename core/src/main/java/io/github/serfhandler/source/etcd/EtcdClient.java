@@ -206,7 +206,7 @@ final class EtcdClient implements AutoCloseable {
               MAX_SMALL_RESPONSE,
               json -> json.required("token").asText());
       if (!fresh.matches("[!-~]{1,16384}")) {
-        throw EtcdException.of(Kind.SERVER, what, uri, "no token came");
+        throw EtcdException.of(Kind.SERVER, what, uri, "the response contains no token");
       }
     } catch (EtcdException e) {
       if (!e.is(Kind.NO_LOGIN)) {
@@ -235,7 +235,7 @@ final class EtcdClient implements AutoCloseable {
       URI uri, String path, String body, String what, String authorization, int maxLine)
       throws EtcdException, InterruptedException {
     if (closed) {
-      throw EtcdException.of(Kind.OTHER, "this source of etcd is closed");
+      throw EtcdException.of(Kind.OTHER, "this etcd source is closed");
     }
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(EtcdException.name(uri) + path))
@@ -288,7 +288,7 @@ final class EtcdClient implements AutoCloseable {
 
   private static EtcdException failed(String what, URI uri, IOException e, int maxBytes) {
     return e instanceof LineStream.LineTooLongException
-        ? EtcdException.of(Kind.TOO_LONG, what, uri, "more than " + maxBytes + " bytes came")
+        ? EtcdException.of(Kind.TOO_LONG, what, uri, "the response is larger than " + maxBytes + " bytes")
         : EtcdException.failed(what, uri, e);
   }
 

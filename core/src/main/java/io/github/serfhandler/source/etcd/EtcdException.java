@@ -69,7 +69,7 @@ final class EtcdException extends SourceException {
   /** Creates an exception for a response that is not a valid etcd response. */
   static EtcdException invalid(String what, URI server, RuntimeException e) {
     String reason = printable(String.valueOf(e.getMessage()));
-    return of(Kind.SERVER, what, server, "not what etcd answers: " + reason);
+    return of(Kind.SERVER, what, server, "not a valid etcd response: " + reason);
   }
 
   boolean is(Kind other) {
@@ -102,19 +102,19 @@ final class EtcdException extends SourceException {
     }
     String problem;
     if (cause instanceof TimeoutException || cause instanceof HttpTimeoutException) {
-      problem = "no answer in time; can it be reached from here, and does it have a majority?";
+      problem = "timed out; check that etcd is reachable from this node and has quorum";
     } else if (cause instanceof ConnectException) {
-      problem = "no connection; does etcd run there (etcd.endpoints)?";
+      problem = "cannot connect; check that etcd is running at this address (etcd.endpoints)";
     } else if (tls) {
-      problem = "no TLS connection: " + message + "; see etcd.endpoints, ca_file and cert_file";
+      problem = "cannot establish a TLS connection: " + message + "; see etcd.endpoints, ca_file and cert_file";
     } else if (ended && !String.valueOf(cause.getMessage()).contains("received no bytes")) {
-      problem = "the connection ended";
+      problem = "the connection was closed";
     } else {
       // With TLS 1.3, a server that rejects a certificate ends the connection without a response.
       problem =
           message
-              + "; is that the client port of an etcd"
-              + ("https".equals(server.getScheme()) ? ", and does it accept etcd.cert_file?" : "?");
+              + "; check that this is etcd's client port"
+              + ("https".equals(server.getScheme()) ? " and that etcd accepts etcd.cert_file" : "");
     }
     return new EtcdException(Kind.SERVER, head(what, server) + problem, cause);
   }
@@ -147,7 +147,7 @@ final class EtcdException extends SourceException {
                 + " serf-handler does: start etcd (3.4 or newer) with --enable-grpc-gateway=true"
             : "HTTP status "
                 + status
-                + "; is that the client port of an etcd, and http or https as it should be?");
+                + "; check that this is etcd's client port and that the scheme (http or https) is correct");
   }
 
   /** Creates an exception from an error object of etcd. */
@@ -193,15 +193,15 @@ final class EtcdException extends SourceException {
           && "https".equals(server.getScheme())
           && !lower.contains("etcdserver")) {
         remedy =
-            "; the JSON gateway of etcd cannot connect to its own server. If it stays so, issue the"
-                + " server certificate of etcd for extendedKeyUsage=serverAuth,clientAuth (etcdctl"
-                + " does not use the gateway)";
+            "; the JSON gateway of etcd cannot connect to its own server. If this "
+              + "persists, issue the server certificate of etcd for "
+              + "extendedKeyUsage=serverAuth,clientAuth (etcdctl does not use the gateway)";
       }
     }
     String own =
         text.replaceFirst("^rpc error: code = \\w{1,40} desc = ", "")
             .replaceFirst("^etcdserver: ", "");
-    String problem = own.isBlank() ? "an error without a text" : printable(own);
+    String problem = own.isBlank() ? "an error without a message" : printable(own);
     return new EtcdException(kind, head(what, server) + problem + remedy, null);
   }
 }

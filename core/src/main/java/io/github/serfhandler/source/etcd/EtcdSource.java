@@ -295,7 +295,7 @@ public final class EtcdSource implements ConfigSource {
               .toList();
       if (!found.isEmpty()) {
         feed.hint(
-            "not read: %s; keys begin with a slash here, as /%s"
+            "not read: %s; keys must begin with a slash, as in /%s"
                 .formatted(Names.of(found), found.get(0)));
       }
     } catch (EtcdException e) {
@@ -352,10 +352,10 @@ public final class EtcdSource implements ConfigSource {
         Key key = layout.key(name);
         KeyLayout precedingLayout = fullRanges.size() == 1 ? null : first.putIfAbsent(key, layout);
         if (precedingLayout != null && !precedingLayout.equals(layout)) {
-          feed.skipped(printable(each.key()), precedingLayout.storeKey(key) + " counts instead");
+          feed.skipped(printable(each.key()), precedingLayout.storeKey(key) + " takes precedence");
         } else if (namesOnly) {
           feed.unusable(
-              key, "has far more bytes than the maximum, " + Update.MAX_FILE_BYTES + " (1 MiB)");
+              key, "is far larger than the maximum size, " + Update.MAX_FILE_BYTES + " (1 MiB)");
         } else {
           entries.add(entry(key, each));
         }
@@ -538,7 +538,7 @@ public final class EtcdSource implements ConfigSource {
     }
     long range = number(result, "watch_id");
     if (range >= ranges) {
-      throw new IllegalArgumentException("an answer for an unknown watch");
+      throw new IllegalArgumentException("a response for an unknown watch");
     }
     return new WatchResponse(
         Optional.empty(),
@@ -616,7 +616,7 @@ public final class EtcdSource implements ConfigSource {
     }
     String text = value.get() instanceof JsonNumber number ? number.text() : value.get().asText();
     if (!text.matches("[0-9]{1,18}")) {
-      throw new IllegalArgumentException("the member " + name + " is not a revision");
+      throw new IllegalArgumentException("the field " + name + " is not a revision");
     }
     return Long.parseLong(text);
   }
@@ -625,7 +625,7 @@ public final class EtcdSource implements ConfigSource {
     try {
       return Base64.getDecoder().decode(text(json, name));
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("the member " + name + " is not base64");
+      throw new IllegalArgumentException("the field " + name + " is not base64");
     }
   }
 

@@ -84,7 +84,7 @@ final class IgnoredFiles {
     for (String product : products) {
       String reason = describe(path -> path.startsWith(product + "/"));
       if (!reason.isEmpty()) {
-        String text = source + " has files of " + product + " that yield no key";
+        String text = source + " has files of " + product + " that are not published as keys";
         found.add(
             Problem.of(Problem.Severity.NOTE, ProblemCode.SOURCE_FILES_IGNORED, text)
                 .because(reason)

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SourceComparison {
   private static final String OTHER_STORE =
-      "another node follows a store with another value, which counts until this one changes; remove"
-          + " the key from one of the stores";
+      "another node watches a source with a different value, which takes precedence"
+              + " until this value changes; remove the key from one of the sources";
 
   /**
    * Maximum time that other nodes may take to respond to a first version with their higher version.
@@ -144,14 +144,14 @@ final class SourceComparison {
     /** Returns a decision for an update that cannot be stored on this node. */
     static Decision notStored(Key key, boolean isDeletion, String reason) {
       return notPublished(
-          Outcome.FAILED, isDeletion, "cannot store " + key + ", trying again: " + reason);
+          Outcome.FAILED, isDeletion, "cannot store " + key + ", retrying: " + reason);
     }
 
     /** Returns a decision for a key that could not be compared. */
     static Decision notCompared(Key key, Exception failure) {
       return failure instanceof SourceException
-          ? of(Outcome.UNREADABLE, key + " is compared later: " + failure.getMessage())
-          : of(Outcome.FAILED, "cannot compare " + key + ", trying again: " + failure);
+          ? of(Outcome.UNREADABLE, key + " will be compared later: " + failure.getMessage())
+          : of(Outcome.FAILED, "cannot compare " + key + ", retrying: " + failure);
     }
 
     Decision withValue(SourceValue recorded) {
@@ -215,7 +215,7 @@ final class SourceComparison {
     if (settings.rollouts().isEmpty()) {
       if (replica.requiresTurns(update.key())) {
         throw new RejectedException(
-            "its changes must go from node to node (config.rolling); set watch.rolling to on here");
+            "it requires rolling updates (config.rolling); set watch.rolling to on for this node");
       }
       return decision;
     }
@@ -232,7 +232,7 @@ final class SourceComparison {
 
   /** Returns the message, with remedy, for a value whose rolling update failed. */
   static String rolloutFailure(Key key, String reason) {
-    return "%s; correct it in the store, or try the same value again: serf-handler config publish %s %s FILE --rolling"
+    return "%s; correct the value in the configuration source, or retry the same value: serf-handler config publish %s %s FILE --rolling"
         .formatted(reason, key.product(), key.name());
   }
 
@@ -248,7 +248,7 @@ final class SourceComparison {
         && settings.deletes() == DeletePolicy.OFF
         && !newest.orElseThrow().deleted()) {
       return Decision.of(
-          Outcome.KEPT, key + " was deleted there; the nodes keep it (watch.deletes is off)");
+          Outcome.KEPT, key + " was deleted from the source; the nodes keep it (watch.deletes is off)");
     }
     if (entry.isEmpty() && newest.map(Version::deleted).orElse(true)) {
       return Decision.of(Outcome.PLACEHOLDER, "it is empty");
@@ -284,7 +284,7 @@ final class SourceComparison {
     }
     if (newest.get().number() >= Version.MAX_NUMBER) {
       throw new RejectedException(
-          "the nodes have " + newest.get() + ", the highest possible one; no other can follow");
+          "the nodes have " + newest.get() + ", the highest possible version; no later version can be published");
     }
     boolean isOfStore =
         !isEqual
@@ -311,7 +311,7 @@ final class SourceComparison {
         isReplaced ? Outcome.REPLACED : Outcome.CHANGED,
         Optional.of(value),
         Optional.of(update),
-        "%s replaces %s, which is not from the store: it was published by hand or from another store, or the store was rebuilt"
+        "%s replaces %s, which did not come from this source: it was published manually or from another source, or the source was rebuilt"
             .formatted(update, newest.get()),
         hints);
   }
@@ -376,9 +376,9 @@ final class SourceComparison {
       if (reading.sha256().equals(known)) {
         hints.accept(
             entry.key()
-                + " stays as an earlier version read it until it changes; then words such as 0755,"
-                + " 1e6 or True can get another type. Put quotes around texts, and write numbers,"
-                + " true and false as JSON does");
+                + " keeps the types that an earlier release gave it until it changes; values "
+              + "such as 0755, 1e6 or True may then change type. Put strings in quotes, and "
+              + "write numbers, true and false as JSON does");
         return reading;
       }
     }

@@ -86,7 +86,7 @@ final class SourceLog {
     if (leftOut.size() < MAX_SUBJECTS || leftOut.containsKey(name)) {
       leftOut.put(name, new LeftOut(shown, reason, isProblem));
     }
-    return problem(name, shown + " is left out: " + reason);
+    return problem(name, shown + " is skipped: " + reason);
   }
 
   /** Logs the problem of a subject. Returns false if it was already logged. */
@@ -150,7 +150,7 @@ final class SourceLog {
                   ? Problem.critical(
                       ProblemCode.SOURCE_NOT_PUBLISHED, source + " publishes nothing")
                   : Problem.warning(
-                      ProblemCode.SOURCE_PARTLY_PUBLISHED, source + " is not published completely"))
+                      ProblemCode.SOURCE_PARTLY_PUBLISHED, source + " is only partly published"))
               .because(Names.of(texts, "; ", MAX_SHOWN)));
     }
     Map<String, String> others = new TreeMap<>(problems);
@@ -164,7 +164,7 @@ final class SourceLog {
                       + Names.of(new TreeSet<>(lost))
                       + (ignored.isEmpty() ? "" : "; not read: " + ignored))
               .fix(
-                  "bring them back: is it mounted, or was a folder renamed? If the deletion is intended, start once with --deletes=all, or use: serf-handler config delete"));
+                  "restore the keys: check that the source is mounted and that no directory was renamed. If the deletion is intended, start once with --deletes=all, or use: serf-handler config delete"));
     } else if (empty != null) {
       found.add(
           Problem.warning(ProblemCode.SOURCE_EMPTY, source + " has no configuration")
@@ -172,7 +172,7 @@ final class SourceLog {
     }
     if (!others.isEmpty()) {
       found.add(
-          Problem.warning(ProblemCode.SOURCE_PARTLY_SYNCED, source + " is not followed completely")
+          Problem.warning(ProblemCode.SOURCE_PARTLY_SYNCED, source + " is only partly synced")
               .because(Names.of(others.values(), "; ", MAX_SHOWN)));
     }
     return found;

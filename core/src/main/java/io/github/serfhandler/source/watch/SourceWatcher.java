@@ -266,7 +266,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     failureReason = failure instanceof UnreadableRootException root ? root.reason() : reason;
     state = Sources.FAILING + reason;
     count("failures");
-    log.log(failures.add(reason) ? Level.WARNING : Level.DEBUG, reason + "; trying again");
+    log.log(failures.add(reason) ? Level.WARNING : Level.DEBUG, reason + "; retrying");
   }
 
   /** Receives a listing, or the changes after one. Confined to the thread of the source. */
@@ -298,7 +298,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
           }
         } else if (log.problem(
             "limit",
-            "the store has more than %d keys, the maximum for the memory of this process; new ones are left out. Follow fewer keys, or give it more memory (SERF_HANDLER_HEAP)"
+            "the source has more than %d keys, the maximum for the memory of this process; new keys are skipped. Watch fewer keys, or increase the heap size (SERF_HANDLER_HEAP)"
                 .formatted(snapshot.size()))) {
           count("skipped");
         }
@@ -394,7 +394,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     if (!isFollowing() || feed.changed > 0) {
       count("listings");
       log.log(
-          Level.INFO, "following; " + keys(feed.present.size()) + ", " + feed.changed + " changed");
+          Level.INFO, "watching; " + keys(feed.present.size()) + ", " + feed.changed + " changed");
     }
     if (!isFollowing()) {
       // The key may have been deleted manually before startup.
@@ -416,7 +416,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     if (snapshot.isDifferentStore(listing)) {
       log.log(
           Level.WARNING,
-          "the store was rebuilt or is another one than before (revision %d after %d); versions continue above those of the nodes, and %s that it does not have stay"
+          "the source was rebuilt or replaced (revision %d after %d); versions continue above those of the nodes, and %s missing from the source will be kept"
               .formatted(listing.revision(), snapshot.revision(), keys(missing.size())));
       missing.forEach(snapshot::remove);
       snapshot.retained().forEach(snapshot::remove);
@@ -456,7 +456,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
       lost.forEach(snapshot::retain);
       log.log(
           Level.WARNING,
-          "%d of %d keys are gone at once; the nodes keep them. If that is intended, start once with --deletes=all, or use: serf-handler config delete"
+          "%d of %d keys disappeared at once; the nodes keep them. If that is intended, start once with --deletes=all, or use: serf-handler config delete"
               .formatted(lost.size(), before));
     }
     return lost;
@@ -529,7 +529,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
             ? Decision.NOTHING
             : Decision.of(
                     Outcome.LEFT_OUT_FOR_NOW,
-                    "it is in the %s as well, whose value counts; remove one"
+                    "it is also in the %s, whose value takes precedence; remove one of the two"
                         .formatted(other.source.name()))
                 .withValue(SourceValue.ELSEWHERE);
       }
@@ -539,7 +539,7 @@ final class SourceWatcher implements Replica.Listener, RolloutQueue.Owner {
     if (next.isPresent()) {
       return Decision.of(
               Outcome.TAKEN_OVER,
-              "%s was deleted there; now the value in the %s counts"
+              "%s was deleted from this source; the value in the %s now applies"
                   .formatted(entry.key(), next.get().source.name()))
           .withValue(SourceValue.DELETED);
     }

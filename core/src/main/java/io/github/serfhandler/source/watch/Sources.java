@@ -161,7 +161,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
             found.add(
                 Problem.warning(
                         ProblemCode.PRODUCT_WITHOUT_NODES, "no node has the keys of " + product)
-                    .because("a followed store has them, and no node belongs to the product" + hint)
+                    .because("a watched source has them, and no node belongs to the product" + hint)
                     .naming(product));
           }
         });
@@ -178,7 +178,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   private static void collect(String source, Checkout git, MetricSink sink) {
     sink.gauge(
         "serf_handler_git_commit",
-        "The commit of a followed directory that is published; always 1.",
+        "The published commit of a watched directory; always 1.",
         1,
         "source",
         source,
@@ -189,7 +189,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
     if (git.fetched() > 0) {
       sink.gauge(
           "serf_handler_git_fetch_timestamp_seconds",
-          "When git last fetched successfully for a followed directory.",
+          "When git last fetched successfully for a watched directory.",
           git.fetched() / 1000.0,
           "source",
           source);

@@ -14,7 +14,7 @@ public final class JsonMistakes {
     }
     for (String word : new String[] {"NaN", "Infinity", "-Infinity", "undefined"}) {
       if (text.startsWith(word, index)) {
-        return word + ", which JSON does not have";
+        return word + ", which JSON does not allow";
       }
     }
     for (String word : new String[] {"True", "False", "None"}) {
@@ -24,12 +24,12 @@ public final class JsonMistakes {
     }
     for (String mark : new String[] {"{{", "{%", "${"}) {
       if (text.startsWith(mark, index) || text.startsWith(mark, index - 1)) {
-        return mark + " of a template that nobody has filled in";
+        return mark + " of an unrendered template";
       }
     }
     return switch (text.charAt(index)) {
       case '\'' -> "a single quote";
-      case '/' -> "a comment without an end, or a slash";
+      case '/' -> "an unterminated comment, or a slash";
       case '#' -> "#; comments begin with //";
       case '<' -> SuspectText.confusing(text, index).orElse("< as in HTML or XML");
       case '"' -> "a quote";

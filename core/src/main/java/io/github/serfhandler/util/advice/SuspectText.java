@@ -12,24 +12,24 @@ public final class SuspectText {
   /** The markers of a git merge conflict. */
   private static final List<String> CONFLICT = List.of("<<<<<<<", "=======", ">>>>>>>");
 
-  private static final String CONFLICT_REMEDY = ", a conflict in git that nobody has resolved";
+  private static final String CONFLICT_REMEDY = ", an unresolved git merge conflict";
 
-  private static final String LFS = "a pointer of Git LFS instead of the file (run git lfs pull)";
+  private static final String LFS = "a Git LFS pointer instead of the file (run git lfs pull)";
 
   /** Prefixes of content that only the tool that produced it can read. */
   private static final Map<String, String> UNPROCESSED =
       Map.of(
-          "$ANSIBLE_VAULT;", "what Ansible Vault has encrypted (run ansible-vault decrypt)",
-          "ENC[AES256_GCM,", "what SOPS has encrypted (run sops -d)",
+          "$ANSIBLE_VAULT;", "data encrypted with Ansible Vault (run ansible-vault decrypt)",
+          "ENC[AES256_GCM,", "data encrypted with SOPS (run sops -d)",
           "version https://git-lfs.", LFS);
 
   /** Prefixes of encrypted content that applications may decrypt themselves. */
   private static final Map<String, String> ENCRYPTED =
       Map.of(
-          "-----BEGIN PGP MESSAGE-----", "what PGP has encrypted (run gpg --decrypt)",
-          "-----BEGIN AGE ENCRYPTED FILE-----", "what age has encrypted (run age --decrypt)",
-          "age-encryption.org/", "what age has encrypted (run age --decrypt)",
-          "U2FsdGVkX1", "what transcrypt or openssl has encrypted (run transcrypt)");
+          "-----BEGIN PGP MESSAGE-----", "data encrypted with PGP (run gpg --decrypt)",
+          "-----BEGIN AGE ENCRYPTED FILE-----", "data encrypted with age (run age --decrypt)",
+          "age-encryption.org/", "data encrypted with age (run age --decrypt)",
+          "U2FsdGVkX1", "data encrypted with transcrypt or openssl (run transcrypt)");
 
   private SuspectText() {}
 
@@ -103,7 +103,7 @@ public final class SuspectText {
     }
     String kind =
         switch (Character.getType(c)) {
-          case Character.SPACE_SEPARATOR -> "a no-break or other special blank";
+          case Character.SPACE_SEPARATOR -> "a no-break or other special space";
           case Character.FORMAT -> "an invisible character";
           case Character.INITIAL_QUOTE_PUNCTUATION, Character.FINAL_QUOTE_PUNCTUATION ->
               "a typographic quote";

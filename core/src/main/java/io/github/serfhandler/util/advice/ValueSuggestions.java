@@ -102,20 +102,20 @@ public final class ValueSuggestions {
     if ((isFirst && name.startsWith("~")) || name.contains("${") || name.startsWith("$")) {
       String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
       Matcher inHome = IN_HOME.matcher(path.toString());
-      return "has a ~ or ${...}, which only a shell replaces; write "
+      return "has a ~ or ${...}, which only a shell expands; write "
           + (inHome.matches()
               ? home + Objects.requireNonNullElse(inHome.group(1), "")
-              : "the whole path");
+              : "the full path");
     }
     if (name.contains("{{")) {
       return "has {{...}}, which the tool that writes this file should have replaced";
     }
     if (isFirst && name.length() > 2 && name.charAt(1) == ':' && name.charAt(2) == '\\') {
-      return "is a path of Windows; write one of this machine, as /srv/conf";
+      return "is a Windows path; use a path on this machine, such as /srv/conf";
     }
     return isSuspicious(name.charAt(0)) || isSuspicious(name.charAt(name.length() - 1))
-        ? "does not exist, and begins or ends with a quote, a blank or an invisible character;"
-            + " remove it"
+        ? "does not exist, and begins or ends with a quote, a space or an "
+              + "invisible character; remove it"
         : "";
   }
 

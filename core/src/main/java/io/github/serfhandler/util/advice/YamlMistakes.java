@@ -31,45 +31,45 @@ public final class YamlMistakes {
             .map(mark -> " of line " + (mark.getLine() + 1) + ", column " + (mark.getColumn() + 1))
             .orElse("");
     if (problem.contains("another document")) {
-      return "a second document (---) begins; leave one in each file";
+      return "a second document (---) begins; use one document per file";
     }
     if (problem.contains("tag handle")) {
-      return "an unknown tag (!); remove it, or put quotes around the text";
+      return "an unknown tag (!); remove it, or put the string in quotes";
     }
     if (problem.contains("undefined alias")
         || String.valueOf(error.getContext()).contains("alias")) {
-      return "an alias (*) without its anchor (&); put quotes around a text that begins with *";
+      return "an alias (*) without its anchor (&); quote a string that begins with *";
     }
     if (problem.contains("anchor") || String.valueOf(error.getContext()).contains("anchor")) {
-      return "& begins an anchor; put quotes around a text that begins with it";
+      return "& begins an anchor; quote a string that begins with it";
     }
     if (problem.contains("mapping values are not allowed")) {
       return withoutColon(text, error)
           .orElse(
-              "a colon where none can be; look at the blanks before the line, or put quotes around"
-                  + " a text that has a colon and a blank");
+              "an unexpected colon; check the indentation, or quote a string that contains "
+              + "a colon followed by a space");
     }
     if (problem.contains("end of stream")) {
-      return "the quote" + start + " has no end";
+      return "the quote" + start + " is not closed";
     }
     if (problem.contains("but got")) {
-      return "the bracket" + start + " has no end, or a comma is missing";
+      return "the bracket" + start + " is not closed, or a comma is missing";
     }
     if (problem.contains("unknown escape")) {
       return "a backslash in double quotes; write two, or use single quotes";
     }
     if (problem.contains("cannot start any token") && found > ' ') {
-      return "a text cannot begin with " + found + "; put quotes around it";
+      return "an unquoted string cannot begin with " + found + "; put quotes around it";
     }
     if (problem.contains("could not find expected ':'")) {
-      return "there is no colon with a blank behind it after the name" + start;
+      return "there is no colon and space after the key" + start;
     }
     if (problem.contains("expected <block end>")) {
       return found == '-' || problem.contains("block mapping start")
-          ? "the line has other blanks before it than those above"
-          : "text after the end of a value; put quotes around all of it, and double those in it";
+          ? "the line is indented differently from the lines above"
+          : "text after the end of a value; quote the whole value, and double the quotes inside it";
     }
-    return "look for a missing quote, or a missing blank after a colon";
+    return "look for a missing quote, or a missing space after a colon";
   }
 
   /**
@@ -85,7 +85,7 @@ public final class YamlMistakes {
         return line.contains(": ") || line.endsWith(":")
             ? Optional.empty()
             : Optional.of(
-                "line " + (i + 1) + " has no colon with a blank behind it after its name");
+                "line " + (i + 1) + " has no colon and space after its key");
       }
     }
     return Optional.empty();
@@ -114,10 +114,10 @@ public final class YamlMistakes {
       for (int at = 0; at < line.length(); at++) {
         Optional<String> found =
             line.charAt(at) == '\t' && at < indent
-                ? Optional.of("a tab, which cannot indent")
+                ? Optional.of("a tab, which is not allowed as indentation")
                 : isTemplate(line, at)
                     ? Optional.of(
-                        line.substring(at, at + 2) + " of a template that nobody has filled in")
+                        line.substring(at, at + 2) + " of an unrendered template")
                     : SuspectText.confusing(line, at);
         if (found.isPresent()) {
           return Optional.of("line %d has %s, in column %d".formatted(i + 1, found.get(), at + 1));

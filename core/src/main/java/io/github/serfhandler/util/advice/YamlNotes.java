@@ -17,13 +17,13 @@ import org.snakeyaml.engine.v2.nodes.ScalarNode;
 public final class YamlNotes {
   /** The kinds of ambiguity. */
   private enum Kind {
-    NUMBER("text, not a number,"),
-    TRUTH("text, neither true nor false,"),
-    TIME("text, not a date or time,"),
-    ZERO("a number whose last 0 many programs drop"),
-    EXPONENT("a number with an exponent, which some programs take for text,"),
+    NUMBER("a string, not a number,"),
+    TRUTH("a string, not a boolean,"),
+    TIME("a string, not a date or time,"),
+    ZERO("a number whose trailing 0 many programs drop"),
+    EXPONENT("a number with an exponent, which some programs read as a string,"),
     COMMENT("no value, since # begins a comment,"),
-    ODD("a text that begins or ends with a typographic quote or an invisible character");
+    ODD("a string that begins or ends with a typographic quote or an invisible character");
 
     private final String reading;
 
@@ -122,8 +122,8 @@ public final class YamlNotes {
     List<String> texts = new ArrayList<>();
     lines.forEach((kind, where) -> texts.add(kind.reading + " in line " + Names.of(where)));
     return Optional.of(
-        "two readings are possible; this is "
+        "the YAML is ambiguous; serf-handler reads "
             + String.join("; ", texts)
-            + ". Put quotes around texts; write numbers, true and false as JSON does");
+            + ". Put strings in quotes; write numbers, true and false as JSON does");
   }
 }

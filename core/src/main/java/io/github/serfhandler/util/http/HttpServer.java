@@ -483,7 +483,7 @@ public final class HttpServer implements AutoCloseable {
       Map<String, List<String>> query = query(request);
       // A proxy that only allows /ui/ may not notice that /ui/../v1/ is a different path.
       if (PARENT.matcher(request.getHttpURI().getPath()).find()) {
-        throw new HttpException(400, "the path has the segment '..'; send it without");
+        throw new HttpException(400, "the path has the segment '..'; remove it");
       }
       String sent = request.getHttpURI().getPath();
       String canonicalPath =
@@ -498,7 +498,7 @@ public final class HttpServer implements AutoCloseable {
       rejectCrossSite(request, route.open() && path.endsWith(".js"));
       if (!route.open() && token != null && !sender.allowed()) {
         throw new HttpException(
-            403, "this needs the token of the API, in the header X-Consul-Token");
+            403, "this request requires the API token in the X-Consul-Token header");
       }
       InetAddress client = client(request);
       String method = request.getMethod();
@@ -572,7 +572,7 @@ public final class HttpServer implements AutoCloseable {
             body.maxBytes(),
             () ->
                 received.completeExceptionally(
-                    new HttpException(503, "too many clients send slowly; try again later")));
+                    new HttpException(503, "too many clients are sending slowly; try again later")));
         received.orTimeout(options.timeout().toMillis(), TimeUnit.MILLISECONDS);
       }
       return received.handle(
@@ -584,7 +584,7 @@ public final class HttpServer implements AutoCloseable {
             if (error != null) {
               String reason =
                   error instanceof TimeoutException
-                      ? "it did not come within " + options.timeout().toSeconds() + " s"
+                      ? "it did not arrive within " + options.timeout().toSeconds() + " s"
                       : String.valueOf(error.getMessage());
               throw new HttpException(400, "the body is incomplete: " + reason);
             }
@@ -631,7 +631,7 @@ public final class HttpServer implements AutoCloseable {
           query.put(field.getName(), List.copyOf(field.getValues()));
         }
       } catch (RuntimeException e) {
-        throw new HttpException(400, "the query of the URL is not valid");
+        throw new HttpException(400, "the query string is invalid");
       }
       return query;
     }
@@ -648,7 +648,7 @@ public final class HttpServer implements AutoCloseable {
     private void rejectCrossSite(Request request, boolean isScript) {
       boolean isLocal = connection(request) instanceof SocketConnector.Connection;
       if (tls != null && !request.isSecure() && !isLocal) {
-        throw new HttpException(400, "this port needs https");
+        throw new HttpException(400, "this port requires https");
       }
       HttpFields headers = request.getHeaders();
       String origin = headers.get(HttpHeader.ORIGIN);
@@ -661,7 +661,7 @@ public final class HttpServer implements AutoCloseable {
           || (origin != null
               && !isScript
               && !origin.endsWith("://" + headers.get(HttpHeader.HOST)))) {
-        throw new HttpException(403, "requests of other web pages are not allowed");
+        throw new HttpException(403, "cross-origin requests are not allowed");
       }
       String host = Request.getServerName(request);
       if (options.token().isEmpty()
@@ -672,8 +672,8 @@ public final class HttpServer implements AutoCloseable {
           && !host.endsWith(".localhost")) {
         throw new HttpException(
             403,
-            "unknown host name; use localhost or an IP address, or set a token (api.token_file),"
-                + " as a proxy in front of this port needs anyway");
+            "unknown host name; use localhost or an IP address, or set a token "
+              + "(api.token_file), which a proxy in front of this port also requires");
       }
     }
 

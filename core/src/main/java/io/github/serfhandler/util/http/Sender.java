@@ -32,8 +32,8 @@ public record Sender(boolean trusted, boolean allowed, String user, boolean byTo
     if (!trusted) {
       throw new HttpException(
           403,
-          "this changes other nodes, so it needs the token of the API; set api.token_file, and send"
-              + " the token in the header X-Consul-Token");
+          "this request changes other nodes, so it requires the API token; set "
+              + "api.token_file, and send the token in the header X-Consul-Token");
     }
   }
 }

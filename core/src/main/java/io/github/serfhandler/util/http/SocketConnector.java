@@ -87,13 +87,13 @@ final class SocketConnector extends ServerConnector {
     try {
       int mode = (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
       if ((mode & TYPE) != SOCKET) {
-        throw new IOException("there is something else than a socket at this path");
+        throw new IOException("the path exists and is not a socket");
       }
     } catch (NoSuchFileException e) {
       return;
     }
     if (isInUse()) {
-      throw new BindException("another process listens there");
+      throw new BindException("another process is listening there");
     }
     Files.deleteIfExists(path);
   }

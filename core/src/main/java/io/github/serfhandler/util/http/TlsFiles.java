@@ -102,7 +102,7 @@ public final class TlsFiles {
 
   private static KeyManager[] keys(Path certificate, Optional<Path> key)
       throws GeneralSecurityException, IOException {
-    Path path = key.orElseThrow(() -> failure(certificate, "needs the file of its key"));
+    Path path = key.orElseThrow(() -> failure(certificate, "needs a private key file"));
     Certificate[] chain = certificates(certificate);
     PublicKey publicKey = chain[0].getPublicKey();
     Optional<PrivateKey> privateKey = privateKey(path, publicKey);

@@ -238,7 +238,7 @@ class ChangeCommandsTest {
     assertThat(reasons)
         .anyMatch(String::isEmpty)
         .anyMatch(
-            reason -> reason.matches("waiting for .*, whose turn on this node is in 29\\d s"));
+            reason -> reason.matches("waiting for .*, which is scheduled on this node in 29\\d s"));
   }
 
   @Test
@@ -301,7 +301,7 @@ class ChangeCommandsTest {
     outcome = () -> exited(1);
     commands.changed(new Key("shop", "db"), version(7));
     pass(commands, Duration.ofMillis(200));
-    assertThat(file).content().contains("\"name\": \"shop/*\"", "failed: /bin/false status 1\"");
+    assertThat(file).content().contains("\"name\": \"shop/*\"", "failed: /bin/false exited with status 1\"");
     outcome = () -> exited(0);
     pass(commands, Duration.ofSeconds(2));
     assertThat(file).content().contains("\"failing\": []");
@@ -352,7 +352,7 @@ class ChangeCommandsTest {
     assertThat(log.lines(WARNING))
         .singleElement()
         .asString()
-        .contains("the command for changes of shop/* failed: /bin/false status 3")
+        .contains("the command for changes of shop/* failed: /bin/false exited with status 3")
         .doesNotContain("secret output");
     assertThat(commands.isIdle()).as("only retries").isTrue();
 

@@ -224,12 +224,12 @@ class FileGroupTest {
     assertThat(fixture.ran().size()).isBetween(14, 17); // After 1, 2, 4 .. 32 s, then every minute.
     assertThat(fixture.log.visibleLines())
         .containsOnlyOnce(
-            "ERROR the check rejected "
+            "ERROR the check command rejected "
                 + path
-                + ", the old file stays: judge status 1: said so (retrying)");
+                + ", the old file is kept: judge exited with status 1: said so (retrying)");
     GroupStatus.FileStatus status = fixture.group.status().files().get(0);
     assertThat(status.state()).isEqualTo(GroupStatus.State.REJECTED);
-    assertThat(status.reason()).endsWith("judge status 1: said so");
+    assertThat(status.reason()).endsWith("judge exited with status 1: said so");
     fixture.outcome = what -> FileGroupFixture.exited(0);
     fixture.pass(Duration.ofMinutes(1));
     assertThat(path).hasContent("bad");
@@ -261,7 +261,7 @@ class FileGroupTest {
     assertThat(fixture.group.status().reloadPending()).isTrue();
     assertThat(fixture.log.visibleLines())
         .containsOnlyOnce(
-            "WARNING the reload of a.cfg failed: /sbin/control status 3: said so (retrying)");
+            "WARNING the reload command for a.cfg failed: /sbin/control exited with status 3: said so (retrying)");
     fixture.offer("1");
     fixture.pass(Duration.ofMillis(500));
     assertThat(fixture.ran()).containsExactly("check 1", "reload");
@@ -383,9 +383,9 @@ class FileGroupTest {
     assertThat(fixture.log.visibleLines())
         .singleElement()
         .asString()
-        .contains("judge status 1: its output is not logged")
+        .contains("judge exited with status 1: its output is not logged")
         .doesNotContain("said so");
-    assertThat(fixture.group.progress().reason()).endsWith(" judge status 1");
+    assertThat(fixture.group.progress().reason()).endsWith(" judge exited with status 1");
   }
 
   @Test
@@ -515,14 +515,14 @@ class FileGroupTest {
     fixture.outcome = what -> FileGroupFixture.exited(what.equals("reload") ? 3 : 0);
     fixture.pass(Duration.ofMillis(500));
     assertThat(fixture.group.progress().reason())
-        .startsWith("the reload of a.cfg failed: ")
-        .endsWith(" status 3: said so");
+        .startsWith("the reload command for a.cfg failed: ")
+        .endsWith(" exited with status 3: said so");
     fixture.outcome = what -> FileGroupFixture.exited(what.equals("reload") ? 0 : 1);
     fixture.pass(Duration.ofMinutes(1));
     assertThat(fixture.group.progress().reason()).isEmpty();
     fixture.offer("bad");
     fixture.pass(Duration.ofMillis(500));
     assertThat(fixture.group.progress().reason())
-        .isEqualTo("a.cfg is rejected by its check: said so");
+        .isEqualTo("a.cfg was rejected by its check command: said so");
   }
 }

@@ -40,7 +40,7 @@ class GroupStatusTest {
     assertThat(problems(group("a.cfg", "", file(State.FAILED, "cannot write it"))))
         .containsExactly("file_outdated a.cfg is out of date: cannot write it");
     assertThat(problems(group("a.cfg", "", file(State.WAITING, "no shop/db"))))
-        .containsExactly("file_waiting a.cfg waits for configuration: no shop/db");
+        .containsExactly("file_waiting a.cfg is waiting for configuration: no shop/db");
     FileStatus disputed =
         new FileStatus(
             Path.of("/etc/haproxy/a.cfg"),
@@ -51,27 +51,28 @@ class GroupStatusTest {
             GroupStatus.Contact.POSSIBLE);
     assertThat(problems(group("a.cfg", "", disputed)).get(0))
         .startsWith(
-            "file_conflict another program writes a.cfg, too: /etc/haproxy/a.cfg was changed");
+            "file_conflict another program also writes a.cfg: /etc/haproxy/a.cfg was changed");
     assertThat(problems(group("a.cfg", "", file(State.CURRENT, "")).hanging()))
         .containsExactly(
-            "file_write_stuck a.cfg cannot be written: its disk or network share does not answer; check the mount");
+            "file_write_stuck a.cfg cannot be written: its disk or network share does not respond; check the mount");
   }
 
   @Test
   void namesReloadsAndCommandsThatFail() {
     assertThat(problems(group("a.cfg", "the reload of a.cfg failed", file(State.CURRENT, ""))))
         .containsExactly(
-            "reload_failed the program that reads a.cfg is out of date: the reload of a.cfg failed; see the log of"
-                + " that program; the reload is tried again");
+            "reload_failed the program that reads a.cfg is out of date: the reload of "
+              + "a.cfg failed; see the log of that program; the reload is retried "
+              + "automatically");
     String name = "the command for changes of shop/*";
-    String failure = "/bin/x status 1";
+    String failure = "/bin/x exited with status 1";
     String cause = name + " failed: " + failure;
     assertThat(
             problems(
                 new GroupStatus(
                     name, List.of(), false, "", cause, cause, failure, List.of(), false, NONE)))
         .containsExactly(
-            "command_failing the command for changes of shop/* fails: /bin/x status 1");
+            "command_failing the command for changes of shop/* is failing: /bin/x exited with status 1");
   }
 
   @Test

@@ -144,7 +144,7 @@ class LiveUpdateTest {
     fixture.pass(Duration.ofSeconds(3)); // The program may just be slow to start.
     assertThat(fixture.group.status().problem()).isEmpty();
     fixture.pass(Duration.ofMinutes(1));
-    assertThat(fixture.group.status().problem()).startsWith("a.cfg is reloaded without effect");
+    assertThat(fixture.group.status().problem()).startsWith("a.cfg was reloaded without effect");
     liveUpdate.standing = FINE;
     fixture.pass(Duration.ofMinutes(1));
     assertThat(fixture.group.status().problem()).isEmpty();
@@ -170,7 +170,7 @@ class LiveUpdateTest {
     fixture.pass(Duration.ofSeconds(30));
     assertThat(liveUpdate.calls()).containsExactly("0");
     assertThat(fixture.log.visibleLines())
-        .endsWith("INFO the program of a.cfg is up to date again");
+        .endsWith("INFO the program that reads a.cfg is up to date again");
     assertThat(fixture.group.status().problem()).isEmpty();
   }
 
@@ -239,7 +239,7 @@ class LiveUpdateTest {
         .singleElement()
         .returns(ProblemCode.HAPROXY_DOWN, Problem::code)
         .asString()
-        .startsWith("HAProxy does not run: ")
+        .startsWith("HAProxy is not running: ")
         .endsWith("systemctl start haproxy");
     liveUpdate.failure = Optional.empty();
     fixture.outcome = what -> FileGroupFixture.exited(0);
@@ -258,7 +258,7 @@ class LiveUpdateTest {
         .singleElement()
         .returns(ProblemCode.HAPROXY_DOWN, Problem::code)
         .asString()
-        .startsWith("HAProxy does not run, or not with ")
+        .startsWith("HAProxy is not running, or has not loaded ")
         .contains("the socket is missing");
     assertThat(fixture.group.progress().reason()).isNotEmpty();
     liveUpdate.hasSocket = true;
@@ -290,9 +290,9 @@ class LiveUpdateTest {
     assertThat(fixture.log.visibleLines())
         .containsExactly(
             "INFO updated a.cfg",
-            "ERROR a.cfg needs a reload, and none is set; set one (retrying)");
+            "ERROR a.cfg needs a reload but has no reload command; set reload for this file (retrying)");
     assertThat(fixture.group.status().problem())
-        .isEqualTo("a.cfg needs a reload, and none is set; set one");
+        .isEqualTo("a.cfg needs a reload but has no reload command; set reload for this file");
   }
 
   @ParameterizedTest

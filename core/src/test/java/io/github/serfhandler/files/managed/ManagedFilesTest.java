@@ -140,7 +140,7 @@ class ManagedFilesTest {
     assertThat(fixture.log.lines(System.Logger.Level.WARNING))
         .singleElement()
         .asString()
-        .startsWith("WARNING " + path + " shows published configuration now");
+        .startsWith("WARNING " + path + " now contains published configuration");
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-r--r--"));
     fixture.offer("four");
     assertThat(mode(path)).as("somebody wants it so").isEqualTo("rw-r--r--");

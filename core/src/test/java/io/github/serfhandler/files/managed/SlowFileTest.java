@@ -186,6 +186,6 @@ class SlowFileTest {
     assertThat(fixture[0].log.lines(Level.WARNING))
         .singleElement()
         .asString()
-        .contains("writing a takes longer than 30 s: its disk or network share does not answer");
+        .contains("writing a takes longer than 30 s: its disk or network share does not respond");
   }
 }

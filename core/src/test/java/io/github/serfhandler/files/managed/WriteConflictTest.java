@@ -52,7 +52,7 @@ class WriteConflictTest {
           .asString()
           .contains(folder + "/a.cfg was changed 3 times by another program")
           .contains("This process (" + ProcessHandle.current().pid() + ")")
-          .contains("let only one program write it");
+          .contains("make sure that only one program writes the file");
     }
   }
 

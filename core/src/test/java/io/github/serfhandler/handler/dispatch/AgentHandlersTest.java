@@ -324,7 +324,7 @@ class AgentHandlersTest {
     assertThat(web.next()).isEqualTo("join self");
     assertThat(log.lines(ERROR))
         .containsExactly(
-            "ERROR first cannot start and gets its events later: unable to create native thread");
+            "ERROR first cannot be started and will receive its events later: unable to create native thread");
     passed(member("self", "role=web"));
     assertThat(events.take()).isEqualTo("join");
   }
@@ -557,7 +557,7 @@ class AgentHandlersTest {
   void respondsToAQueryWithTheFailure() throws InterruptedException {
     begin("");
     query("throw", "");
-    assertThat(answer()).isEqualTo("all error: throw failed on self; its log says why");
+    assertThat(answer()).isEqualTo("all error: throw failed on self; see the log on that node");
     assertThat(log.lines(WARNING))
         .singleElement()
         .asString()
@@ -709,7 +709,7 @@ class AgentHandlersTest {
     assertThat(all.next()).isEqualTo("note end");
     assertThat(count("all", "timedOut")).isEqualTo(1);
     assertThat(log.lines(WARNING))
-        .anyMatch(line -> line.contains("takes longer than 1 ms"))
+        .anyMatch(line -> line.contains("exceeded its timeout of 1 ms"))
         .anyMatch(line -> line.contains("user event hold: all timed out"));
   }
 
@@ -766,7 +766,7 @@ class AgentHandlersTest {
     event("hang", "");
     Awaitility.await().until(() -> text(hanging.name(), "state").equals("stuck"));
     query("config_status", "");
-    assertThat(answer()).endsWith("hangs in user event hang");
+    assertThat(answer()).endsWith("is stuck on user event hang");
     end.countDown();
   }
 
@@ -782,8 +782,8 @@ class AgentHandlersTest {
     assertThat(all.next()).isEqualTo("interrupted");
     assertThat(log.lines(WARNING))
         .containsExactly(
-            "WARNING 2 events that waited for a handler are lost by the stop",
-            "WARNING stopping though a handler still runs");
+            "WARNING 2 queued events were discarded at shutdown",
+            "WARNING stopping although a handler is still running");
     assertThat(all.rest()).isEmpty();
   }
 

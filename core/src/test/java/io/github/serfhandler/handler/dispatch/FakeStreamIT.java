@@ -179,7 +179,7 @@ class FakeStreamIT {
   @Test
   void respondsToAQueryIfItsHandlersFail() {
     query(1, "throw", "");
-    assertThat(answer(1)).isEqualTo("error: throw failed on fake; its log says why");
+    assertThat(answer(1)).isEqualTo("error: throw failed on fake; see the log on that node");
   }
 
   @Test
@@ -187,7 +187,7 @@ class FakeStreamIT {
     agent.once("respond", x -> x.error("response exceeds limit of 100 bytes"));
     query(1, "echo", "x".repeat(500));
     assertThat(answer(1)).hasSize(500);
-    assertThat(answer(2)).isEqualTo("error: the answer of 500 bytes is longer than Serf's limit");
+    assertThat(answer(2)).isEqualTo("error: the response of 500 bytes exceeds Serf's limit");
   }
 
   @Test
@@ -213,7 +213,7 @@ class FakeStreamIT {
     agent.killConnections();
     awaitLog(WARNING, "the event stream was interrupted");
     web.release.countDown();
-    awaitLog(WARNING, "the answer of web to the query hold did not reach the sender");
+    awaitLog(WARNING, "the response of web to the query hold did not reach the sender");
     query(1, "echo", "new");
     assertThat(answer(1)).isEqualTo("new");
   }
@@ -312,7 +312,7 @@ class FakeStreamIT {
     assertThat(all.next()).isEqualTo("note on");
     fixture.close();
     assertThat(web.rest()).doesNotContain("free");
-    assertThat(fixture.log.lines(WARNING)).anyMatch(l -> l.contains("though a handler still runs"));
+    assertThat(fixture.log.lines(WARNING)).anyMatch(l -> l.contains("although a handler is still running"));
   }
 
   @Test
@@ -326,7 +326,7 @@ class FakeStreamIT {
   void updatesFilesEvenIfTheStreamIsRejected() throws InterruptedException {
     agent.on("stream", x -> x.error("Invalid event filter"));
     agent.killConnections();
-    awaitLog(WARNING, "no user events and queries meanwhile");
+    awaitLog(WARNING, "not receiving user events or queries");
     agent.members(SELF, FakeMember.named("other"));
     assertThat(web.next()).isEqualTo("join other");
     Awaitility.await()
@@ -335,7 +335,7 @@ class FakeStreamIT {
                 assertThat(fixture.problems())
                     .extracting(Problem::code, Problem::text)
                     .containsExactly(
-                        tuple(ProblemCode.EVENT_STREAM_DOWN, "no user events and queries arrive")));
+                        tuple(ProblemCode.EVENT_STREAM_DOWN, "user events and queries are not being received")));
     agent.reset("stream");
     awaitLog(WARNING, "the event stream was interrupted");
     user(1, "note", "again");

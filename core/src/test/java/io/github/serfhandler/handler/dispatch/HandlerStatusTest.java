@@ -31,7 +31,7 @@ class HandlerStatusTest {
   void reportsPersistentFailuresButNotASingleOne() {
     assertThat(problems(State.RUNNING, 2, false)).isEmpty();
     assertThat(problems(State.IDLE, 3, false))
-        .containsExactly("handler_failing the handler deploy fails again and again: status 1");
+        .containsExactly("handler_failing the handler deploy fails repeatedly: status 1");
     assertThat(problems(State.STUCK, 3, true))
         .satisfiesExactly(
             stuck ->

@@ -141,7 +141,7 @@ class OneShotRunTest {
     register("good", () -> null);
     OneShotRun.Report report = run(USER, LONG, SHORT);
     assertThat(outcomes(report)).containsExactly(Outcome.TIMED_OUT, Outcome.HANDLED);
-    assertThat(report.summary()).contains("stubborn timed out after ", "still runs");
+    assertThat(report.summary()).contains("stubborn timed out after ", "is still running");
   }
 
   @Test
@@ -170,7 +170,7 @@ class OneShotRunTest {
   void respondsToAQueryWithTheFailure() throws Exception {
     register("broken", OneShotRunTest::fail);
     OneShotRun.Report report = run(QUERY);
-    assertThat(report.answer().text()).isEqualTo("error: load failed on node1; its log says why");
+    assertThat(report.answer().text()).isEqualTo("error: load failed on node1; see the log on that node");
     assertThat(report.shouldExitWithFailure()).isFalse();
   }
 
@@ -224,7 +224,7 @@ class OneShotRunTest {
     register("wordy", answers("x".repeat(971)));
     OneShotRun.Report report = run(QUERY);
     assertThat(report.answer().text())
-        .isEqualTo("error: the answer of 971 bytes is longer than Serf's limit of 970");
+        .isEqualTo("error: the response of 971 bytes exceeds Serf's limit of 970");
     assertThat(report.warnings()).hasSize(1);
   }
 
@@ -232,7 +232,7 @@ class OneShotRunTest {
   void limitsResponsesToSerfsOutputBuffer() throws Exception {
     limit = 65_536;
     register("wordy", answers("x".repeat(8193)));
-    assertThat(run(QUERY).answer().text()).startsWith("error: the answer of 8193 bytes");
+    assertThat(run(QUERY).answer().text()).startsWith("error: the response of 8193 bytes");
   }
 
   @Test

@@ -256,13 +256,13 @@ class DirectorySourceTest {
         .hasMessage(
             "the directory "
                 + root
-                + " cannot be read: it does not exist; create it, or name another");
+                + " cannot be read: it does not exist; create it, or specify another directory");
     assertThatThrownBy(() -> source.read(new Key("shop", "db")))
         .isInstanceOf(SourceException.class);
     Files.createFile(root);
     assertThatThrownBy(() -> listAt(1))
         .isInstanceOf(SourceException.class)
-        .hasMessageContaining("it is no directory");
+        .hasMessageContaining("it is not a directory");
     assertThat(feed.lines).isEmpty();
   }
 
@@ -316,12 +316,12 @@ class DirectorySourceTest {
     assertThat(listAt(2))
         .hasSize(4)
         .contains("shop/db JSON {}")
-        .anyMatch(line -> line.startsWith("unusable shop/out cannot be read: it is a link that"))
+        .anyMatch(line -> line.startsWith("unusable shop/out cannot be read: it is a symbolic link that"))
         .anyMatch(line -> line.startsWith("unusable shop/gone cannot be read: it does not exist"))
         .anyMatch(line -> line.startsWith("unusable shop/loop cannot be read: "));
     assertThatThrownBy(() -> source.read(new Key("shop", "out")))
         .isInstanceOf(SourceException.class)
-        .hasMessageContaining("leads out of the directory");
+        .hasMessageContaining("points outside the directory");
   }
 
   @Test
@@ -343,11 +343,11 @@ class DirectorySourceTest {
         .hasSize(3)
         .contains("blog/a JSON {\"n\":2}")
         .anyMatch(line -> line.startsWith("unreadable loop cannot be read: "))
-        .anyMatch(line -> line.startsWith("unreadable mail cannot be read: it is a link that"));
+        .anyMatch(line -> line.startsWith("unreadable mail cannot be read: it is a symbolic link that"));
     assertThat(feed.known).containsOnlyKeys("blog/a", "mail/a", "shop/a");
     assertThatThrownBy(() -> source.read(new Key("mail", "a")))
         .isInstanceOf(SourceException.class)
-        .hasMessageContaining("leads out of the directory");
+        .hasMessageContaining("points outside the directory");
 
     Files.delete(link);
     Files.move(mail, root.resolve("mail"));
@@ -420,8 +420,8 @@ class DirectorySourceTest {
     write("node_modules/library/package.json", "{}");
     assertThat(listAt(0))
         .contains(
-            "hint not read: shop/eu/db.json; files must be named PRODUCT/KEY.json, without a folder"
-                + " between")
+            "hint not read: shop/eu/db.json; files must be named PRODUCT/KEY.json, "
+              + "with no further subdirectory")
         .noneMatch(line -> line.contains("node_modules"));
   }
 
@@ -479,7 +479,7 @@ class DirectorySourceTest {
     Path json = write("shop/db.json", "{}");
     write("shop/db.yml", "a: 1");
     listAt(0);
-    String problem = "has several files, with different endings; leave one";
+    String problem = "has several files with different extensions; keep only one";
     assertThat(listAt(2)).containsExactly("unusable shop/db " + problem);
     assertThatThrownBy(() -> source.read(new Key("shop", "db")))
         .isInstanceOf(SourceException.class)
@@ -501,8 +501,8 @@ class DirectorySourceTest {
         .hasSize(4)
         .contains(
             "unusable shop/db " + Update.tooLong(Update.MAX_FILE_BYTES + 1),
-            "unusable shop/folder is no file; put one there, or remove it",
-            "unusable shop/pipe is no file; put one there, or remove it")
+            "unusable shop/folder is not a regular file; replace it with one, or remove it",
+            "unusable shop/pipe is not a regular file; replace it with one, or remove it")
         .anyMatch(line -> line.startsWith("shop/web JSON xxx"));
     assertThatThrownBy(() -> source.read(new Key("shop", "pipe")))
         .isInstanceOf(SourceException.class);
@@ -510,7 +510,7 @@ class DirectorySourceTest {
     assertThat(new ProcessBuilder("mkfifo", product).start().waitFor()).isZero();
     assertThatThrownBy(() -> source.read(new Key("crm", "db")))
         .isInstanceOf(SourceException.class)
-        .hasMessageContaining("it is no directory");
+        .hasMessageContaining("it is not a directory");
   }
 
   @Test
@@ -558,8 +558,9 @@ class DirectorySourceTest {
     listAt(3);
     assertThat(listAt(12))
         .containsExactly(
-            "unreadable fixtures has 5 files, and all products together more than 6, the maximum;"
-                + " its new ones wait; move what is no configuration to another directory",
+            "unreadable fixtures has 5 files, and all products together exceed the "
+              + "maximum of 6; its new files are not published yet; move files that are not "
+              + "configuration to another directory",
             "fixtures/k1 JSON {\"n\":2}",
             "shop/db JSON {}");
     Files.delete(root.resolve("fixtures/k0.json"));
@@ -575,8 +576,8 @@ class DirectorySourceTest {
     listAt(23);
     assertThat(listAt(32))
         .containsExactly(
-            "unreadable fixtures has more than 12 files; move what is no configuration to another"
-                + " directory",
+            "unreadable fixtures has more than 12 files; move files that are not "
+              + "configuration to another directory",
             "blog/db JSON {\"n\":3}");
     assertThat(feed.known).hasSize(5).doesNotContainKey("shop/db");
   }

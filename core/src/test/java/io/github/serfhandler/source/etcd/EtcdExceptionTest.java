@@ -40,7 +40,7 @@ class EtcdExceptionTest {
     "15, etcdserver: corrupt cluster, SERVER, corrupt cluster",
     "9, etcdserver: authentication is not enabled, NO_LOGIN, authentication is not enabled",
     "3, 'etcdserver: authentication failed, invalid user ID or password', OTHER, authentication",
-    "2, '', SERVER, an error without a text"
+    "2, '', SERVER, an error without a message"
   })
   void recognisesTheErrorsOfEtcd(long code, String text, Kind kind, String line) {
     EtcdException error = EtcdException.rejected("listing /a", SERVER, code, text);
@@ -70,18 +70,18 @@ class EtcdExceptionTest {
   @Test
   void recognisesTheErrorsOfJava() {
     assertThat(failed(new ConnectException()))
-        .isEqualTo(HEAD + "no connection; does etcd run there (etcd.endpoints)?");
-    assertThat(failed(new TimeoutException())).startsWith(HEAD + "no answer in time");
+        .isEqualTo(HEAD + "cannot connect; check that etcd is running at this address (etcd.endpoints)");
+    assertThat(failed(new TimeoutException())).startsWith(HEAD + "timed out; check that etcd is reachable");
     assertThat(failed(new SSLHandshakeException("Received fatal alert: bad_certificate")))
-        .contains(HEAD + "no TLS connection: Received fatal alert: bad_certificate; see ");
+        .contains(HEAD + "cannot establish a TLS connection: Received fatal alert: bad_certificate; see ");
     for (IOException cause :
         List.of(
             new IOException("chunked transfer encoding", new EOFException("EOF reached")),
             new IOException("fixed content-length: 9", new SocketException("Connection reset")),
             new EOFException())) {
-      assertThat(failed(cause)).isEqualTo(HEAD + "the connection ended");
+      assertThat(failed(cause)).isEqualTo(HEAD + "the connection was closed");
     }
     assertThat(failed(new IOException("illegal character in chunk size")))
-        .endsWith("is that the client port of an etcd?");
+        .endsWith("check that this is etcd's client port");
   }
 }

@@ -34,13 +34,13 @@ class EtcdRestartIT {
       EtcdWatchFixture.await(() -> run.values().size() == 1);
       assertThat(run.failures)
           .noneMatch(line -> line.contains("chunked"))
-          .noneMatch(line -> line.contains("watching") && line.contains("is that the client port"));
+          .noneMatch(line -> line.contains("watching") && line.contains("check that this is etcd's client port"));
 
       // Make the server hang.
       int failures = run.failures.size();
       etcd.pause();
       EtcdWatchFixture.await(() -> run.failures.size() > failures);
-      assertThat(run.failures.get(failures)).contains("no answer in time");
+      assertThat(run.failures.get(failures)).contains("timed out; check that etcd is reachable");
       etcd.resume();
       etcd.put("/app/main", "{\"n\":3}");
       run.awaitValue("{\"n\":3}");

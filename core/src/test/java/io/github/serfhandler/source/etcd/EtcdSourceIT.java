@@ -162,7 +162,7 @@ class EtcdSourceIT {
       assertThat(run.values()).containsOnlyKeys("app/main");
       assertThat(run.hints)
           .containsExactly(
-              "not read: slash/app/web; keys begin with a slash here, as /slash/app/web");
+              "not read: slash/app/web; keys must begin with a slash, as in /slash/app/web");
     }
     etcd.ctl("del", "--prefix", "slash/");
   }
@@ -216,7 +216,7 @@ class EtcdSourceIT {
           .containsExactly(
               entry("shop/db", "{\"of\":\"site\"}"), entry("shop/mail", "{\"of\":\"all\"}"));
       assertThat(run.skipped)
-          .containsExactly(entry("/all/shop/db", "/all/site/shop/db counts instead"));
+          .containsExactly(entry("/all/shop/db", "/all/site/shop/db takes precedence"));
 
       etcd.put("/all/shop/db", "{\"of\":\"all, again\"}");
       etcd.put("/all/site/shop/mail", "{\"of\":\"site\"}");

@@ -66,7 +66,7 @@ class FaultyEtcdTest {
   void reportsAnInvalidResponseInOneLine(String answer) {
     etcd.range(answer);
 
-    assertFails().hasMessageContaining("not what etcd answers");
+    assertFails().hasMessageContaining("not a valid etcd response");
   }
 
   @ParameterizedTest
@@ -109,14 +109,14 @@ class FaultyEtcdTest {
   @Tag("slow")
   void reportsAMissingOrEndlessResponseInOneLine() {
     etcd.on("/v3/kv/range", exchange -> etcd.hold());
-    assertFails().hasMessageContaining("no answer in time");
+    assertFails().hasMessageContaining("timed out; check that etcd is reachable");
     etcd.on(
         "/v3/kv/range",
         exchange -> {
           exchange.sendResponseHeaders(200, 0);
           writeMuch(exchange.getResponseBody());
         });
-    assertFails().hasMessageContaining("more than 2097152 bytes came");
+    assertFails().hasMessageContaining("the response is larger than 2097152 bytes");
   }
 
   /**

@@ -171,7 +171,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
         assertThat(node.content(key)).isEqualTo("{\"a\":1}");
       }
       assertThat(node.warnings())
-          .containsExactly("memory: shop/db is left out: web2 rejects it: /a: type");
+          .containsExactly("memory: shop/db is skipped: web2 rejects it: /a: type");
     }
   }
 
@@ -226,7 +226,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
           .singleElement()
           .extracting(Problem::reason)
           .isEqualTo(
-              "shop/db: it failed on web2: shop/web is critical; correct it in the store, or try the same value again: serf-handler config publish shop db FILE --rolling");
+              "shop/db: it failed on web2: shop/web is critical; correct the value in the configuration source, or retry the same value: serf-handler config publish shop db FILE --rolling");
       int before = queries;
       node.list();
       node.settle();
@@ -282,7 +282,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       node.list();
       node.leadRollouts();
       assertThat(node.warnings())
-          .containsExactly("memory: shop/db is left out: web2 rejects it: /a: type");
+          .containsExactly("memory: shop/db is skipped: web2 rejects it: /a: type");
       answer = WORKS;
       node.advance(Duration.ofMinutes(1));
       node.recheck();
@@ -343,7 +343,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       node.list();
       assertThat(node.content("shop/db")).isEmpty();
       assertThat(node.warnings())
-          .anyMatch(line -> line.contains("(config.rolling); set watch.rolling to on here"));
+          .anyMatch(line -> line.contains("(config.rolling); set watch.rolling to on for this node"));
     }
   }
 }

@@ -72,7 +72,7 @@ class SourceWatcherTest {
       again.list();
       again.list();
       assertThat(again.sent).isEmpty();
-      assertThat(again.lines).filteredOn(line -> line.contains("following; 2 keys")).hasSize(1);
+      assertThat(again.lines).filteredOn(line -> line.contains("watching; 2 keys")).hasSize(1);
       assertThat(again.warnings()).isEmpty();
     }
   }
@@ -97,7 +97,7 @@ class SourceWatcherTest {
         node.list();
         assertThat(node.content("shop/old")).isEqualTo(published);
         assertThat(node.content("shop/new")).isEqualTo("{\"a\":\"0755\"}");
-        assertThat(node.warnings()).anyMatch(line -> line.contains("shop/old stays as an earlier"));
+        assertThat(node.warnings()).anyMatch(line -> line.contains("shop/old keeps the types that an earlier"));
       }
     }
     unnumbered.put("shop/old", ValueFormat.YAML, "a: 0755\nb: True\nc: ~\nd: 6\n");
@@ -159,7 +159,7 @@ class SourceWatcherTest {
       assertThat(node.warnings())
           .singleElement()
           .asString()
-          .contains("shop/app: two readings are possible", "in line 1");
+          .contains("shop/app: the YAML is ambiguous", "in line 1");
       node.receive("shop/app", node.version("shop/app") + 1, "{\"zip\":1067}");
       long version = node.version("shop/app");
       node.settle();
@@ -188,7 +188,7 @@ class SourceWatcherTest {
       assertThat(other.problems())
           .singleElement()
           .asString()
-          .contains("shop/db", "it is in the", "as well, whose value counts; remove one");
+          .contains("shop/db", "it is also in the", ", whose value takes precedence; remove one");
       node.report(store.delete("shop/db"));
       node.advance(Duration.ofMinutes(1));
       long unused = other.recheck(1);
@@ -253,7 +253,7 @@ class SourceWatcherTest {
       assertThat(first.follower.problems())
           .singleElement()
           .asString()
-          .contains("shop/db: another node follows a store with another value");
+          .contains("shop/db: another node watches a source with a different value");
       one.put("shop/db", "{\"from\":3}");
       first.list();
       exchange(first, second);
@@ -417,7 +417,7 @@ class SourceWatcherTest {
           .as("the nodes had the last value of the store each time")
           .singleElement()
           .asString()
-          .contains("rebuilt", "1 key that it does not");
+          .contains("rebuilt", "1 key missing from the source");
       node.receive("shop/db", before + 3, "{\"a\":\"by hand\"}");
       node.settle();
       assertThat(node.content("shop/db")).isEqualTo("{\"a\":\"newer\"}");
@@ -654,7 +654,7 @@ class SourceWatcherTest {
       node.list();
       assertThat(node.content("shop/a")).isEqualTo("{}");
       assertThat(node.content("shop/b")).isEqualTo("{}");
-      assertThat(node.warnings()).singleElement().asString().contains("2 of 3 keys are gone");
+      assertThat(node.warnings()).singleElement().asString().contains("2 of 3 keys disappeared");
     }
     try (WatchingNode intended = node(DeletePolicy.ALL)) {
       intended.list();
@@ -761,7 +761,7 @@ class SourceWatcherTest {
       assertThat(node.content("shop/b")).isEqualTo("{}");
       assertThat(node.isDeleted("mail/a")).as("a product with two keys").isTrue();
       assertThat(node.isDeleted("mail/b")).isTrue();
-      assertThat(node.warnings()).singleElement().asString().contains("2 of 9 keys are gone");
+      assertThat(node.warnings()).singleElement().asString().contains("2 of 9 keys disappeared");
     }
   }
 
@@ -784,7 +784,7 @@ class SourceWatcherTest {
       node.list();
       node.list();
       assertThat(node.content("shop/a")).isEqualTo("{}");
-      assertThat(node.warnings()).singleElement().asString().contains("shop/a is left out: not");
+      assertThat(node.warnings()).singleElement().asString().contains("shop/a is skipped: not");
       assertThat(node.lines.toString()).doesNotContain("pa$$word");
       assertThat(node.count("skipped")).isEqualTo(1);
       assertThat(problems(node)).contains("shop/a: not");
@@ -794,7 +794,7 @@ class SourceWatcherTest {
               tuple(
                   WARNING,
                   ProblemCode.SOURCE_PARTLY_PUBLISHED,
-                  store.name() + " is not published completely"));
+                  store.name() + " is only partly published"));
       assertThat(node.follower.problems().get(0).reason()).startsWith("shop/a: not");
       store.put("shop/a", "{}");
       node.list();
@@ -834,8 +834,8 @@ class SourceWatcherTest {
       }
       assertThat(node.warnings())
           .containsExactly(
-              store.name() + ": folder/b is left out: it is empty",
-              store.name() + ": package.json is left out: it is in no product's folder");
+              store.name() + ": folder/b is skipped: it is empty",
+              store.name() + ": package.json is skipped: it is in no product's folder");
       assertThat(node.follower.problems()).isEmpty();
       assertThat(node.replica.withKept(Set.of())).containsExactly("shop");
 
@@ -883,7 +883,7 @@ class SourceWatcherTest {
       node.list();
       assertThat(node.newest("shop/big")).isEmpty();
       assertThat(node.content("shop/small")).isEqualTo("{}");
-      assertThat(node.warnings()).anyMatch(line -> line.contains("shop/big is left out"));
+      assertThat(node.warnings()).anyMatch(line -> line.contains("shop/big is skipped"));
     }
   }
 
@@ -900,7 +900,7 @@ class SourceWatcherTest {
       Update deepest = node.newest("shop/depth64").orElseThrow();
       assertThat(ConfigMessage.parse(ConfigMessage.of(deepest)).update()).isEqualTo(deepest);
       assertThat(node.count("published")).isEqualTo(2);
-      assertThat(node.warnings()).hasSize(4).allMatch(line -> line.contains(" is left out: "));
+      assertThat(node.warnings()).hasSize(4).allMatch(line -> line.contains(" is skipped: "));
     }
   }
 
@@ -935,7 +935,7 @@ class SourceWatcherTest {
       node.settle();
       assertThat(node.warnings())
           .hasSize(2)
-          .allMatch(line -> line.contains("trying again: java.lang.IllegalStateException: a bug"));
+          .allMatch(line -> line.contains("retrying: java.lang.IllegalStateException: a bug"));
       store.faulty = false;
       node.settle();
       assertThat(node.content("shop/a")).isEqualTo("{}");
@@ -977,7 +977,7 @@ class SourceWatcherTest {
       assertThat(node.warnings())
           .singleElement()
           .asString()
-          .contains("shop/db is left out", "no database");
+          .contains("shop/db is skipped", "no database");
       rejects.set(false);
       node.settle();
       assertThat(node.content("shop/db")).isEqualTo("{}");
@@ -1068,7 +1068,7 @@ class SourceWatcherTest {
       store.put("shop/db", "{\"a\":1}");
       node.list();
       assertThat(node.content("shop/db")).isEqualTo("{}");
-      assertThat(node.warnings()).anyMatch(line -> line.contains("the highest possible one"));
+      assertThat(node.warnings()).anyMatch(line -> line.contains("the highest possible version"));
     }
   }
 

@@ -205,7 +205,7 @@ class HttpServerLimitsTest {
     Socket first = send(half);
     await().until(() -> server.slowBytes() == 600);
     Socket second = send(half);
-    assertThat(read(first)).isEqualTo("503 too many clients send slowly; try again later");
+    assertThat(read(first)).isEqualTo("503 too many clients are sending slowly; try again later");
     second.getOutputStream().write("x".repeat(300).getBytes(US_ASCII));
     assertThat(read(second)).isEqualTo("200 live");
   }

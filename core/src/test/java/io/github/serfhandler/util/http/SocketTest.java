@@ -125,7 +125,7 @@ class SocketTest {
     Files.writeString(path, "mine");
     server.close();
     assertThat(path).hasContent("mine");
-    assertThatThrownBy(server::openSocket).hasMessageContaining("something else than a socket");
+    assertThatThrownBy(server::openSocket).hasMessageContaining("exists and is not a socket");
     assertThat(path).hasContent("mine");
   }
 
