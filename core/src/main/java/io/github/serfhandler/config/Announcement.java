@@ -27,13 +27,13 @@ public record Announcement(
       throw new RejectedException("a deletion cannot be announced");
     }
     if (size < 2 || size > Update.MAX_FILE_BYTES) {
-      throw new RejectedException("n is not a size: 2 to " + Update.MAX_FILE_BYTES);
+      throw new RejectedException("field n must be a size from 2 to " + Update.MAX_FILE_BYTES);
     }
     if (signature.isPresent()) {
       String unused = SignatureFormat.require(signature.get());
     }
     if (holder.isEmpty() || holder.length() > MAX_HOLDER) {
-      throw new RejectedException("f is not the name of a node");
+      throw new RejectedException("field f is not a valid node name");
     }
   }
 

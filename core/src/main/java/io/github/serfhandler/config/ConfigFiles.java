@@ -145,7 +145,7 @@ class ConfigFiles {
       throw new RejectedException(
           "product "
               + product
-              + ": the name of a file in the configuration directory; rename the product");
+              + ": the name is reserved for a file in the configuration directory; rename the product");
     }
     rejectLink(confDir.resolve(Key.requireName("product", product)));
     rejectLink(records);
@@ -163,7 +163,7 @@ class ConfigFiles {
     if (Files.isSymbolicLink(file)) {
       throw new RejectedException(
           name(file)
-              + " is a symbolic link in the configuration directory; replace it by what it is");
+              + " is a symbolic link, which is not allowed in the configuration directory; replace it with its target");
     }
   }
 

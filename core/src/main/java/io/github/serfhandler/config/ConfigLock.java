@@ -68,7 +68,7 @@ final class ConfigLock {
   }
 
   private StoreException timeout(String who) {
-    String reason = who + " holds it for more than " + timeout.toMillis() + " ms; a retry is safe";
+    String reason = who + " has held the lock for more than " + timeout.toMillis() + " ms; it is safe to retry";
     return new StoreException("cannot lock", file, new IOException(reason));
   }
 

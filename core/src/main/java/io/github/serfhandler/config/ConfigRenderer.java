@@ -114,7 +114,7 @@ public final class ConfigRenderer implements Renderer {
     Set<String> subscribed = subscription.products();
     return subscription.open() || subscribed.isEmpty() || subscribed.contains(product)
         ? Optional.empty()
-        : Optional.of("this node does not belong to the product " + product + " any more");
+        : Optional.of("this node no longer belongs to the product " + product);
   }
 
   @Override
@@ -243,7 +243,7 @@ public final class ConfigRenderer implements Renderer {
     String text = value instanceof JsonText string ? string.asText() : value.compact();
     String legal = format == Format.ENV ? variable(name) : name;
     if (values.put(legal, value.isNull() ? "" : text) != null) {
-      throw failure("two values of " + name() + " would have the name " + legal + "; rename one");
+      throw failure("two fields of " + name() + " map to the same name " + legal + "; rename one of them");
     }
   }
 
@@ -287,7 +287,7 @@ public final class ConfigRenderer implements Renderer {
     }
     if (value.chars().anyMatch(c -> (c < ' ' && c != '\t') || c == 0x7f)) {
       throw failure(
-          "the value of %s in %s has a line break or another control character, which variables cannot have; use .json, .yaml or .properties"
+          "the value of %s in %s contains a line break or another control character, which this format cannot represent; use .json, .yaml or .properties"
               .formatted(name, name()));
     }
     return value.contains("'")

@@ -302,7 +302,7 @@ public record ConfigStatus(
       for (JsonValue row : object.required("products").asArray().elements()) {
         List<JsonValue> cells = row.asArray().elements();
         if (cells.size() < 4) { // The legacy format has four values.
-          throw new RejectedException("not a status: a product with too few values");
+          throw new RejectedException("invalid status response: a product has too few values");
         }
         products.add(
             new ProductStatus(
@@ -322,7 +322,7 @@ public record ConfigStatus(
           object.member("r").isPresent(),
           products.isEmpty() && object.member("n").isEmpty());
     } catch (JsonException | ArithmeticException e) {
-      throw new RejectedException("not a status: " + e.getMessage());
+      throw new RejectedException("invalid status response: " + e.getMessage());
     }
   }
 

@@ -279,7 +279,7 @@ public final class ConfigStore {
 
   private static int historyLength(int history) {
     if (history < 0 || history > MAX_HISTORY) {
-      throw new IllegalArgumentException("a history of " + history + ": 0 to " + MAX_HISTORY);
+      throw new IllegalArgumentException("history length " + history + " is not between 0 and " + MAX_HISTORY);
     }
     return Math.max(1, history);
   }
@@ -595,7 +595,7 @@ public final class ConfigStore {
           forget(
               product,
               true,
-              "its version is unsigned and leaves no room for others; publish it again"));
+              "its version is unsigned and too high to be superseded; publish it again"));
     }
     return messages;
   }
@@ -617,7 +617,7 @@ public final class ConfigStore {
         boolean exists = stored.file().isPresent();
         if (exists && !(stored.file().isOriginal() && state.drift().isEmpty())) {
           messages.add(
-              "%s is out of date: %s; the file was edited and is kept; remove it if nobody needs it"
+              "%s is out of date: %s; the file is kept because it was edited; remove it if it is not needed"
                   .formatted(shown, reason));
           continue;
         }
@@ -732,7 +732,7 @@ public final class ConfigStore {
       if (e.getCause() instanceof NewerFormatException) {
         report(
             key,
-            "the configuration in %s was written by a newer version of serf-handler; it stays as it is until you update this one"
+            "the configuration in %s was written by a newer version of serf-handler and is left unchanged; upgrade serf-handler on this node"
                 .formatted(files.confDir().toAbsolutePath().normalize()));
         return new KeyState(Optional.empty(), Optional.of(Drift.UNREADABLE));
       }
@@ -740,7 +740,7 @@ public final class ConfigStore {
         Path confDir = files.confDir().toAbsolutePath().normalize();
         report(
             key,
-            "cannot read all files in %1$s: permission denied; use sudo, or, if the agent logs this, as root, run: chown -R --reference=%1$s %1$s"
+            "cannot read all files in %1$s: permission denied; use sudo or, if the daemon logs this message, run as root: chown -R --reference=%1$s %1$s"
                 .formatted(confDir));
         return new KeyState(newestEntry(key), Optional.of(Drift.UNREADABLE));
       }
@@ -756,7 +756,7 @@ public final class ConfigStore {
       reported.remove(key);
       return state;
     } catch (StoreException e) {
-      report(key, files.name(files.file(key)) + " is not as its record says: " + e.getMessage());
+      report(key, files.name(files.file(key)) + " does not match its history file: " + e.getMessage());
       return new KeyState(newestEntry(key), Optional.of(Drift.BEHIND));
     } finally {
       lock.release();
@@ -793,7 +793,7 @@ public final class ConfigStore {
           files.restoreSetAside(key);
           files.sync();
           if (!reportedRestoredHistory) {
-            notices.accept("using the records again that another version had renamed to *.broken");
+            notices.accept("restored the history files that another version of serf-handler had renamed to *.broken");
           }
           reportedRestoredHistory = true;
         }
@@ -858,11 +858,11 @@ public final class ConfigStore {
     notices.accept(
         files.name(files.file(key))
             + (stored.file().isPresent()
-                ? " was not yet " + (version == null ? "removed" : version)
+                ? " had not yet been " + (version == null ? "removed" : "updated to " + version)
                 : " was missing")
-            + ", as after a crash; "
-            + (isRemoved ? "removed" : "written as " + version)
-            + " by its record");
+            + ", probably after a crash; "
+            + (isRemoved ? "removed" : "rewritten as " + version)
+            + " according to its history file");
     return new StoredKey(stored.record(), files.readFile(key), stored.lent()).state();
   }
 
@@ -895,7 +895,7 @@ public final class ConfigStore {
     Path broken = files.setRecordAside(key);
     files.sync();
     notices.accept(
-        "%s is broken (%s); kept as %s, and %s counts as it is"
+        "%s is corrupt (%s); renamed it to %s, and using %s as it is"
             .formatted(
                 files.name(files.record(key)),
                 reason.getMessage(),

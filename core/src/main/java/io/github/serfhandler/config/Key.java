@@ -20,7 +20,7 @@ public record Key(String product, String name) implements Comparable<Key>, KeySe
   public static Key parse(String text) {
     int slash = text.indexOf('/');
     if (slash < 0) {
-      throw new RejectedException("not PRODUCT/KEY: " + SafeText.quote(text));
+      throw new RejectedException("expected PRODUCT/KEY, found " + SafeText.quote(text));
     }
     return new Key(text.substring(0, slash), text.substring(slash + 1));
   }

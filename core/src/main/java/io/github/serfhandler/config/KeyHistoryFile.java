@@ -60,7 +60,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     private static final long serialVersionUID = 1L;
 
     NewerFormatException(long format) {
-      super("written by a newer version of serf-handler (format " + format + "); update this one");
+      super("written by a newer version of serf-handler (format " + format + "); upgrade serf-handler on this node");
     }
   }
 
@@ -93,7 +93,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
       }
     }
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new BrokenException("it is no regular file");
+      throw new BrokenException("it is not a regular file");
     }
     return Optional.empty();
   }
@@ -111,7 +111,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     byte[] bytes = part.bytes();
     int line = lineLength(bytes);
     if (line < 0 || line > MAX_LINE) {
-      throw new BrokenException("its first line does not end");
+      throw new BrokenException("its header line is not terminated");
     }
     List<Entry> entries = new ArrayList<>();
     List<byte[]> contents = new ArrayList<>();
@@ -123,7 +123,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
       if (format > FORMAT) {
         throw new NewerFormatException(format);
       } else if (format != FORMAT) {
-        throw new BrokenException("it has another format than " + FORMAT);
+        throw new BrokenException("its format is not " + FORMAT);
       }
       access = text("access", object);
       for (JsonValue listed : object.required("versions").asArray().elements()) {
@@ -136,7 +136,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
         int start = end + 1;
         end = start + entry.size(); // No overflow: the end is at most 1 MiB beyond the data.
         if (end >= bytes.length) {
-          throw new BrokenException("it is shorter than its first line says");
+          throw new BrokenException("it is shorter than its header specifies");
         }
         contents.add(Arrays.copyOfRange(bytes, start, end));
       }
@@ -144,10 +144,10 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
       throw new BrokenException(String.valueOf(e.getMessage()));
     }
     if (entries.isEmpty()) {
-      throw new BrokenException("it has no version");
+      throw new BrokenException("it contains no version");
     }
     if (end + 1 != part.size()) {
-      throw new BrokenException("it has another length than its first line says");
+      throw new BrokenException("its length does not match its header");
     }
     return new KeyHistoryFile(List.copyOf(entries), contents, access);
   }
@@ -156,7 +156,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     boolean deleted = object.member("deleted").isPresent();
     long size = object.required("bytes").asLong();
     if (deleted ? size != 0 : size < 2 || size > Update.MAX_FILE_BYTES) {
-      throw new BrokenException("a length is not valid");
+      throw new BrokenException("a length is invalid");
     }
     String signature = text("signature", object);
     return new Entry(
@@ -200,9 +200,9 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
         return content;
       }
     } catch (JsonException e) {
-      throw new BrokenException("a content is not JSON: " + e.getMessage());
+      throw new BrokenException("a stored value is invalid JSON: " + e.getMessage());
     }
-    throw new BrokenException("a content has another SHA-256 than its first line says");
+    throw new BrokenException("the SHA-256 of a stored value does not match the header");
   }
 
   /**

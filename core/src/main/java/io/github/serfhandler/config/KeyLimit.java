@@ -20,8 +20,7 @@ public final class KeyLimit {
   private static final int BYTES_PER_KEY = 3200;
 
   private static final String REMEDY =
-      "delete those that nobody needs (serf-handler config delete), or give the agent more memory"
-          + " (SERF_HANDLER_HEAP=128m for twice as many)";
+      "delete unused keys (serf-handler config delete), or give the daemon more memory (SERF_HANDLER_HEAP=128m doubles the limit)";
 
   private final ConfigFiles files;
   private final Consumer<String> notices;
@@ -100,7 +99,7 @@ public final class KeyLimit {
     }
     if (keys >= max) {
       throw new RejectedException(
-          "%s is one key too many: this node keeps at most %d keys; %s"
+          "cannot store %s: this node has reached its limit of %d keys; %s"
               .formatted(key, max, REMEDY));
     }
     keys++;
@@ -143,7 +142,7 @@ public final class KeyLimit {
     return existing < warningThreshold(max)
         ? Optional.empty()
         : Optional.of(
-            "this node keeps %d keys, and will reject new ones from %d on; %s"
+            "this node stores %d keys and will reject new keys at its limit of %d; %s"
                 .formatted(existing, max, REMEDY));
   }
 }

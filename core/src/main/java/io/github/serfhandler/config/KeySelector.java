@@ -14,7 +14,7 @@ public sealed interface KeySelector permits Key, KvFolder {
     try {
       return Key.parse(text);
     } catch (RejectedException e) {
-      throw new RejectedException(e.reason() + "; a folder of Consul's keys ends with a slash");
+      throw new RejectedException(e.reason() + "; a Consul KV prefix must end with a slash");
     }
   }
 }

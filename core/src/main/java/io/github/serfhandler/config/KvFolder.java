@@ -13,7 +13,7 @@ public record KvFolder(String prefix) implements KeySelector {
   public KvFolder {
     if (!prefix.endsWith("/") || !PlainPair.isName(prefix)) {
       throw new RejectedException(
-          "%s is not a folder of keys; write it with a slash at the end and none at the start, as mail/"
+          "%s is not a valid key prefix; write it with a trailing slash and no leading slash, such as mail/"
               .formatted(SafeText.quote(prefix)));
     }
   }

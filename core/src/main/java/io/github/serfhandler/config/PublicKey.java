@@ -16,7 +16,7 @@ import java.util.HexFormat;
  */
 public record PublicKey(String name, java.security.PublicKey key) {
   private static final String RULE =
-      "a public key is NAME:KEY as `config keygen` prints it, KEY being 43 characters of base64url";
+      "a public key has the form NAME:KEY, as printed by `config keygen`, where KEY is 43 base64url characters";
 
   /** Start of the X.509 form, before the 32 bytes (RFC 8410, section 4). */
   private static final byte[] X509 = HexFormat.of().parseHex("302a300506032b6570032100");

@@ -37,8 +37,7 @@ public final class Replica {
   private static final int DIGEST_DIGITS = 16;
   private static final int MAX_REJECTED = 1000;
   private static final String CANNOT_FETCH =
-      "too long for gossip, and this process cannot fetch it from peers; run serf-handler agent"
-          + " with peer.secret_file and config.sync on";
+      "the value is too large for gossip, and this process cannot fetch it from peers; run serf-handler agent with peer.secret_file and config.sync on";
   private static final Optional<Drift> UNREADABLE = Optional.of(Drift.UNREADABLE);
 
   /**
@@ -146,7 +145,7 @@ public final class Replica {
      * values.
      */
     default String describe(Key key) {
-      return "not known: no serf-handler agent runs there";
+      return "unknown: the serf-handler daemon is not running on that node";
     }
   }
 

@@ -108,8 +108,8 @@ public record RolloutProgress(
   @Override
   public String toString() {
     return isReturn
-        ? "%s version %d is taken back from the nodes that have it".formatted(key, version)
-        : "%s version %d is on its way: %d of %d nodes, from %s"
+        ? "%s version %d is being rolled back".formatted(key, version)
+        : "rolling update of %s to version %d is in progress: %d of %d nodes, started on %s"
             .formatted(key, version, having, nodes, from);
   }
 }

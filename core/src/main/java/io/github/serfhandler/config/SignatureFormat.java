@@ -32,7 +32,7 @@ public final class SignatureFormat {
   static String require(String text) {
     if (!isValid(text)) {
       throw new RejectedException(
-          "s is not a signature: 94 characters of base64url, or 86 without a fleet");
+          "field s is not a valid signature: expected 94 base64url characters, or 86 without a cluster identity");
     }
     return text;
   }

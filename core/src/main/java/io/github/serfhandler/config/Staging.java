@@ -33,12 +33,12 @@ final class Staging {
     StoredKey stored = store.read(key);
     Version published = stored.record().map(record -> record.newest().version()).orElse(null);
     if (published != null && published.number() >= staged.version().number()) {
-      throw new RejectedException("it has " + published + " by now");
+      throw new RejectedException("the node already has " + published);
     }
     if (stored.record().isEmpty() && stored.lent().isEmpty() && stored.file().isPresent()) {
       throw new RejectedException(
           files.name(files.file(key))
-              + " was not written by serf-handler; publish the key once without turns");
+              + " was not written by serf-handler; publish the key once without --rolling");
     }
     byte[] bytes = update.fileBytes();
     files.prepareFile(key);

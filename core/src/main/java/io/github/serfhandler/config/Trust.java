@@ -92,10 +92,8 @@ public final class Trust {
     if (fleet != null && !fleet.accepts(named)) {
       throw new RejectedException(
           named.equals(SignatureFormat.NO_FLEET)
-              ? "signed without a fleet, as earlier versions do, and this node has config.fleet;"
-                  + " publish it again with this version and the same config.fleet"
-              : "signed for another fleet; publish through a Serf agent of this one, with the same"
-                  + " config.fleet");
+              ? "signed without a cluster name, as by older releases, but this node sets config.fleet; publish it again with this release and the same config.fleet"
+              : "signed for another cluster; publish it through a Serf agent of this cluster, with the same config.fleet");
     }
     return signer;
   }

@@ -34,7 +34,7 @@ public final class UnprocessedContent {
           .ifPresent(
               found -> {
                 throw new RejectedException(
-                    (place.isEmpty() ? "the text" : place) + " has " + found);
+                    (place.isEmpty() ? "the string" : place) + " has " + found);
               });
     } else if (value instanceof JsonArray array) {
       List<JsonValue> elements = array.elements();
@@ -44,7 +44,7 @@ public final class UnprocessedContent {
     } else if (value instanceof JsonObject object) {
       if (object.member("kind").filter(new JsonText("SealedSecret")::equals).isPresent()) {
         throw new RejectedException(
-            "a SealedSecret, which only its controller in Kubernetes decrypts; write the values");
+            "the content is a SealedSecret, which only its Kubernetes controller can decrypt; publish the decrypted values");
       }
       for (Map.Entry<String, JsonValue> member : object.members().entrySet()) {
         reject(member.getValue(), place + "/" + member.getKey());

@@ -58,13 +58,13 @@ public record Update(
   public static Update of(Key key, long number, JsonObject content) {
     if (content.member(VERSION_MEMBER).isPresent()) {
       throw new RejectedException(
-          "the content has a member "
+          "the content has a field "
               + VERSION_MEMBER
-              + ", which the file needs for the version; remove it");
+              + ", which is reserved for the version number; remove it");
     }
     if (content.depth() > MAX_DEPTH) {
       throw new RejectedException(
-          "the content is nested deeper than " + MAX_DEPTH + " arrays and objects");
+          "the content is nested deeper than " + MAX_DEPTH + " levels of arrays and objects");
     }
     Version version = Version.of(number, content);
     return new Update(key, version, Optional.of(content), Optional.empty());
@@ -152,7 +152,7 @@ public record Update(
 
   /** Returns the error text for a configuration value or file that is too large. */
   public static String tooLong(long bytes) {
-    return "has %d bytes; the maximum is %d (1 MiB). Split it, or leave out blanks if it has many"
+    return "has %d bytes; the maximum is %d (1 MiB). Split it, or remove unnecessary white space"
         .formatted(bytes, MAX_FILE_BYTES);
   }
 
@@ -172,12 +172,12 @@ public record Update(
         return UnprocessedContent.reject(object);
       }
       throw new RejectedException(
-          "contains " + value.kind() + "; a JSON object is expected, as {\"user\": \"me\"}");
+          "contains " + value.kind() + "; expected a JSON object, such as {\"user\": \"me\"}");
     } catch (JsonException e) {
       boolean isEmpty = new String(bytes, StandardCharsets.UTF_8).replace("\ufeff", "").isBlank();
       throw new RejectedException(
           isEmpty
-              ? "is empty; a JSON object is expected, as {\"user\": \"me\"}"
+              ? "is empty; expected a JSON object, such as {\"user\": \"me\"}"
               : "not JSON: " + e.getMessage());
     }
   }
@@ -191,7 +191,7 @@ public record Update(
       throw new RejectedException("not JSON: " + e.getMessage());
     }
     if (!(value instanceof JsonObject object)) {
-      throw new RejectedException("not an object");
+      throw new RejectedException("not a JSON object");
     }
     return of(key, number(VERSION_MEMBER, object), object.without(VERSION_MEMBER));
   }
@@ -212,7 +212,7 @@ public record Update(
     }
     if (number < 0) {
       throw new RejectedException(
-          name + " is not a version: an integer or a string of digits, 0 to " + Version.MAX_NUMBER);
+          name + " is not a valid version: expected an integer or a string of digits from 0 to " + Version.MAX_NUMBER);
     }
     return number;
   }

@@ -201,11 +201,11 @@ final class UpdateTransaction {
     }
     boolean isAboutDeletion = update.isDeletion() || stored.deleted();
     return Optional.of(
-        "%s version %d %s, or its file was edited; every node keeps the same one of them, here the %s one. Publish a higher version to be sure which"
+        "%s version %d %s, or its file was edited; all nodes resolve the conflict alike, and this node keeps the %s one. Publish a higher version to choose the content"
             .formatted(
                 update.key(),
                 stored.number(),
-                isAboutDeletion ? "is a content and a deletion" : "has two contents",
+                isAboutDeletion ? "exists both as a value and as a deletion" : "exists with two different contents",
                 isNewer ? "new" : "stored"));
   }
 

@@ -21,10 +21,10 @@ public record Version(long number, boolean deleted, String sha256) implements Co
 
   public Version {
     if (number < 0 || number > MAX_NUMBER) {
-      throw new RejectedException("not a version: " + number + "; allowed is 0 to " + MAX_NUMBER);
+      throw new RejectedException("invalid version " + number + "; use an integer from 0 to " + MAX_NUMBER);
     }
     if (deleted ? !sha256.isEmpty() : !isSha256(sha256)) {
-      throw new RejectedException("not the SHA-256 of a content: 64 hexadecimal digits");
+      throw new RejectedException("invalid SHA-256: expected 64 hexadecimal digits");
     }
   }
 

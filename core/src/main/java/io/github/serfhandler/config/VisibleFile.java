@@ -31,7 +31,7 @@ public record VisibleFile(
     // Only regular files are opened, because opening a named pipe would block.
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return Files.exists(file, LinkOption.NOFOLLOW_LINKS)
-          ? new VisibleFile(true, NOTHING, Optional.empty(), "it is no regular file (move it away)")
+          ? new VisibleFile(true, NOTHING, Optional.empty(), "it is not a regular file (move it elsewhere)")
           : MISSING;
     }
     Optional<Part> part = store.readStart(file, Update.MAX_FILE_BYTES);
@@ -74,7 +74,7 @@ public record VisibleFile(
    */
   String replaced(String name, String reason, Version next, String copy) {
     return name
-        + (problem.isEmpty() ? reason : " was no configuration (" + problem + ")")
+        + (problem.isEmpty() ? reason : " was not valid configuration (" + problem + ")")
         + (next.deleted() ? "; removed by " : "; replaced by ")
         + next
         + ", the old file is kept as "

@@ -194,8 +194,7 @@ class ConfigIndexTest {
     store(folder).apply(update("product2", "k", 1, "x"), "test");
     assertThat(text(index.refresh(PRODUCTS)))
         .isEqualTo(
-            "product2/k - -> version 1\nproduct1: product1 is a symbolic link in the"
-                + " configuration directory; replace it by what it is");
+            "product2/k - -> version 1\nproduct1: product1 is a symbolic link, which is not allowed in the configuration directory; replace it with its target");
     assertThat(index.refresh(new Key("product2", "k")).flatMap(Change::now))
         .isEqualTo(Optional.empty());
   }

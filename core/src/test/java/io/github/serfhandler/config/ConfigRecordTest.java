@@ -243,7 +243,7 @@ class ConfigRecordTest {
     UpdateResult won = store(folder).apply(update(3, "c"), "test");
     assertThat(won.result()).isEqualTo(Result.APPLIED);
     assertThat(won.notice().orElseThrow())
-        .startsWith("product1/security version 3 is a content and a deletion, or");
+        .startsWith("product1/security version 3 exists both as a value and as a deletion, or");
     assertThat(file()).hasBinaryContent(update(3, "c").fileBytes());
     assertThat(store(folder).apply(deletion(3), "test").result()).isEqualTo(Result.OLDER_OR_EQUAL);
   }
@@ -298,9 +298,7 @@ class ConfigRecordTest {
     UpdateResult removed = store(folder).apply(deletion(3), "test");
     assertThat(removed.notice())
         .contains(
-            "product1/security.json was no configuration (it is 1048577 bytes long); removed by"
-                + " version 3 (deleted), the old file is kept as"
-                + " .serf-handler/config/product1/security.edited");
+            "product1/security.json was not valid configuration (it is 1048577 bytes long); removed by version 3 (deleted), the old file is kept as .serf-handler/config/product1/security.edited");
     assertThat(file()).doesNotExist();
     assertThat(own("security.edited")).hasSize(Update.MAX_FILE_BYTES);
   }
@@ -337,22 +335,20 @@ class ConfigRecordTest {
     assertThat(state().drift()).isEmpty();
     assertThat(notices)
         .containsExactly(
-            "product1/security.json was missing, as after a crash; written as version 2 by its"
-                + " record");
+            "product1/security.json was missing, probably after a crash; rewritten as version 2 according to its history file");
     assertThat(file()).hasBinaryContent(update(2, "b").fileBytes());
     notices.clear();
     Files.write(file(), update(1, "a").fileBytes());
     listening().apply(update(1, "z"), "test");
     assertThat(notices)
         .containsExactly(
-            "product1/security.json was not yet version 2, as after a crash; written as version 2"
-                + " by its record");
+            "product1/security.json had not yet been updated to version 2, probably after a crash; rewritten as version 2 according to its history file");
     assertThat(file()).hasBinaryContent(update(2, "b").fileBytes());
     store(folder).apply(deletion(3), "test");
     Files.write(file(), update(2, "b").fileBytes());
     listening().states("product1");
     assertThat(file()).doesNotExist();
-    assertThat(notices).hasSize(2).last().asString().contains("; removed by its record");
+    assertThat(notices).hasSize(2).last().asString().contains("; removed according to its history file");
   }
 
   @Test
@@ -406,10 +402,10 @@ class ConfigRecordTest {
     assertThat(notices)
         .singleElement()
         .asString()
-        .startsWith(".serf-handler/config/product1/security.record is broken (")
+        .startsWith(".serf-handler/config/product1/security.record is corrupt (")
         .endsWith(
-            "); kept as .serf-handler/config/product1/security.record.broken, and"
-                + " product1/security.json counts as it is")
+            "); renamed it to .serf-handler/config/product1/security.record.broken, and"
+                + " using product1/security.json as it is")
         .doesNotContain("hunter2", "\n");
     assertThat(recordFile()).doesNotExist();
     assertThat(own("security.record.broken")).hasContent(text);
@@ -424,7 +420,7 @@ class ConfigRecordTest {
     store(folder).apply(update(3, "a"), "test");
     Files.writeString(recordFile(), Files.readString(recordFile()).replace("\"a\"", "\"b\""));
     assertThat(listening().content(SECURITY, update(3, "a").version())).isEmpty();
-    assertThat(notices).singleElement().asString().contains("another SHA-256");
+    assertThat(notices).singleElement().asString().contains("SHA-256 of a stored value does not match");
     assertThat(listening().history(SECURITY)).isEmpty();
   }
 
@@ -435,7 +431,7 @@ class ConfigRecordTest {
     Files.delete(recordFile());
     Files.createSymbolicLink(recordFile(), outside);
     assertThat(state().drift()).contains(Drift.UNMANAGED);
-    assertThat(notices).singleElement().asString().contains("it is no regular file");
+    assertThat(notices).singleElement().asString().contains("it is not a regular file");
     Files.delete(own("security.record.broken"));
     Process mkfifo = new ProcessBuilder("mkfifo", recordFile().toString()).start();
     assertThat(mkfifo.waitFor()).isZero();
@@ -478,7 +474,7 @@ class ConfigRecordTest {
     small.apply(update("product2", "b", 1, "x"), "test");
     assertThatThrownBy(() -> small.apply(update("product1", "c", 1, "x"), "test"))
         .isInstanceOf(RejectedException.class)
-        .hasMessageStartingWith("product1/c is one key too many: this node keeps at most 2 keys");
+        .hasMessageStartingWith("product1/c: this node has reached its limit of 2 keys");
     assertThat(small.apply(update("product1", "a", 2, "x"), "test").changed()).isTrue();
     assertThat(folder.resolve("product1/c.json")).doesNotExist();
   }

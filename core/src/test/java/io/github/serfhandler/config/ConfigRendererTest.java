@@ -147,7 +147,7 @@ class ConfigRendererTest {
         .hasMessageContaining("the value of pem in shop/db has a line break")
         .hasMessageNotContaining("LD_PRELOAD");
     assertThatThrownBy(() -> render(ConfigRenderer.Format.ENV, "\"a-b\": 1, \"a_b\": 2"))
-        .hasMessageContaining("two values of shop/db would have the name a_b; rename one");
+        .hasMessageContaining("two fields of shop/db map to the same name a_b; rename one");
   }
 
   @Test
@@ -215,7 +215,7 @@ class ConfigRendererTest {
     Files.writeString(copy, "of somebody else");
     ManagedFile other = new ManagedFile(spec, files, files.originals(folder.resolve("other")));
     assertThatThrownBy(() -> other.update(subscribed("bank"), buffer, batch))
-        .hasMessageStartingWith("cannot update " + copy + ": this node does not belong to")
+        .hasMessageStartingWith("cannot update " + copy + ": this node no longer belongs to")
         .hasMessageEndingWith("remove it if nobody needs it");
     assertThat(copy).exists();
   }

@@ -88,7 +88,7 @@ class ConfigStoreCrashIT {
     System.getLogger("test")
         .log(System.Logger.Level.INFO, notices.size() + " updates were left half done");
     assertThat(notices)
-        .allMatch(notice -> notice.contains("as after a crash; "))
+        .allMatch(notice -> notice.contains("probably after a crash; "))
         .hasSizeLessThanOrEqualTo(KILLS * (ConfigProbe.KEYS.size() + 1));
   }
 

@@ -177,9 +177,7 @@ class ConfigStoreTest {
     assertThat(won.changed()).isTrue();
     assertThat(won.notice())
         .contains(
-            "product1/security version 1 has two contents, or its file was edited; every node"
-                + " keeps the same one of them, here the new one. Publish a higher version to be"
-                + " sure which");
+            "product1/security version 1 exists with two different contents, or its file was edited; all nodes resolve the conflict alike, and this node keeps the new one. Publish a higher version to choose the content");
     assertHolds(larger);
     UpdateResult lost = store.apply(smaller, "test");
     assertThat(lost.result()).isEqualTo(Result.OLDER_OR_EQUAL);
@@ -196,10 +194,10 @@ class ConfigStoreTest {
       value = {
         "''|not JSON: line 1, column 1:",
         "hunter2|not JSON: line 1, column 1:",
-        "[]|not an object",
+        "[]|not a JSON object",
         "{\"user\":\"hunter2\"}|_version is missing",
-        "{\"_version\":-1}|_version is not a version: ",
-        "{\"_version\":\"hunter2\"}|_version is not a version: ",
+        "{\"_version\":-1}|_version is invalid version ",
+        "{\"_version\":\"hunter2\"}|_version is invalid version ",
         "{\"_version\":9,\"_version\":9}|not JSON: line 1, column 15: ",
       })
   void treatsABrokenFileAsOldestAndReportsIt(String text, String reason) throws Exception {
@@ -210,7 +208,7 @@ class ConfigStoreTest {
         .hasValueSatisfying(
             message ->
                 assertThat(message)
-                    .startsWith("product1/security.json was no configuration (" + reason)
+                    .startsWith("product1/security.json was not valid configuration (" + reason)
                     .endsWith(
                         "); replaced by version 0, the old file is kept as"
                             + " product1/security.json.before-serf-handler")
@@ -290,7 +288,7 @@ class ConfigStoreTest {
   void rejectsAProductNamedLikeADiscoveryFile(String product) {
     assertThatThrownBy(() -> store(folder).apply(update(product, "k", 1, "a"), "test"))
         .isInstanceOf(RejectedException.class)
-        .hasMessageContaining("the name of a file in the configuration directory");
+        .hasMessageContaining("the name is reserved for a file in the configuration directory");
     assertThat(folder.resolve(product)).doesNotExist();
   }
 
@@ -361,7 +359,7 @@ class ConfigStoreTest {
     }
     assertThat(failure.get())
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining(": this process holds it for more than 20 ms; a retry is safe");
+        .hasMessageContaining(": this process has held the lock for more than 20 ms; it is safe to retry");
     assertThat(file()).doesNotExist();
     assertThat(impatient(folder).apply(update(1, "a"), "test").changed()).isTrue();
   }

@@ -95,7 +95,7 @@ class OtherVersionsTest {
     assertThat(record).hasContent(RECORD);
     assertThat(broken).doesNotExist();
     assertThat(notices)
-        .containsExactly("using the records again that another version had renamed to *.broken");
+        .containsExactly("restored the history files that another version of serf-handler had renamed to *.broken");
   }
 
   @Test
@@ -156,11 +156,11 @@ class OtherVersionsTest {
         .allSatisfy(state -> assertThat(state.drift()).contains(Drift.UNREADABLE));
     assertThatThrownBy(() -> store.apply(version(8, "y"), "test"))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("written by a newer version of serf-handler (format 3); update this");
+        .hasMessageContaining("written by a newer version of serf-handler (format 3); upgrade serf-handler");
     assertThatThrownBy(() -> store.history(KEY)).isInstanceOf(StoreException.class);
     assertThat(record).hasContent(newer);
     assertThat(file).hasContent(new String(published, UTF_8));
-    assertThat(notices).singleElement().asString().contains("until you update this one");
+    assertThat(notices).singleElement().asString().contains("is left unchanged; upgrade serf-handler");
   }
 
   /** A signature in the first format could come from another cluster that trusts the same key. */
@@ -178,7 +178,7 @@ class OtherVersionsTest {
     for (Update replayed : List.of(version(5, "staging"), update("shop", "new", 1, "staging"))) {
       assertThatThrownBy(() -> named.apply(first.sign(replayed), "event"))
           .isInstanceOf(RejectedException.class)
-          .hasMessageContaining("signed without a fleet");
+          .hasMessageContaining("signed without a cluster name");
     }
     assertThat(store().products()).containsExactly("shop");
     assertThat(store().states("shop")).containsOnlyKeys("db");

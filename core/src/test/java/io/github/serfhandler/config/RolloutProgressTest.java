@@ -10,12 +10,12 @@ class RolloutProgressTest {
   @Test
   void describesARollingUpdate() {
     assertThat(new RolloutProgress(DB, 13, 7, 20, "web1", false))
-        .hasToString("shop/db version 13 is on its way: 7 of 20 nodes, from web1");
+        .hasToString("rolling update of shop/db to version 13 is in progress: 7 of 20 nodes, started on web1");
   }
 
   @Test
   void describesARollback() {
     assertThat(new RolloutProgress(DB, 13, 4, 20, "web1", true))
-        .hasToString("shop/db version 13 is taken back from the nodes that have it");
+        .hasToString("shop/db version 13 is being rolled back");
   }
 }

@@ -111,7 +111,7 @@ class StagingTest {
     assertThat(store.apply(update(4, "c"), "event").result()).isEqualTo(Result.APPLIED);
     assertShows(update(4, "c"));
     assertThat(notices).isEmpty();
-    assertThatThrownBy(() -> lend(update(4, "e"))).hasMessageContaining("it has version 4 by now");
+    assertThatThrownBy(() -> lend(update(4, "e"))).hasMessageContaining("the node already has version 4");
   }
 
   @Test
@@ -197,7 +197,7 @@ class StagingTest {
   void aFileOfAnotherProgramIsNotTouched() throws Exception {
     Files.createDirectories(file.getParent());
     Files.writeString(file, "{\"mine\": 1}");
-    assertThatThrownBy(() -> lend(update(1, "a"))).hasMessageContaining("without turns");
+    assertThatThrownBy(() -> lend(update(1, "a"))).hasMessageContaining("without --rolling");
     assertThat(file).hasContent("{\"mine\": 1}");
   }
 

@@ -106,7 +106,7 @@ class TrustTest {
       assertThat(check(trust, first)).contains("alice");
       assertThatThrownBy(() -> check(trust, staging))
           .isInstanceOf(RejectedException.class)
-          .hasMessageContaining("signed for another fleet");
+          .hasMessageContaining("signed for another cluster");
       assertThat(trust.fleet()).isEqualTo(FleetIdentity.of("production").known());
     }
     // The signature also covers the cluster ID.
@@ -143,7 +143,7 @@ class TrustTest {
       // The update could come from any cluster that trusts the key.
       assertThatThrownBy(() -> check(Trust.of(ops, FleetIdentity.of("production")), update))
           .isInstanceOf(RejectedException.class)
-          .hasMessageContaining("signed without a fleet");
+          .hasMessageContaining("signed without a cluster name");
     }
     assertThat(remembered.known()).isEmpty();
     Update forged = content.withNumber(5).withSignature(content.signature());
@@ -171,7 +171,7 @@ class TrustTest {
   void rejectsMalformedSignatures(String text) {
     assertThatThrownBy(() -> update(1, "x").withSignature(text))
         .isInstanceOf(RejectedException.class)
-        .hasMessageContaining("not a signature");
+        .hasMessageContaining("not a valid signature");
   }
 
   @Test

@@ -63,7 +63,7 @@ public record BatchQuery(
             && publisher.length() <= MAX_NAME
             && timeout.toSeconds() <= MAX_TIMEOUT_SECONDS;
     if (!isValid) {
-      throw new RejectedException("not a turn: a number or a name is too long");
+      throw new RejectedException("invalid rolling update message: a number or a name is too long");
     }
   }
 
@@ -206,11 +206,11 @@ public record BatchQuery(
               message.member("d").map(JsonValue::asLong).orElse(0L),
               message.member("m").map(JsonValue::asLong).orElse(0L));
       if (version.deleted() && query.window().stages()) {
-        throw new RejectedException("not a turn: c is missing");
+        throw new RejectedException("invalid rolling update message: field c is missing");
       }
       return new Signed(query, message.member("s").map(JsonValue::asText));
     } catch (JsonException | ArithmeticException e) {
-      throw new RejectedException("not a turn: " + e.getMessage());
+      throw new RejectedException("invalid rolling update message: " + e.getMessage());
     }
   }
 }

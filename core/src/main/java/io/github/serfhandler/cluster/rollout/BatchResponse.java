@@ -193,9 +193,9 @@ public record BatchResponse(
               answer.member("new").map(JsonValue::asBoolean).orElse(false));
         }
       }
-      throw new RejectedException("not an answer about a turn");
+      throw new RejectedException("invalid response to a rolling update message");
     } catch (JsonException | ArithmeticException e) {
-      throw new RejectedException("not an answer about a turn: " + e.getMessage());
+      throw new RejectedException("invalid response to a rolling update message: " + e.getMessage());
     }
   }
 }

@@ -78,12 +78,12 @@ record ChangeSet(List<Update> updates) {
   static ChangeSet ofMultiKey(Update update) {
     JsonObject content = update.content().orElseThrow();
     if (content.size() > MAX_KEYS) {
-      throw new RejectedException("more than " + MAX_KEYS + " keys together");
+      throw new RejectedException("more than " + MAX_KEYS + " keys in one update");
     }
     List<Update> parts = new ArrayList<>();
     for (Map.Entry<String, JsonValue> value : content.members().entrySet()) {
       if (!(value.getValue() instanceof JsonObject part)) {
-        throw new RejectedException("a value is no object");
+        throw new RejectedException("a value is not a JSON object");
       }
       Key key = new Key(update.key().product(), value.getKey());
       parts.add(Update.of(key, update.version().number(), part));

@@ -60,7 +60,7 @@ public final class NodeEffects {
       if (service.drained()) {
         return service.service() + " is drained";
       } else if (service.status() == HealthStatus.CRITICAL) {
-        return service.service() + " is critical, as before";
+        return service.service() + " was already unhealthy";
       }
     }
     return "";

@@ -5,6 +5,7 @@ import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.NodeEffects.Observation;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant.Action;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
+import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LentVersion;
 import io.github.serfhandler.config.RejectedException;
@@ -127,6 +128,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     /** Why this node rolled the last version back; empty if the rollback was requested. */
     String failure = "";
 
+    /** Whether the key's published version came from a configuration source at the rollback. */
+    boolean isFromSource;
+
     long failedAt;
 
     /** The published version at the last check; only valid if {@code isKnown}. */
@@ -211,12 +215,12 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
         problems.add(
             Problem.warning(
                     ProblemCode.ROLLOUT_ORPHANED,
-                    name + "is on its way, but nobody leads it any more")
+                    name + "is staged, but its rolling update has no coordinator")
                 .because(
-                    "its publisher on %s has ended, or cannot reach all nodes; without it they go back to the published version by themselves"
+                    "the publisher on %s has exited or cannot reach all nodes; without it, the nodes roll back to the published version automatically"
                         .formatted(staged.from()))
                 .fix(
-                    "publish it again to continue, or end it: serf-handler config rollback %s %s"
+                    "publish it again to resume the update, or abort it: serf-handler config rollback %s %s"
                         .formatted(key.product(), key.name()))
                 .naming(key.toString()));
       } else if (!failure.isEmpty()) {
@@ -224,10 +228,12 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
         // separately.
         Severity severity = participant.isRollingBack(now) ? Severity.WARNING : Severity.NOTE;
         problems.add(
-            Problem.of(severity, ProblemCode.ROLLOUT_ROLLED_BACK, name + "was taken back")
+            Problem.of(severity, ProblemCode.ROLLOUT_ROLLED_BACK, name + "was rolled back")
                 .because(failure)
                 .fix(
-                    "correct what the reason says, and publish it again with --rolling, or change it in the store that it comes from")
+                    isFromSource
+                        ? "correct the value in its configuration source"
+                        : "correct the value or the cause of the failure, and publish it again with --rolling")
                 .naming(key.toString()));
       }
     }
@@ -430,14 +436,14 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       if (!key.product().equals(query.key().product())) {
         continue;
       } else if (each.participant.isRollingBack(now)) {
-        return key + " was taken back, and a node does not work again yet; try again soon";
+        return key + " was rolled back, and a node has not recovered yet; try again shortly";
       } else if (together.contains(key)) {
         continue;
       }
       RolloutProgress other = each.waitsFor(key, query.key(), now);
       Version published = other == null ? null : published(key);
       if (other != null && (published == null || published.number() < other.version())) {
-        return "%s version %d is on its way, from %s; wait for it, or end it: serf-handler config rollback %s %s"
+        return "rolling update of %s to version %d is in progress, started on %s; wait for it, or abort it: serf-handler config rollback %s %s"
             .formatted(key, other.version(), other.from(), key.product(), key.name());
       }
     }
@@ -464,7 +470,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     if (action == Action.TAKE
         && replica.requiresSignature()
         && nanoTime.getAsLong() - stagesFrom < 0) {
-      String reason = "it has just started, and asks the other nodes what they have";
+      String reason = "the node has just started and is still syncing with other nodes";
       return new BatchResponse(State.FETCHING, place.startsWith(Window.FIRST), 0, -1, reason);
     } else if (action == Action.TAKE) {
       stage(known, query, together);
@@ -488,7 +494,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
             place.startsWith(Window.FIRST),
             0,
             -1,
-            reason.isEmpty() ? "no reply from " + query.from() + " yet" : reason)
+            reason.isEmpty() ? "no response from " + query.from() + " yet" : reason)
         : null;
   }
 
@@ -521,19 +527,20 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       known.participant.onStaged(query, together.size() > 1, nanoTime.getAsLong());
       log.log(
           Level.INFO,
-          "%s %s is in use here before it is published, in turn %d, from %s"
+          "staged %s %s in batch %d of a rolling update started on %s"
               .formatted(key, query.version(), query.batch(), query.from()));
     } catch (RejectedException | StoreException e) {
       change.end();
       known.participant.rejected(String.valueOf(e.getMessage()));
       log.log(
-          Level.WARNING, "cannot use %s %s: %s".formatted(key, query.version(), e.getMessage()));
+          Level.WARNING, "cannot stage %s %s: %s".formatted(key, query.version(), e.getMessage()));
     }
   }
 
   private void rollBack(Key key, KeyRollout known) throws InterruptedException {
     LentVersion staged = known.participant.stagedVersion();
     try {
+      known.isFromSource = replica.store().entry(key).map(Entry::isFromStore).orElse(false);
       replica.giveBack(key, known.participant.fault());
       if (known.change != null) {
         known.change.undone();
@@ -546,16 +553,16 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       failures.addAndGet(reason.isEmpty() ? 0 : 1);
       log.log(
           reason.isEmpty() ? Level.INFO : Level.WARNING,
-          "%s %s is not in use any more: %s"
+          "rolled back %s %s: %s"
               .formatted(
                   key,
                   staged == null ? "" : staged.version(),
-                  reason.isEmpty() ? "its publisher has taken it back" : reason));
+                  reason.isEmpty() ? "requested by the publisher" : reason));
     } catch (RejectedException | StoreException e) { // The next step tries again.
       String problem = String.valueOf(e.getMessage());
       log.log(
           problem.equals(known.storeProblem) ? Level.DEBUG : Level.WARNING,
-          "cannot go back to the published %s: %s; trying again".formatted(key, problem));
+          "cannot roll back %s to the published version: %s; retrying".formatted(key, problem));
       known.storeProblem = problem;
     }
   }
@@ -636,11 +643,11 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   public void collect(MetricSink sink) {
     sink.gauge(
         "serf_handler_config_rollouts",
-        "Number of versions that go from node to node now.",
+        "Number of rolling updates in progress.",
         progress.size());
     sink.counter(
         "serf_handler_config_rollouts_failed_total",
-        "Versions that this node has given back because something did not work.",
+        "Number of staged versions that this node rolled back because of a failure.",
         failures.get());
   }
 

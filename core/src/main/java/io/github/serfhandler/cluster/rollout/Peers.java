@@ -163,7 +163,7 @@ final class Peers {
   }
 
   private String describe(List<Peer> missing) {
-    return "%d of %d nodes do not take part (down, older or only Serf), and would all change at once at the end"
+    return "%d of %d nodes cannot take part (unavailable, an older release, or only Serf) and would all change at once at the end"
         .formatted(missing.size(), all.size());
   }
 
@@ -203,7 +203,7 @@ final class Peers {
       return Stream.empty();
     }
     return Stream.of(
-        "only %s has %s in use, and would restart it; first bring it back on %s"
+        "only %s has %s in rotation, and the update would restart it; first return the service to rotation on %s"
             .formatted(
                 place.node(),
                 service,

@@ -277,7 +277,7 @@ final class ReachabilityGate {
     }
     return alive.stream()
         .filter(name -> consumer(name).silences > 0 && consumer(name).silences < QUERY_ATTEMPTS)
-        .map(name -> name + " has not said yet whether it reaches its services")
+        .map(name -> name + " has not yet reported its reachability checks")
         .findFirst()
         .orElse("");
   }

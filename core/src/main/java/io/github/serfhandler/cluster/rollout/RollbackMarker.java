@@ -53,7 +53,7 @@ public final class RollbackMarker {
   }
 
   /** Returns the highest rolled-back version number of a key; -1 if there is none. */
-  static long last(ConfigStore store, Key key, Version version) throws InterruptedException {
+  public static long last(ConfigStore store, Key key, Version version) throws InterruptedException {
     return store.newest(key(key, version)).map(Version::number).orElse(-1L);
   }
 }

@@ -4,6 +4,7 @@ import io.github.serfhandler.cluster.rollout.BatchPlanner.NodePosition;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.Peers.Peer;
 import io.github.serfhandler.config.Key;
+import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -291,7 +292,7 @@ public final class Rollout {
     batch = peer.isOffered ? Math.max(batch, answer.batch()) : batch;
     if (phase == Phase.STAGING) {
       switch (answer.state()) {
-        case BUSY -> end(FailureKind.BUSY, "somebody else leads it now, or has ended it");
+        case BUSY -> end(FailureKind.BUSY, "another publisher has taken over or aborted the rolling update");
         case REJECTED -> {
           peer.isOffered = false;
           fail(FailureKind.FAILED, rejection(node, answer));
@@ -303,7 +304,7 @@ public final class Rollout {
         case RETURNED -> {
           FailureKind how = answer.isFaulty() ? FailureKind.FAILED : FailureKind.NOT_NOW;
           if (answer.reason().isEmpty()) {
-            end(how, "somebody else has ended it");
+            end(how, "another publisher has aborted the rolling update");
           } else {
             failed(how, node, answer.reasonText(), describeFault(node, answer));
           }
@@ -323,7 +324,7 @@ public final class Rollout {
 
   /** Fails the rolling update because consumers cannot reach a service on the node. */
   void unreached(String node, String reason) {
-    failed(FailureKind.FAILED, node, reason, "it failed on %s: %s".formatted(node, reason));
+    failed(FailureKind.FAILED, node, reason, "the update failed on %s: %s".formatted(node, reason));
   }
 
   private boolean isFaulty(BatchResponse answer) {
@@ -332,8 +333,8 @@ public final class Rollout {
 
   private static String describeFault(String node, BatchResponse answer) {
     return answer.reason().isEmpty()
-        ? "somebody has taken it back"
-        : "it failed on %s: %s".formatted(node, answer.reasonText());
+        ? "the version was rolled back manually"
+        : "the update failed on %s: %s".formatted(node, answer.reasonText());
   }
 
   private void failed(FailureKind how, String node, String reason, String text) {
@@ -351,7 +352,7 @@ public final class Rollout {
   }
 
   private static String describeFetching(String node, BatchResponse answer) {
-    return "%s does not get its content: %s".formatted(node, answer.reason());
+    return "%s cannot fetch the content yet: %s".formatted(node, answer.reason());
   }
 
   /** Ends the rollout without further messages, because the nodes obey another coordinator. */
@@ -427,6 +428,61 @@ public final class Rollout {
   }
 
   /** Returns whether all updated nodes are healthy but an obstacle blocks the next batch. */
+  /**
+   * What a rolling update is waiting for.
+   *
+   * @param stage the current step, such as a batch and its nodes
+   * @param detail the condition that ends the step, without counters that change on every round
+   */
+  public record Wait(String stage, String detail) {}
+
+  /** Returns what the update is waiting for, as text for users; empty if it is not waiting. */
+  public Optional<Wait> waiting() {
+    return switch (phase) {
+      case ASKING -> fetching().map(reason -> new Wait("preparing", reason));
+      case STAGING -> waitingForBatch();
+      case RETURNING ->
+          current.isEmpty()
+              ? Optional.empty()
+              : Optional.of(
+                  new Wait("rolling back on " + Names.of(current()), "waiting for recovery"));
+      case FAILED, RETURNED, ENDED -> Optional.empty();
+    };
+  }
+
+  private Optional<Wait> waitingForBatch() {
+    // A resumed update has staged nodes, but no current batch.
+    List<String> nodes = current.isEmpty() ? stagedNodes() : current();
+    if (nodes.isEmpty()) {
+      return fetching().map(reason -> new Wait("preparing", reason));
+    }
+    String stage =
+        "batch %d of %d staged on %s".formatted(batch, Math.max(batch, planned), Names.of(nodes));
+    String detail =
+        fetching()
+            .or(
+                () ->
+                    peers.all().stream()
+                        .filter(peer -> peer.isOffered)
+                        .flatMap(peer -> describeWait(peer).stream())
+                        .findFirst())
+            .orElse("healthy, waiting for the soak time of %d s".formatted(soakSeconds));
+    return Optional.of(new Wait(stage, detail));
+  }
+
+  /** Returns why a node that should have the version is not healthy; empty if it is healthy. */
+  private static Optional<String> describeWait(Peer peer) {
+    BatchResponse answer = peer.answer;
+    if (!peer.isAlive || answer == null || answer.state() != State.LENT) {
+      return Optional.of("waiting for a response from " + peer.name);
+    }
+    if (answer.isHealthyFor(0)) {
+      return Optional.empty();
+    }
+    String reason = answer.reason().isEmpty() ? "" : ": " + answer.reasonText();
+    return Optional.of("waiting for " + peer.name + " to become healthy" + reason);
+  }
+
   private boolean isBlocked() {
     return phase == Phase.STAGING
         && blockedSince != null
@@ -617,7 +673,7 @@ public final class Rollout {
     planned = batch + peers.batchesLeft();
     if (peers.participants().stream().anyMatch(Rollout::hasPart)) {
       // Those nodes would get the remaining keys only on publication, all at once.
-      fail(FailureKind.BUSY, "some of the keys are on their way already");
+      fail(FailureKind.BUSY, "a rolling update of some of the keys is already in progress");
     }
   }
 
@@ -631,7 +687,7 @@ public final class Rollout {
       switch (answer.state()) {
         case RETURNED -> {
           isNumberUsed = true;
-          reason = peer.name + " has given this version back";
+          reason = peer.name + " has already rolled back this version";
         }
         case BUSY, OTHER -> {
           end = FailureKind.BUSY;
@@ -646,7 +702,7 @@ public final class Rollout {
       reason = peers.obstacle(/* isFinal= */ true).orElse(null);
     }
     if (reason == null && peers.participants().isEmpty()) {
-      reason = peers.all().isEmpty() ? "no node belongs to " + key.product() : "no node answers";
+      reason = peers.all().isEmpty() ? "no node belongs to " + key.product() : "no node responds";
     }
     return reason == null ? null : new Failure(end, reason, null, isNumberUsed);
   }
@@ -700,8 +756,8 @@ public final class Rollout {
             failed(
                 FailureKind.NOT_NOW, // The node may have stopped for an unrelated reason.
                 peer.name,
-                "no answer any more",
-                peer.name + " does not answer any more");
+                "the node stopped responding",
+                peer.name + " stopped responding");
           }
         }
       }

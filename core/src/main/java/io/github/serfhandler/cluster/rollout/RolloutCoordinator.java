@@ -414,7 +414,7 @@ public final class RolloutCoordinator {
     if (payload.size() > room && !isOffered) {
       if (!agent.tags().containsKey(Publisher.PEER_TAG)) {
         throw new TooLongException(
-            "cannot publish %s in turns: its message is %d bytes, and gossip takes %d; make it smaller, or turn the peer port on (peer.listen and peer.secret_file) here and on the nodes of the product"
+            "cannot publish %s as a rolling update: its message is %d bytes, and the gossip limit is %d; make the value smaller, or enable the peer port (peer.listen and peer.secret_file) on this node and the product's nodes"
                 .formatted(update, payload.size(), room));
       }
       isOffered = true;

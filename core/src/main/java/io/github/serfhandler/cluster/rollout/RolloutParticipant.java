@@ -186,7 +186,7 @@ public final class RolloutParticipant {
       if (query.window().rollsBack(last.position())) {
         reason = "";
         // A manual abort does not know the content, so it is sent as a deletion.
-        fault = next.deleted() ? "somebody has taken it back" : "";
+        fault = next.deleted() ? "the version was rolled back manually" : "";
         return Action.ROLL_BACK;
       }
       return Action.NONE;
@@ -333,7 +333,7 @@ public final class RolloutParticipant {
       return Action.NONE;
     }
     fault = "";
-    reason = "no word from the publisher for %d minutes".formatted(PUBLISHER_TIMEOUT.toMinutes());
+    reason = "no message from the publisher for %d minutes".formatted(PUBLISHER_TIMEOUT.toMinutes());
     return Action.ROLL_BACK;
   }
 
@@ -392,14 +392,14 @@ public final class RolloutParticipant {
       BatchQuery query, @Nullable Version published, Version next, long now) {
     if (published != null && next.number() <= published.number()) {
       boolean isOther = next.number() == published.number() && !next.equals(published);
-      String other = isOther ? "another " : "";
-      return answer(State.OTHER, "somebody has published " + other + published + " by now", now);
+      String other = isOther ? "a different " : "";
+      return answer(State.OTHER, "another publisher has published " + other + published + " in the meantime", now);
     }
     LentVersion last = stagedVersion;
     if (last != null && !last.isReturned()) {
       if (!query.isAbout(last.version()) || !query.publisher().equals(publisher)) {
         String other =
-            "%s is on its way, from %s; wait for it, or end it: serf-handler config rollback %s %s"
+            "rolling update to %s is in progress, started on %s; wait for it, or abort it: serf-handler config rollback %s %s"
                 .formatted(last.version(), last.from(), query.key().product(), query.key().name());
         return answer(query.isAbout(last.version()) ? State.BUSY : State.OTHER, other, now);
       }
@@ -411,7 +411,7 @@ public final class RolloutParticipant {
       return isAsked ? answer(State.RETURNED, reason, now) : null;
     }
     if (last != null && next.number() <= last.version().number()) {
-      return answer(State.RETURNED, "it has had " + last.version() + " already", now);
+      return answer(State.RETURNED, "the node has already rolled back " + last.version(), now);
     }
     if (hasEnded(query)) {
       return answer(State.RETURNED, "", now); // Another coordinator has rolled this version back.

@@ -262,7 +262,7 @@ public final class RolloutQueue implements AutoCloseable {
       return Duration.ZERO;
     }
     if (!areWanted(now.wanted)) {
-      now.coordinator.fail("the store has another value by now");
+      now.coordinator.fail("the value in the configuration source has changed again");
     }
     try {
       Optional<Duration> pause = now.coordinator.step();

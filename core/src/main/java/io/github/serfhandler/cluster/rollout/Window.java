@@ -44,7 +44,7 @@ public record Window(String after, String until, @Nullable String keep) {
 
   private static void check(String position) {
     if (position.isEmpty() || position.length() > 1 + HASH || position.charAt(0) > '2') {
-      throw new RejectedException("t is not a turn");
+      throw new RejectedException("field t is not a valid batch");
     }
   }
 
@@ -95,7 +95,7 @@ public record Window(String after, String until, @Nullable String keep) {
   static Window parse(String text) {
     String[] parts = text.split(" ", -1);
     if (parts.length != 2 && parts.length != 3) {
-      throw new RejectedException("t is not a turn");
+      throw new RejectedException("field t is not a valid batch");
     }
     return new Window(parts[0], parts[1], parts.length == 3 ? parts[2] : null);
   }

@@ -28,10 +28,10 @@ public record AntiEntropySettings(Duration imax, int payload) {
 
   public AntiEntropySettings {
     if (imax.compareTo(Duration.ofSeconds(1)) < 0 || imax.compareTo(Duration.ofDays(1)) > 0) {
-      throw new IllegalArgumentException("imax " + imax + " is not 1 s to a day");
+      throw new IllegalArgumentException("imax " + imax + " is not between 1 s and 1 day");
     }
     if (payload < 256 || payload > MAX_PAYLOAD) {
-      throw new IllegalArgumentException("payload " + payload + " is not 256 to " + MAX_PAYLOAD);
+      throw new IllegalArgumentException("payload " + payload + " is not between 256 and " + MAX_PAYLOAD);
     }
   }
 }

@@ -151,7 +151,7 @@ record Digest(
     try {
       JsonValue in = JsonValue.parseMessage(payload).asObject();
       long format = in.required("f").asLong();
-      require(format == OF_CONTENTS || format == OF_ORDERS, "another format");
+      require(format == OF_CONTENTS || format == OF_ORDERS, "unsupported format");
       String product = NameRules.requireLegal("product", in.required("p").asText());
       String node = in.member("n").map(JsonValue::asText).orElse("");
       boolean archives = in.member("d").map(JsonValue::asBoolean).orElse(false);
@@ -187,7 +187,7 @@ record Digest(
       boolean inOrder =
           lines.isEmpty()
               || Long.compareUnsigned(lines.get(lines.size() - 1).key(), line.key()) < 0;
-      require(inOrder && prefix.contains(line.key()), "a list out of order or of another prefix");
+      require(inOrder && prefix.contains(line.key()), "a list is out of order or belongs to another prefix");
       lines.add(line);
     }
     return Item.ofLines(prefix, lines);

@@ -70,7 +70,7 @@ public record KvMapping(Key key, JsonObject content) {
     String name = pair.name();
     if (!PlainPair.isName(name)) {
       throw new RejectedException(
-          "a key has at most %d characters, is not empty, and does not start with a slash; rename %s"
+          "a key must have 1 to %d characters and must not start with a slash; rename %s"
               .formatted(PlainPair.MAX_NAME, SafeText.quote(name)));
     }
     List<Key> places =
@@ -95,14 +95,14 @@ public record KvMapping(Key key, JsonObject content) {
       } catch (RejectedException e) {
         if (exists.test(key.get()) && !isSpringDocument(name, key.get())) {
           throw new RejectedException(
-              "%s: %s. This key is configuration; send a JSON object without flags, or delete the key first"
+              "%s: %s. This key holds a product's configuration; send a JSON object without flags, or delete the key first"
                   .formatted(key.get(), e.reason()));
         }
       }
     }
     if (places.isEmpty()) {
       throw new RejectedException(
-          "this node has no product in which to store %s; set the tag products of its Serf agent"
+          "this node has no product in which to store %s; set the products tag of its Serf agent"
               .formatted(SafeText.quote(name)));
     }
     return new KvMapping(places.get(0), pair.content());
@@ -110,7 +110,7 @@ public record KvMapping(Key key, JsonObject content) {
 
   private static JsonObject configuration(PlainPair pair) {
     if (pair.flags() != 0) {
-      throw new RejectedException("flags are not kept for the configuration of a product");
+      throw new RejectedException("flags cannot be stored with a product's configuration");
     }
     return Update.readObject(pair.value());
   }

@@ -54,7 +54,7 @@ public final class LocalPublisher {
       throws InterruptedException {
     if (!replica.keeps(key.product())) {
       throw new RejectedException(
-          "this node does not keep the configuration of %s, so it does not know the newest version; send the request to a node of %1$s, or run: serf-handler config publish"
+          "this node does not store the configuration of %s, so it does not know the newest version; send the request to a node of %1$s, or run: serf-handler config publish"
               .formatted(key.product()));
     }
     Optional<Entry> known = replica.store().entry(key);
@@ -72,7 +72,7 @@ public final class LocalPublisher {
     }
     if (replica.requiresTurns(key)) {
       throw new RejectedException(
-          "changes of %s must go from node to node (config.rolling); run: serf-handler config %s"
+          "changes to %s require a rolling update (config.rolling); run: serf-handler config %s"
               .formatted(
                   key,
                   content.isPresent()

@@ -60,7 +60,7 @@ public final class Publisher {
     public Limits {
       if (event < 64 || query < 256) {
         throw new IllegalArgumentException(
-            "limits are the agents' own, at least 64 and 256 bytes, not "
+            "the event and query limits must be at least 64 and 256 bytes, not "
                 + event
                 + " and "
                 + query);
@@ -147,7 +147,7 @@ public final class Publisher {
       }
     }
     throw new TooLongException(
-        "cannot publish %s: its message is %d bytes, gossip takes %d in an event and %d in a query; make it smaller, or turn the peer port on (peer.listen and peer.secret_file) here and on the nodes of the product"
+        "cannot publish %s: its message is %d bytes, and the gossip limit is %d for an event and %d for a query; make the value smaller, or enable the peer port (peer.listen and peer.secret_file) on this node and the product's nodes"
             .formatted(update, query.size(), eventRoom, queryRoom));
   }
 

@@ -28,7 +28,7 @@ import java.util.Base64;
 public final class SigningKey {
   private static final String HEAD = "serf-handler private key";
   private static final String RULE =
-      "it is not a private key as `serf-handler config keygen` writes it";
+      "it is not a private key in the format of `serf-handler config keygen`";
 
   private final String name;
   private final PrivateKey key;
@@ -66,7 +66,7 @@ public final class SigningKey {
       return new Pair(
           HEAD + "\n" + legal + ":" + secret + "\n", new PublicKey(legal, pair.getPublic()));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no Ed25519", e);
+      throw new IllegalStateException("this Java runtime does not support Ed25519", e);
     }
   }
 

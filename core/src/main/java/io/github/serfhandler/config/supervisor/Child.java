@@ -102,7 +102,7 @@ public final class Child {
     } catch (IOException e) {
       throw command.failure(
           (e.getCause() == null ? e : e.getCause()).getMessage()
-              + "; check the file, and the limits of this process (ulimit -a)");
+              + "; check the file and the resource limits of this process (ulimit -a)");
     }
   }
 
@@ -241,7 +241,7 @@ public final class Child {
     }
     if (!awaitAll(end)) {
       log.accept(
-          "%s, or what it has started, still runs %s s after SIGTERM; sending SIGKILL. If it needs longer, raise --kill-timeout"
+          "%s or one of its child processes is still running %s s after SIGTERM; sending SIGKILL. If it needs more time, increase --kill-timeout"
               .formatted(command, killTimeout.toMillis() / 1000.0));
       collectDescendants();
       Optional.ofNullable(process).ifPresent(Process::destroyForcibly);

@@ -66,13 +66,13 @@ public final class CommandLine {
                         && (name.contains("/") || Files.isRegularFile(file)))
             .toList();
     if (files.isEmpty() && (name.contains("/") || ExecScript.isEncodable(pathBytes))) {
-      String where = name.contains("/") ? "there is no such file" : "it is not in the PATH " + path;
+      String where = name.contains("/") ? "there is no such file" : "it was not found in the PATH " + path;
       throw new StartException(
           name,
           where
               + (name.contains(" ")
-                  ? "; write each argument by itself, or use sh -c"
-                  : "; install it, or give its whole path"),
+                  ? "; pass each argument separately, or use sh -c"
+                  : "; install it, or specify its full path"),
           true);
     }
     for (Path file : files) {
@@ -82,7 +82,7 @@ public final class CommandLine {
     }
     if (!files.isEmpty()) {
       throw failure(
-          "this user may not execute " + files.get(0) + "; see its mode, and that it is a file");
+          "this user has no permission to execute " + files.get(0) + "; check that it is an executable regular file");
     }
     return Optional.empty();
   }
@@ -142,7 +142,7 @@ public final class CommandLine {
         .ifPresent(
             one ->
                 log.accept(
-                    "%s may not get variables with names such as %s, because /usr/bin/env has no -S; %s"
+                    "%s may not receive variables with names such as %s, because /usr/bin/env has no -S; %s"
                         .formatted(name, SafeText.quote(one), REMEDY)));
   }
 
@@ -152,12 +152,12 @@ public final class CommandLine {
         (variable, value) -> {
           if (variable.isEmpty() || variable.contains("=") || variable.contains("\0")) {
             throw failure(
-                "%s is not a valid name for a variable; rename it"
+                "%s is not a valid environment variable name; rename it"
                     .formatted(SafeText.quote(variable)));
           }
           if (value.indexOf('\0') >= 0) {
             throw failure(
-                "the value of %s has a NUL, which no variable can have; remove it"
+                "the value of %s contains a NUL character, which is not allowed in environment variables; remove it"
                     .formatted(variable));
           }
           all.put(ExecScript.bytes(variable), ExecScript.bytes(value));

@@ -71,13 +71,13 @@ record ExecLimits(long total) {
     return size <= total
         ? Optional.empty()
         : Optional.of(
-            "its arguments and environment would need %d bytes, and Linux allows %d; let it read long values from the file of the key%s"
+            "its arguments and environment would need %d bytes, and Linux allows %d; have the program read long values from the key's file%s"
                 .formatted(
                     size, total, total < MAX_TOTAL ? ", or raise the stack size (ulimit -s)" : ""));
   }
 
   private static String tooLong(String name, int bytes) {
-    return "the variable %s would have %d bytes, and Linux allows %d (128 KiB); let it read this value from the file of the key"
+    return "the variable %s would have %d bytes, and Linux allows %d (128 KiB); have the program read this value from the key's file"
         .formatted(SafeText.shorten(name, 64), bytes, MAX_STRING_BYTES);
   }
 

@@ -100,7 +100,7 @@ final class FolderVariables {
     String text = new String(bytes, UTF_8);
     if (!Arrays.equals(text.getBytes(UTF_8), bytes)) {
       throw new RenderException(
-          "cannot make a variable of the key %s: its value is not UTF-8 text; encode it, or move it out of the folder"
+          "cannot convert the key %s to an environment variable: its value is not UTF-8 text; encode it, or move it out of the key prefix"
               .formatted(SafeText.quote(name)));
     }
     return text;

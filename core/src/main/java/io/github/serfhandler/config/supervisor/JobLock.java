@@ -73,7 +73,7 @@ public final class JobLock implements AutoCloseable {
         var unused = channel.lock(); // Closing the channel releases it.
       }
       if (lock.files.isEmpty()) {
-        throw new IOException("new files there are not private");
+        throw new IOException("files created in that directory are accessible to other users");
       }
       return lock;
     } catch (IOException e) {

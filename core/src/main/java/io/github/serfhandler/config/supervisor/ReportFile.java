@@ -77,7 +77,7 @@ final class ReportFile implements AutoCloseable {
     } catch (IOException e) {
       if (!isWarned) {
         log.accept(
-            "cannot write in %1$s, so --wait and --rolling do not wait for %2$s; as root, run: install -d -o %3$s %1$s"
+            "cannot write to %1$s, so --wait and --rolling do not wait for %2$s; as root, run: install -d -o %3$s %1$s"
                 .formatted(folder.toAbsolutePath(), report.program(), user()));
       }
       isWarned = true;

@@ -95,7 +95,7 @@ public final class SupervisedPrograms implements KeyWatchers {
     Progress progress = Progress.DONE;
     for (Report report : all) {
       if (!Objects.equals(report.versions().get(key), number)) {
-        progress = progress.and(Progress.inProgress(report.program() + " does not have it yet"));
+        progress = progress.and(Progress.inProgress(report.program() + " has not received the change yet"));
       } else if (!report.reason().isEmpty()) {
         Progress.Stage stage =
             report.isFailure() ? Progress.Stage.FAILED : Progress.Stage.UNDER_WAY;
@@ -124,7 +124,7 @@ public final class SupervisedPrograms implements KeyWatchers {
             report ->
                 Problem.warning(
                         ProblemCode.PROGRAM_OUTDATED,
-                        report.program() + " does not run with the newest " + describeKeys(report))
+                        report.program() + " is not running with the newest " + describeKeys(report))
                     .because(report.reason())
                     .fix("correct the cause, or roll back: serf-handler config rollback"))
         .distinct()
@@ -136,7 +136,7 @@ public final class SupervisedPrograms implements KeyWatchers {
     Set<String> names = new LinkedHashSet<>();
     for (String key : report.versions().keySet()) {
       boolean isPair = KvMapping.configurationKey(key).filter(PlainPair::isKey).isPresent();
-      names.add(isPair ? "keys of its folders" : key);
+      names.add(isPair ? "keys under its prefixes" : key);
     }
     return Names.of(names);
   }

@@ -156,7 +156,7 @@ public final class Supervisor {
 
   private void setProblem(RuntimeException cause) {
     String text =
-        (values == null ? "%s waits: %s" : "%s keeps its old values: %s")
+        (values == null ? "waiting to start %s: %s" : "%s keeps running with its previous values: %s")
             .formatted(child.command(), cause.getMessage());
     if (!text.equals(problem)) {
       log.accept(text);
@@ -183,7 +183,7 @@ public final class Supervisor {
 
   private Values start() throws InterruptedException {
     Values given = Objects.requireNonNull(values);
-    writeReport(child.command() + " starts", /* isFailure= */ false);
+    writeReport(child.command() + " is starting", /* isFailure= */ false);
     isForChange |= report.followsFailure();
     startedAt = System.nanoTime();
     try {
@@ -213,7 +213,7 @@ public final class Supervisor {
           && (options.signal().isPresent() || canRestart(now))) {
         if (options.signal().isEmpty()) {
           log.accept(plan.reason() + "; restarting " + child.command());
-          writeReport(child.command() + " restarts", /* isFailure= */ false);
+          writeReport(child.command() + " is restarting", /* isFailure= */ false);
           child.stop();
           refresh();
           return true;
@@ -230,10 +230,10 @@ public final class Supervisor {
         // A deleted key is reported as done, so that the command that deleted it does not wait.
         writeReport(isMissing ? "" : problem, !isMissing);
       } else if (!plan.reason().isEmpty()) {
-        writeReport(child.command() + " waits for its time to restart", /* isFailure= */ false);
+        writeReport(child.command() + " is waiting for its restart slot", /* isFailure= */ false);
       } else {
         writeReport(
-            System.nanoTime() - startedAt < SETTLE_NANOS ? child.command() + " starts" : "",
+            System.nanoTime() - startedAt < SETTLE_NANOS ? child.command() + " is starting" : "",
             /* isFailure= */ false);
       }
     }
@@ -267,12 +267,12 @@ public final class Supervisor {
       writeReport("", /* isFailure= */ false);
       return false;
     }
-    String failure = "%s has ended with status %d".formatted(child.command(), child.status());
+    String failure = "%s exited with status %d".formatted(child.command(), child.status());
     log.accept(
         failure
             + (isStaged
-                ? "; waiting for the rollout to take the version back"
-                : " after a change; to go back: serf-handler config rollback "
+                ? "; waiting for the rolling update to roll back"
+                : " after a configuration change; to roll back, run: serf-handler config rollback "
                     + (options.keys().get(0) instanceof Key key ? key : "PRODUCT KEY")));
     writeReport(failure, /* isFailure= */ true);
     while (isStaged && !child.isShuttingDown() && System.nanoTime() - endedAt < BLAME_NANOS) {

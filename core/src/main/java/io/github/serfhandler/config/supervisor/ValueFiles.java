@@ -194,7 +194,7 @@ final class ValueFiles {
       } else if (!isWarnedOfSize) {
         isWarnedOfSize = true;
         log.accept(
-            "the folders have more than %d keys; --wait and --rolling do not wait for the program when the others change"
+            "the key prefixes contain more than %d keys; --wait and --rolling do not wait for the program when keys beyond that limit change"
                 .formatted(MAX_REPORTED_KEYS));
       }
     }
@@ -216,7 +216,7 @@ final class ValueFiles {
       } else if (selector instanceof KvFolder folder) {
         if (keysOf(folder).isEmpty()) {
           throw new MissingInputException(
-              "there are no keys below %s in %s; import them, or see: serf-handler config list"
+              "there are no keys under %s in %s; import them, or see: serf-handler config list"
                   .formatted(folder, confDir));
         }
         config.add(FolderVariables.of(folder, keysOf(folder), this::content));
@@ -229,7 +229,7 @@ final class ValueFiles {
     VisibleFile file = files.get(key);
     if (file == null || !file.isPresent()) {
       throw new MissingInputException(
-          "there is no %1$s in %2$s; publish it, write %1$s/ for a folder of Consul's keys, or see: serf-handler config list"
+          "key %1$s was not found in %2$s; publish it, write %1$s/ for a Consul KV prefix, or see: serf-handler config list"
               .formatted(key, confDir));
     }
     return file.update()

@@ -119,7 +119,7 @@ final class ConfigProblems {
 
   private Fault fault(Key key, Drift drift) {
     String product = key.product();
-    String undo = "undo it: serf-handler config restore ";
+    String undo = "revert the file: serf-handler config restore ";
     return switch (drift) {
       case EDITED ->
           new Fault(
@@ -146,7 +146,7 @@ final class ConfigProblems {
               true,
               "is unreadable",
               "are unreadable",
-              "serf-handler may not read the file; correct its owner and mode",
+              "serf-handler has no permission to read the file; correct its owner and mode",
               "");
       case BEHIND, UNMANAGED, TRYING ->
           new Fault(
@@ -219,8 +219,8 @@ final class ConfigProblems {
                         ProblemCode.KEY_NOT_REPLICATED,
                         key.product(),
                         false,
-                        "does not reach all nodes",
-                        "do not reach all nodes",
+                        "cannot be replicated to all nodes",
+                        "cannot be replicated to all nodes",
                         reason,
                         ""),
                     faults));
@@ -247,13 +247,13 @@ final class ConfigProblems {
       found.add(
           Problem.warning(
                   ProblemCode.PEER_PORT_UNAVAILABLE,
-                  "other nodes cannot fetch configuration from this one")
+                  "other nodes cannot fetch configuration from this node")
               .because(port));
     }
     limit.ifPresent(
         text ->
             found.add(
-                Problem.warning(ProblemCode.KEY_LIMIT_NEAR, "there are nearly too many keys")
+                Problem.warning(ProblemCode.KEY_LIMIT_NEAR, "the number of configuration keys is close to the limit")
                     .because(text)));
     return found;
   }
@@ -267,8 +267,8 @@ final class ConfigProblems {
     return one == null || !one.isFinal()
         ? ""
         : keys.size() > 1
-            ? "they are rejected there: "
-            : "version " + one.number() + " is rejected there: ";
+            ? "the node rejects them: "
+            : "the node rejects version " + one.number() + ": ";
   }
 
   /**
@@ -292,8 +292,7 @@ final class ConfigProblems {
                         "a version of " + one.getKey() + " is not trusted")
                     .because(one.getValue().reason())
                     .fix(
-                        "publish it again with a trusted key, or compare config.trusted with that"
-                            + " of the other nodes")
+                        "publish it again with a trusted key, or compare config.trusted on this node and the other nodes")
                     .naming(one.getKey().toString()));
   }
 
@@ -324,7 +323,7 @@ final class ConfigProblems {
             hasOld ? "are out of date" : "are missing",
             missing.reason(),
             missing.isFinal()
-                ? "publish a value that it accepts, or correct it there; see all nodes: serf-handler config status "
+                ? "publish a value that the node accepts, or correct the node's settings; to see all nodes, run: serf-handler config status "
                 : ""),
         faults);
   }

@@ -328,7 +328,7 @@ public final class ConfigSync
       message.run();
     } catch (RuntimeException e) {
       log.log(
-          Level.ERROR, "internal error in config-sync; the next comparison repeats its work", e);
+          Level.ERROR, "internal error in config-sync; the next anti-entropy round retries the work", e);
     }
   }
 
@@ -403,7 +403,7 @@ public final class ConfigSync
   public void collect(MetricSink sink) {
     sink.gauge(
         "serf_handler_config_keys_max",
-        "Maximum number of published keys that this node keeps.",
+        "Maximum number of published keys that this node stores.",
         replica.store().limit().max());
     outOfSync.forEach(
         (product, isOutOfSync) -> {
@@ -416,13 +416,13 @@ public final class ConfigSync
           }
           sink.gauge(
               "serf_handler_config_keys",
-              "Published keys of the configuration.",
+              "Number of published configuration keys.",
               keys,
               "product",
               product);
           sink.gauge(
               "serf_handler_config_keys_different",
-              "Keys whose file differs from the published version.",
+              "Number of keys whose file differs from the published version.",
               different,
               "product",
               product);
@@ -519,19 +519,19 @@ public final class ConfigSync
 
   private void logDrift(String arguments, String file, Optional<Drift> drift) {
     if (drift.isEmpty()) {
-      log.log(Level.INFO, file + " is again as published");
+      log.log(Level.INFO, file + " matches the published version again");
       return;
     }
     String fix =
-        "; it stays. To undo this: serf-handler config restore %1$s. To publish it: serf-handler config publish %1$s FILE"
+        "; the file is left as it is. To revert it: serf-handler config restore %1$s. To publish it: serf-handler config publish %1$s FILE"
             .formatted(arguments);
     switch (drift.get()) {
       case EDITED -> log.log(Level.WARNING, file + " was edited by hand" + fix);
-      case BROKEN -> log.log(Level.WARNING, file + " is no valid configuration any more" + fix);
-      case UNMANAGED -> log.log(Level.INFO, file + " was not published; it stays until an update");
+      case BROKEN -> log.log(Level.WARNING, file + " is no longer valid configuration" + fix);
+      case UNMANAGED -> log.log(Level.INFO, file + " was not published; the file is kept until the key is published");
       case UNREADABLE -> log.log(Level.DEBUG, "cannot read " + file); // The store logs the remedy.
       case BEHIND -> log.log(Level.WARNING, "cannot write " + file + "; retrying soon");
-      case TRYING -> log.log(Level.DEBUG, file + " has a version that is not published yet");
+      case TRYING -> log.log(Level.DEBUG, file + " holds a staged version");
     }
   }
 
@@ -583,7 +583,7 @@ public final class ConfigSync
       } catch (TooLongException e) {
         String text = String.valueOf(e.getMessage());
         if (loggedOnce.size() < MAX_LOGGED_ONCE && loggedOnce.add(text)) {
-          log.log(Level.WARNING, "cannot send a version to a node without it: " + text);
+          log.log(Level.WARNING, "cannot send a version to a node that lacks it: " + text);
         }
       } catch (SerfException | StoreException | RejectedException e) {
         boolean isKnown = failing || closing || e instanceof SerfClosedException;

@@ -201,7 +201,7 @@ public final class PeerClient {
           JsonObject content = JsonValue.parse(lines.get(1)).asObject();
           Update update = Update.of(key, version.number(), content);
           if (!update.version().equals(version)) {
-            throw new IllegalArgumentException("another content than that of " + version);
+            throw new IllegalArgumentException("the content does not match " + version);
           }
           return update;
         },
@@ -220,7 +220,7 @@ public final class PeerClient {
     private static final long serialVersionUID = 1L;
 
     ForbiddenException() {
-      super("request rejected; give both nodes the same peer secret");
+      super("request rejected; configure the same peer secret on both nodes");
     }
   }
 
@@ -246,7 +246,7 @@ public final class PeerClient {
         return reply;
       }
     } catch (JsonException | IllegalArgumentException | RejectedException e) {
-      problem = "invalid reply: " + e.getMessage();
+      problem = "invalid response: " + e.getMessage();
       cause = e;
     } catch (IOException e) {
       legacyPeers.remove(peer); // The peer may have been upgraded.
@@ -287,7 +287,7 @@ public final class PeerClient {
     } catch (BlockingHttpClient.StatusException e) {
       throw e.isForbidden
           ? new ForbiddenException()
-          : new ProtocolException("this is not the peer port of a serf-handler");
+          : new ProtocolException("the address is not a serf-handler peer port");
     }
     if (reply == null) { // The cipher also detects a truncated response.
       throw new IOException("response authentication failed");

@@ -370,7 +370,7 @@ final class PeerFetcher implements AutoCloseable {
       }
       log.log(
           Level.WARNING,
-          "reading %s/%s from peer %s takes too much memory; make it smaller"
+          "reading %s/%s from peer %s needs too much memory; make the value smaller"
               .formatted(product, keys.get(0).name(), peer.name()));
       return 0;
     }

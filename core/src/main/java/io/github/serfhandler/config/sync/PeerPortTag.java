@@ -64,14 +64,14 @@ final class PeerPortTag {
     // Compare the ports, because a tag in the legacy format may also refer to this port.
     if (other != null && other.getPort() != port.getPort() && acceptsConnections(other)) {
       report(
-          "another serf-handler of this node serves the peer port %s, so other nodes cannot fetch from this one. Run only one with peer.listen; a store can be followed by serf-handler agent, too"
+          "another serf-handler process on this node serves the peer port %s, so other nodes cannot fetch from this process. Set peer.listen for only one process; serf-handler agent can also watch a configuration source"
               .formatted(tag));
       return;
     }
     InetAddress listening = port.getAddress();
     if (address != null && !listening.isAnyLocalAddress() && !listening.equals(address)) {
       report(
-          "other nodes cannot reach the peer port: it listens on %1$s, and Serf announces this node at %2$s; set peer.listen to %2$s or 0.0.0.0"
+          "other nodes cannot reach the peer port: it listens on %1$s, but Serf advertises this node at %2$s; set peer.listen to %2$s or 0.0.0.0"
               .formatted(listening.getHostAddress(), address.getHostAddress()));
     }
     try {

@@ -37,13 +37,13 @@ public final class PeerSecret {
     for (String secret : secrets) {
       if (secret.length() < MIN_LENGTH || secret.length() > MAX_LENGTH) {
         throw new IllegalArgumentException(
-            "the peer secret has %d characters; it must have %d to %d; make one with: serf-handler config keygen --peer"
+            "the peer secret has %d characters, but must have %d to %d; generate one with: serf-handler config keygen --peer"
                 .formatted(secret.length(), MIN_LENGTH, MAX_LENGTH));
       }
     }
     if (secrets.isEmpty() || secrets.size() > MAX_SECRETS) {
       throw new IllegalArgumentException(
-          secrets.size() + " peer secrets; 1 to " + MAX_SECRETS + " are allowed, one on each line");
+          secrets.size() + " peer secrets; 1 to " + MAX_SECRETS + " are allowed, one per line");
     }
     return new PeerSecret(secrets, text.strip());
   }

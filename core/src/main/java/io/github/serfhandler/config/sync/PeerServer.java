@@ -93,7 +93,7 @@ final class PeerServer implements AutoCloseable {
       this.address = http.address(); // Saved because a closed server has no address.
     } catch (IOException e) {
       throw new PeerException(
-          "cannot open the peer port %s: %s; give it an address of this machine and a free port"
+          "cannot open the peer port %s: %s; set peer.listen to an address of this machine and a free port"
               .formatted(PeerClient.text(address), e.getMessage()),
           e);
     }
@@ -127,7 +127,7 @@ final class PeerServer implements AutoCloseable {
     if (rejectedClients.size() < MAX_LOGGED_CLIENTS && rejectedClients.add(client)) {
       log.log(
           Level.WARNING,
-          "rejected a request to the peer port from %s, which does not have this node's peer secret (logged once for each address). Give both nodes the same secret, or block others from this port"
+          "rejected a request to the peer port from %s, which does not have this node's peer secret (logged once per address). Configure the same secret on both nodes, or block other hosts from this port"
               .formatted(client.getHostAddress()));
     }
   }
@@ -153,17 +153,17 @@ final class PeerServer implements AutoCloseable {
     } catch (PeerException e) {
       return error.apply(String.valueOf(e.getMessage()));
     } catch (JsonException e) {
-      return error.apply("it received an invalid request: " + e.getMessage());
+      return error.apply("the peer received an invalid request: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return error.apply("it is being stopped");
+      return error.apply("the peer is shutting down");
     } catch (RuntimeException e) {
       String problem = String.valueOf(e.getMessage());
       log.log(
           problem.equals(lastProblem) ? Level.DEBUG : Level.WARNING,
           "cannot send configuration to other nodes: " + problem);
       lastProblem = problem;
-      return error.apply("it cannot read its configuration; see its log");
+      return error.apply("the peer cannot read its configuration; see its log");
     }
   }
 
@@ -172,7 +172,7 @@ final class PeerServer implements AutoCloseable {
     String product = request.required("product").asText();
     if (request.required("v").asLong() != PeerClient.VERSION) {
       throw new PeerException(
-          "it uses another version of the protocol; update serf-handler on both nodes", null);
+          "the peer uses a different protocol version; upgrade serf-handler on both nodes", null);
     }
     requireProduct(product);
     Optional<JsonValue> keys = request.member("keys");
@@ -256,7 +256,7 @@ final class PeerServer implements AutoCloseable {
     Version version = new Version(number, false, wanted.required("sha256").asText());
     Optional<JsonObject> content = replica.store().content(key, version);
     if (content.isEmpty()) {
-      throw new PeerException("it does not offer %s %s any more".formatted(key, version), null);
+      throw new PeerException("the peer no longer offers %s %s".formatted(key, version), null);
     }
     writeUpdate(out, Update.of(key, number, content));
   }

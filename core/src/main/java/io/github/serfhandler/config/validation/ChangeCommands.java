@@ -235,13 +235,12 @@ public final class ChangeCommands implements Replica.Listener, AutoCloseable {
     Program program = rule.run().orElseThrow().with(input.variables());
     ProgramResult result =
         new ProgramRunner().runWithoutKilling(program, input.input(), rule.logOutput());
-    String name = "the command for changes of " + rule;
+    String name = "the run command of the rule for " + rule;
     if (result.end() == ProgramResult.End.TIMED_OUT) {
       log.log(
           Level.WARNING,
           name
-              + " takes longer than its timeout; it goes on without this process, and nobody"
-              + " repeats it if it fails");
+              + " has exceeded its timeout; it continues in the background and is not retried if it fails");
     } else if (!result.succeeded()) {
       log.log(Level.WARNING, name + " failed: " + result.reason(program));
       if (rule.logOutput()) {

@@ -42,8 +42,7 @@ public record KeyPattern(String product, String key) {
     return new IllegalArgumentException(
         "match "
             + SafeText.quote(text)
-            + ": not PRODUCT/KEY, two names in which * stands for any characters; write for example"
-            + " shop/*, */limits or shop/db-*");
+            + ": expected PRODUCT/KEY, where * matches any characters; use a pattern such as shop/*, */limits or shop/db-*");
   }
 
   /**

@@ -46,7 +46,7 @@ public record Rule(
   public Rule {
     if (schema.isEmpty() && check.isEmpty() && run.isEmpty() && rolling.isEmpty()) {
       throw new IllegalArgumentException(
-          "the rule for " + match + " is empty; add a schema, a check, a run or rolling");
+          "the rule for " + match + " is empty; add schema, check, run or rolling");
     }
   }
 

@@ -97,7 +97,7 @@ public final class Rules implements UpdateValidator {
     } catch (OutOfMemoryError | StackOverflowError e) {
       // Only this content is rejected. If memory is short in general, the next allocation fails
       // too.
-      return Optional.of("this node has too little memory to check it");
+      return Optional.of("this node does not have enough memory to validate the value");
     }
   }
 
@@ -135,7 +135,7 @@ public final class Rules implements UpdateValidator {
     try {
       return schema.violation(content, forAuthor).map(reason -> reason + " (" + schema + ")");
     } catch (SchemaException e) {
-      log.log(Level.WARNING, "the rule for " + rule + " rejects everything: " + e.getMessage());
+      log.log(Level.WARNING, "the rule for " + rule + " rejects all values: " + e.getMessage());
       return Optional.of(String.valueOf(e.getMessage()));
     }
   }

@@ -56,11 +56,11 @@ public final class Schema {
     try {
       value = JsonValue.parseWritten(text);
     } catch (JsonException e) {
-      throw new SchemaException(file, "not JSON: " + e.getMessage() + "; fix it there", e);
+      throw new SchemaException(file, "not JSON: " + e.getMessage() + "; correct the schema file", e);
     }
     if (!(value instanceof JsonObject) && !(value instanceof JsonBool)) {
       String problem =
-          value.kind() + " instead of an object; write for example {\"type\":\"object\"}";
+          value.kind() + " instead of an object; write a schema such as {\"type\":\"object\"}";
       throw new SchemaException(file, problem, null);
     }
     if (!text.contains("\"$id\"")) {
@@ -90,7 +90,7 @@ public final class Schema {
           throw new SchemaException(
               file,
               keyword
-                  + " names "
+                  + " refers to "
                   + SafeText.quote(text.asText())
                   + ", which is not in this file and is never fetched; copy it into $defs and write"
                   + " #/$defs/NAME",

@@ -45,9 +45,9 @@ final class SchemaErrors {
   /** Maps JSON Schema type names to the descriptions that {@link JsonValue#kind} uses. */
   private static final Map<String, String> TYPES =
       Map.of(
-          "string", "a text",
+          "string", "a string",
           "number", "a number",
-          "integer", "a whole number",
+          "integer", "an integer",
           "boolean", "true or false",
           "array", "an array",
           "object", "an object");
@@ -136,12 +136,12 @@ final class SchemaErrors {
     @Nullable JsonValue limit = child(subschema(error, ""), keyword);
     String wanted =
         limit == null ? "" : shortened(SafeText.replace(limit.compact(), '?'), MAX_WANTED);
-    String says = "does not fit " + keyword + (wanted.isEmpty() ? "" : ": " + wanted);
+    String says = "violates " + keyword + (wanted.isEmpty() ? "" : ": " + wanted);
     @Nullable JsonValue wrong = schema == null ? at(content, pointer) : null;
     if (wrong != null) {
       says = "cannot be " + shortened(SafeText.replace(wrong.compact(), '?'), MAX_WANTED);
     } else if (error.getEvaluationPath().contains("/propertyNames/")) {
-      says = "has a member whose name " + says;
+      says = "has a field whose name " + says;
     } else if (keyword.isEmpty()) {
       says = "is not allowed" + allowed(error);
     } else if (keyword.equals("required") || keyword.equals("dependentRequired")) {
@@ -183,7 +183,7 @@ final class SchemaErrors {
   private String allowed(Error error) {
     return child(subschema(error, "/additionalProperties"), "properties")
             instanceof JsonObject known
-        ? "; the schema knows "
+        ? "; the schema allows "
             + shortened(
                 SafeText.replace(String.join(", ", known.members().keySet()), '?'), MAX_WANTED)
         : "";

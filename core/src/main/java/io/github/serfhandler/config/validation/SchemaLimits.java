@@ -54,7 +54,7 @@ final class SchemaLimits {
       field.setAccessible(true);
       return field;
     } catch (NoSuchFieldException e) {
-      throw new IllegalStateException("another version of the schema library", e);
+      throw new IllegalStateException("unsupported version of the schema library", e);
     }
   }
 
@@ -70,7 +70,7 @@ final class SchemaLimits {
   void use(long count) {
     bytes += count;
     if (time != null && bytes > MAX_BYTES) {
-      throw new LimitException("it takes too much memory to validate", null);
+      throw new LimitException("validation needs too much memory", null);
     }
   }
 
@@ -78,7 +78,7 @@ final class SchemaLimits {
   void step() {
     if (++steps % CHECK_INTERVAL == 0 && time != null) {
       if (time.isReachedAfter(System.nanoTime() - begin)) {
-        throw new LimitException("it takes too long to validate", null);
+        throw new LimitException("validation takes too long", null);
       }
       if (Thread.currentThread().isInterrupted()) {
         throw new LimitException("", null);
@@ -92,7 +92,7 @@ final class SchemaLimits {
           ((Collection<?>) ERRORS.get(context)).size()
               + (long) ((Collection<?>) ANNOTATIONS.get(context)).size();
       if (time != null && bytes + results * (RESULT_BYTES + LEVEL_BYTES * depth) > MAX_BYTES) {
-        throw new LimitException("it takes too much memory to validate", null);
+        throw new LimitException("validation needs too much memory", null);
       }
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(e);

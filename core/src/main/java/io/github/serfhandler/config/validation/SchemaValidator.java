@@ -53,11 +53,11 @@ final class SchemaValidator {
       URI uri = validator.registerSchema(SchemaNode.of(schema, "", limits));
       return new SchemaValidator(validator, uri, limits, schema);
     } catch (InvalidSchemaException e) {
-      problem = "not a JSON Schema: " + SchemaErrors.ofSchemas().line(e.getErrors(), schema);
+      problem = "not a valid JSON Schema: " + SchemaErrors.ofSchemas().line(e.getErrors(), schema);
       cause = e;
     } catch (PatternSyntaxException e) {
       problem =
-          "a pattern is not a regular expression of Java ("
+          "a pattern is not a valid Java regular expression ("
               + e.getDescription()
               + " near character "
               + e.getIndex()
@@ -70,7 +70,7 @@ final class SchemaValidator {
       problem = "nested too deeply";
       cause = null;
     }
-    throw new SchemaException(file, problem + "; fix it there", cause);
+    throw new SchemaException(file, problem + "; correct the schema file", cause);
   }
 
   /** Returns why the library cannot use a schema. */
@@ -79,7 +79,7 @@ final class SchemaValidator {
       return limit.reason;
     }
     return e instanceof JsonSchemaException
-        ? "a $ref, $schema or $id has no target; it must be in this file"
+        ? "a $ref, $schema or $id cannot be resolved; its target must be in this file"
         : String.valueOf(e.getMessage());
   }
 
@@ -96,16 +96,16 @@ final class SchemaValidator {
       } catch (SchemaLimits.LimitException e) {
         if (e.reason.isEmpty()) {
           boolean unused = Thread.interrupted();
-          throw new InterruptedException("interrupted in a validation");
+          throw new InterruptedException("interrupted during validation");
         }
         return Optional.of(
             e.pointer == null
                 ? e.reason
                 : shown.redactedPointer(e.pointer, content) + ": " + e.reason);
       } catch (StackOverflowError e) {
-        return Optional.of("it takes too deep a stack to validate");
+        return Optional.of("validation exceeds the maximum stack depth");
       } catch (JsonSchemaException e) {
-        return Optional.of("its schema refers to a definition that is missing");
+        return Optional.of("the schema refers to a missing definition");
       }
     }
   }

@@ -175,7 +175,7 @@ class NodeRolloutsTest {
     replica.apply(update(2), "event");
     node.step();
     assertThat(node.staged()).isEmpty();
-    assertThat(send(2, ALL).reason()).isEqualTo("somebody has published version 2 by now");
+    assertThat(send(2, ALL).reason()).isEqualTo("another publisher has published version 2 in the meantime");
     assertShows(2);
   }
 
@@ -353,7 +353,7 @@ class NodeRolloutsTest {
     BatchResponse busy = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
     assertThat(busy.state()).isEqualTo(State.BUSY);
     assertThat(busy.reason())
-        .startsWith("shop/db version 2 is on its way, from db1; wait for it, or end it: ");
+        .startsWith("rolling update of shop/db to version 2 is in progress, started on db1; wait for it, or abort it: ");
     replica.apply(update(2), "event");
     BatchResponse ready = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
     assertThat(ready.state()).isEqualTo(State.READY);
@@ -403,7 +403,7 @@ class NodeRolloutsTest {
     BatchResponse answer = send(2, ALL);
     assertThat(answer.state()).isEqualTo(State.LENT);
     assertThat(answer.isHealthyFor(0)).isTrue();
-    assertThat(answer.reason()).isEqualTo("shop/web:8080 is critical, as before");
+    assertThat(answer.reason()).isEqualTo("shop/web:8080 was already unhealthy");
     report(HealthStatus.PASSING); // The new version has fixed the service.
     node.step();
     assertThat(send(2, ALL).reason()).isEmpty();
@@ -421,14 +421,14 @@ class NodeRolloutsTest {
         .extracting(Problem::code, Problem::text, Problem::remedy)
         .containsExactly(
             ProblemCode.ROLLOUT_ORPHANED,
-            "shop/db version 2 is on its way, but nobody leads it any more",
-            "publish it again to continue, or end it: serf-handler config rollback shop db");
+            "shop/db version 2 is staged, but its rolling update has no coordinator",
+            "publish it again to resume the update, or abort it: serf-handler config rollback shop db");
     clock.advance(Duration.ofMinutes(2));
     node.step();
     assertThat(node.problems())
         .singleElement()
         .returns(ProblemCode.ROLLOUT_ROLLED_BACK, Problem::code)
-        .returns("shop/db version 2 was taken back", Problem::text)
+        .returns("shop/db version 2 was rolled back", Problem::text)
         .extracting(Problem::reason)
         .asString()
         .contains("2 minutes");
@@ -476,7 +476,7 @@ class NodeRolloutsTest {
       node.step();
     }
     assertThat(send(2, ALL).isHealthyFor(60)).isTrue();
-    assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 is critical, as before");
+    assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 was already unhealthy");
   }
 
   /**
@@ -689,7 +689,7 @@ class NodeRolloutsTest {
           }
         });
     assertThat(offer(2, Window.STATUS_REQUEST))
-        .isEqualTo(new BatchResponse(State.FETCHING, true, 0, -1, "no reply from db1 yet"));
+        .isEqualTo(new BatchResponse(State.FETCHING, true, 0, -1, "no response from db1 yet"));
     problems.get(0).accept("connection refused");
     assertThat(offer(2, ALL).reason()).isEqualTo("connection refused");
     assertShows(1);

@@ -156,7 +156,7 @@ class RolloutParticipantTest {
     assertThat(node.due(360 * SECOND)).isEqualTo(Action.ROLL_BACK);
     node.onRolledBack(360 * SECOND);
     assertThat(answer(NEW, "b", 360 * SECOND).reason())
-        .isEqualTo("no word from the publisher for 2 minutes");
+        .isEqualTo("no message from the publisher for 2 minutes");
   }
 
   @Test
@@ -182,7 +182,7 @@ class RolloutParticipantTest {
     assertThat(hear(other, ALL, "b", SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(other, "b", SECOND).reason())
         .isEqualTo(
-            "version 13 is on its way, from db1; wait for it, or end it: serf-handler config rollback shop db");
+            "rolling update to version 13 is in progress, started on db1; wait for it, or abort it: serf-handler config rollback shop db");
     assertThat(hear(NEW, Window.STATUS_REQUEST, "b", SECOND)).isEqualTo(Action.NONE);
     assertThat(answer(NEW, "b", SECOND).state()).isEqualTo(State.BUSY);
     assertThat(hear(NEW, Window.STATUS_REQUEST, "b", 11 * SECOND)).isEqualTo(Action.NONE);

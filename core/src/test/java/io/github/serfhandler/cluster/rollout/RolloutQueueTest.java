@@ -155,7 +155,7 @@ class RolloutQueueTest {
     assertThat(web1.results)
         .singleElement()
         .asString()
-        .matches("FAILED it failed on node.: node0 does not reach shop/web: no answer.*");
+        .matches("FAILED the update failed on node.: node0 does not reach shop/web: no answer.*");
     assertShown(OLD);
   }
 
@@ -169,7 +169,7 @@ class RolloutQueueTest {
     assertThat(web1.results)
         .singleElement()
         .asString()
-        .matches("FAILED it failed on node.: .+; node0 does not reach shop/web: no answer.*");
+        .matches("FAILED the update failed on node.: .+; node0 does not reach shop/web: no answer.*");
   }
 
   @Test
@@ -371,7 +371,7 @@ class RolloutQueueTest {
     assertThat(web1.results)
         .singleElement()
         .asString()
-        .matches("FAILED it failed on node\\d: shop/web:8080 is critical");
+        .matches("FAILED the update failed on node\\d: shop/web:8080 is critical");
     Follower web2 = new Follower("web2");
     web2.finds("new");
     runFor(200);
@@ -394,7 +394,7 @@ class RolloutQueueTest {
     Follower web2 = new Follower("web2");
     web2.finds("new");
     runFor(200);
-    assertThat(web2.results).containsExactly("FAILED somebody has taken it back");
+    assertThat(web2.results).containsExactly("FAILED the version was rolled back manually");
     assertShown(OLD);
   }
 
@@ -457,7 +457,7 @@ class RolloutQueueTest {
     next.finds("new");
     runFor(60);
     assertShown(OLD);
-    assertThat(next.results).singleElement().asString().startsWith("FAILED it failed on ");
+    assertThat(next.results).singleElement().asString().startsWith("FAILED the update failed on ");
   }
 
   /** An unresponsive node is no evidence that the value is bad. */

@@ -163,7 +163,7 @@ class RolloutSimulationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"5, published", "6, 6 of 20 nodes do not take part"})
+  @CsvSource({"5, published", "6, 6 of 20 nodes cannot take part"})
   void olderNodesGetItLastIfTheyAreFew(int older, String result) {
     SimulatedRollout fleet = new SimulatedRollout(20, 3, 1);
     fleet.nodes.subList(0, older).forEach(node -> node.isOlder = true);
@@ -311,7 +311,7 @@ class RolloutSimulationTest {
       assertThat(fleet.results)
           .containsEntry(
               publisher,
-              "only %s has service0 in use, and would restart it; first bring it back on %s (it is drained)"
+              "only %s has service0 in rotation, and the update would restart it; first return the service to rotation on %s (it is drained)"
                   .formatted(other, drained.name));
       assertThat(fleet.tried).isEmpty();
       drained.isDrained = false;

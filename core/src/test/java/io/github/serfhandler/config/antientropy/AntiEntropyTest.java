@@ -358,7 +358,7 @@ class AntiEntropyTest implements GossipNetwork {
     assertThatThrownBy(() -> new AntiEntropySettings(Duration.ZERO, 440))
         .hasMessageContaining("imax");
     assertThatThrownBy(() -> new AntiEntropySettings(Duration.ofSeconds(60), 255))
-        .hasMessage("payload 255 is not 256 to 4096");
+        .hasMessage("payload 255 is not between 256 and 4096");
   }
 
   private void holds(String key, Version revision) {

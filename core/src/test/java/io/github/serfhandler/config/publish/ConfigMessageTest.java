@@ -88,7 +88,7 @@ class ConfigMessageTest {
   void rejectsAnyOtherVersion(String v) {
     assertThatThrownBy(() -> update(withVersion(v)))
         .isInstanceOf(RejectedException.class)
-        .hasMessage("v is not a version: an integer or a string of digits, 0 to 9007199254740991");
+        .hasMessage("v is not a valid version: expected an integer or a string of digits from 0 to 9007199254740991");
   }
 
   @ParameterizedTest
@@ -113,7 +113,7 @@ class ConfigMessageTest {
             + " expected each member",
         "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":{\"a\":1,\"a\":2}}|not JSON: line 1, column 35:"
             + " expected each member",
-        "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":{\"_version\":1}}|the content has a member _version",
+        "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":{\"_version\":1}}|the content has a field _version",
         "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":{\"a\":\"\\ud800\"}}|not JSON: line 1, column 34:"
             + " expected the escapes",
       })
@@ -168,10 +168,10 @@ class ConfigMessageTest {
     assertThat(update(open + "[".repeat(63) + "]".repeat(63) + "}}")).isNotNull();
     assertThatThrownBy(() -> update(open + "[".repeat(64) + "]".repeat(64) + "}}"))
         .isInstanceOf(RejectedException.class)
-        .hasMessageContaining("deeper than 64 arrays and objects");
+        .hasMessageContaining("deeper than 64 levels of arrays and objects");
     assertThatThrownBy(() -> update(open + "[".repeat(200)))
         .isInstanceOf(RejectedException.class)
-        .hasMessageContaining("at most 128 arrays and objects");
+        .hasMessageContaining("at most 128 levels of arrays and objects");
     assertThatThrownBy(() -> update(open + "\"" + "x".repeat(1024 * 1024) + "\"}}"))
         .isInstanceOf(RejectedException.class)
         .hasMessageStartingWith("not JSON: expected at most 65536 bytes of JSON");
@@ -255,8 +255,7 @@ class ConfigMessageTest {
     assertThatThrownBy(() -> Update.of(key, 1, tooLong).fileBytes())
         .isInstanceOf(RejectedException.class)
         .hasMessage(
-            "with its _version, it has 1048577 bytes; the maximum is 1048576 (1 MiB). Split it, or"
-                + " leave out blanks if it has many");
+            "with its _version, it has 1048577 bytes; the maximum is 1048576 (1 MiB). Split it, or remove unnecessary white space");
   }
 
   @Test

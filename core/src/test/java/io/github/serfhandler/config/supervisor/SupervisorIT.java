@@ -124,11 +124,11 @@ class SupervisorIT {
 
     publish("app", 2, "{\"a\":\"" + "secret".repeat(30_000) + "\"}");
     awaitLog(
-        "keeps its old values: cannot start sh: the variable a would have 180002 bytes, and Linux allows 131071");
+        "keeps running with its previous values: cannot start sh: the variable a would have 180002 bytes, and Linux allows 131071");
     publish("app", 3, "{\"a-b\":\"secret\",\"a\":{\"b\":2}}");
     awaitLog("a_b");
     publish("app", 4, "{\"a\":\"secret\\u0000\"}");
-    awaitLog("has a NUL");
+    awaitLog("contains a NUL");
     publish("app", 5, "{\"a\":2}");
     awaitOut("1", "2");
     assertThat(isRunning("worker1")).isFalse();
@@ -144,7 +144,7 @@ class SupervisorIT {
   @ParameterizedTest
   @CsvSource({
     "removed, there is no such file",
-    "not executable, may not execute",
+    "not executable, has no permission to execute",
     "without interpreter, needs /no/such/shell"
   })
   void keepsTheProgramWhileItsFileCannotBeStarted(String fault, String reason) throws Exception {
@@ -215,12 +215,12 @@ class SupervisorIT {
     publish("app", 2, "{\"a\":7}");
 
     assertThat(run.get()).isEqualTo(7);
-    assertThat(agent.progress("shop/app")).isEqualTo(Progress.failed("sh has ended with status 7"));
+    assertThat(agent.progress("shop/app")).isEqualTo(Progress.failed("sh exited with status 7"));
     assertThat(agent.problems())
         .singleElement()
         .returns(ProblemCode.PROGRAM_OUTDATED, Problem::code)
         .asString()
-        .contains("sh does not run with the newest shop/app", "status 7");
+        .contains("sh is not running with the newest shop/app", "status 7");
     publish("app", 3, "{\"a\":0}");
     await().untilAsserted(() -> assertThat(agent.progress("shop/app")).isEqualTo(Progress.DONE));
     assertThat(agent.problems()).isEmpty();

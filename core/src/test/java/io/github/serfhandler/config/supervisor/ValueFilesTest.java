@@ -110,7 +110,7 @@ class ValueFilesTest {
     publish("shop/app", "{'a': 1}");
     publish("shop/site", "{'b-c': 1, 'b.c': 2}");
     assertThatThrownBy(() -> variables(open("shop/app", "shop/site")))
-        .hasMessageContaining("two values of shop/site would have the name b_c");
+        .hasMessageContaining("two fields of shop/site map to the same name b_c");
   }
 
   @Test
@@ -152,7 +152,7 @@ class ValueFilesTest {
     ValueFiles files = open("mail/");
     assertThatThrownBy(() -> variables(files))
         .isInstanceOf(MissingInputException.class)
-        .hasMessageContaining("no keys below mail/");
+        .hasMessageContaining("no keys under mail/");
     put("dc1", "mail/A", "1");
     assertThat(files.refresh()).isTrue();
     put("dc1", "mail/B", "2");

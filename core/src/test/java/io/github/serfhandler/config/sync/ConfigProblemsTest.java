@@ -63,7 +63,7 @@ class ConfigProblemsTest {
     refresh();
     assertThat(all())
         .containsExactly(
-            "key_file_edited shop/c was edited by hand; undo it: serf-handler config restore shop c");
+            "key_file_edited shop/c was edited by hand; revert the file: serf-handler config restore shop c");
     for (String name : names) {
       Files.writeString(
           folder.resolve("shop/" + name + ".json"), "{\"_version\": 1, \"text\": \"my\"}");
@@ -71,8 +71,7 @@ class ConfigProblemsTest {
     refresh();
     assertThat(all())
         .containsExactly(
-            "key_file_edited 4 keys of shop were edited by hand: a, b, c and 1 more; undo it: serf-handler config"
-                + " restore shop a");
+            "key_file_edited 4 keys of shop were edited by hand: a, b, c and 1 more; revert the file: serf-handler config restore shop a");
     Files.writeString(folder.resolve("shop/d.json"), "{");
     refresh();
     assertThat(problems.all())
@@ -122,8 +121,8 @@ class ConfigProblemsTest {
         .containsExactly(
             ProblemCode.KEY_OUTDATED,
             "shop/db",
-            "version 2 is rejected there: / needs host",
-            "publish a value that it accepts, or correct it there; see all nodes: serf-handler config status shop db");
+            "version 2: / needs host",
+            "publish a value that the node accepts, or correct the node's settings; to see all nodes, run: serf-handler config status shop db");
   }
 
   /** Other nodes keep resending the version as long as this node does not have it. */
@@ -169,10 +168,10 @@ class ConfigProblemsTest {
     problems.limit(Optional.of("9000 of 10000"));
     assertThat(all())
         .containsExactly(
-            "key_not_replicated shop/big does not reach all nodes: too long for gossip",
+            "key_not_replicated shop/big cannot be replicated to all nodes: too long for gossip",
             "config_missing the configuration of shop is missing: request rejected",
-            "peer_port_unavailable other nodes cannot fetch configuration from this one: another process serves it",
-            "key_limit_near there are nearly too many keys: 9000 of 10000");
+            "peer_port_unavailable other nodes cannot fetch configuration from this node: another process serves it",
+            "key_limit_near the number of configuration keys is close to the limit: 9000 of 10000");
     node.store(PeerNode.update("a", 1, 1));
     assertThat(all())
         .contains(

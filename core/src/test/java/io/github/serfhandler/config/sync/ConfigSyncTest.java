@@ -262,7 +262,7 @@ class ConfigSyncTest {
               sync.send(large.key());
               now.addAndGet(Duration.ofSeconds(4).toNanos());
               assertThat(log.visibleLines())
-                  .filteredOn(line -> line.contains("cannot send a version to a node without it"))
+                  .filteredOn(line -> line.contains("cannot send a version to a node that lacks it"))
                   .singleElement()
                   .asString()
                   .contains("shop/large", "peer.listen");
@@ -292,7 +292,7 @@ class ConfigSyncTest {
     assertThat(log.visibleLines())
         .singleElement()
         .asString()
-        .contains("the next comparison repeats its work");
+        .contains("the next anti-entropy round retries the work");
   }
 
   /** Other cluster members can send digests faster than this node can process them. */
@@ -429,9 +429,9 @@ class ConfigSyncTest {
         .filteredOn(line -> line.contains("shop/db.json"))
         .singleElement()
         .asString()
-        .startsWith("WARNING shop/db.json is no valid configuration any more")
+        .startsWith("WARNING shop/db.json is no longer valid configuration")
         .contains("serf-handler config restore shop db");
     assertThat(log.lines())
-        .containsOnlyOnce("INFO shop/hand.json was not published; it stays until an update");
+        .containsOnlyOnce("INFO shop/hand.json was not published; the file is kept until the key is published");
   }
 }

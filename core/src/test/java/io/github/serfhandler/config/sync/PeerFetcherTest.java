@@ -133,7 +133,7 @@ class PeerFetcherTest {
       Version other = update("db", 2, 1).version();
       fetcher.fetchOffered(next.key(), other, "node0", problems::add);
       assertThat(problems.poll(60, TimeUnit.SECONDS))
-          .contains("it does not offer shop/db version 2 any more");
+          .contains("the peer no longer offers shop/db version 2");
       fetcher.fetchOffered(next.key(), other, "node7", problems::add);
       assertThat(problems.poll(60, TimeUnit.SECONDS))
           .isEqualTo("node7 has no peer port that this node can reach");

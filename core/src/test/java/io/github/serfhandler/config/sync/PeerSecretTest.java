@@ -18,8 +18,7 @@ class PeerSecretTest {
     assertThatThrownBy(() -> PeerSecret.of("hunter2 hunter2\n"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage(
-            "the peer secret has 15 characters; it must have 16 to 1024; make one with:"
-                + " serf-handler config keygen --peer");
+            "the peer secret has 15 characters, but must have 16 to 1024; generate one with: serf-handler config keygen --peer");
     assertThatThrownBy(() -> PeerSecret.of("x".repeat(1025))).hasMessageNotContaining("xx");
     assertThatThrownBy(() -> PeerSecret.of((PeerSecret.generate() + "\n").repeat(5)))
         .hasMessageStartingWith("5 peer secrets");

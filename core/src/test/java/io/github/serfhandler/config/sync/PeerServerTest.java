@@ -105,7 +105,7 @@ class PeerServerTest {
       PeerClient other = new PeerClient(PeerSecret.of("incorrect horse battery"));
       assertThatThrownBy(() -> other.keys(server.address(), "shop", ""))
           .isInstanceOf(PeerException.class)
-          .hasMessageEndingWith("request rejected; give both nodes the same peer secret");
+          .hasMessageEndingWith("request rejected; configure the same peer secret on both nodes");
       assertThat(node.log.visibleLines())
           .singleElement()
           .asString()
@@ -151,7 +151,7 @@ class PeerServerTest {
             () -> new PeerServer(address, PeerNode.SECRET, node.replica, node.index, node.log))
         .isInstanceOf(PeerException.class)
         .hasMessageContaining("cannot open the peer port 127.0.0.1:" + address.getPort())
-        .hasMessageEndingWith("give it an address of this machine and a free port");
+        .hasMessageEndingWith("set peer.listen to an address of this machine and a free port");
     server.close();
     server.close();
     assertThat(server.address()).as("read by a thread that ends later").isEqualTo(address);

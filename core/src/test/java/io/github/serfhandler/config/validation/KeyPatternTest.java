@@ -63,7 +63,7 @@ class KeyPatternTest {
     assertThatThrownBy(() -> KeyPattern.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("match \"")
-        .hasMessageContaining("write for example shop/*")
+        .hasMessageContaining("use a pattern such as shop/*")
         .message()
         .doesNotContain("\n", "\u001b", "\u0000");
   }

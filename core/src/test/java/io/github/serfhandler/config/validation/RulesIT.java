@@ -149,7 +149,7 @@ class RulesIT {
     Rules rules = rules(rule);
     rules.prepare();
     assertThat(rules.rejection(update("shop", CONTENT)).orElse(""))
-        .startsWith("/port must be a text, not a number");
+        .startsWith("/port must be a string, not a number");
     assertThat(folder.resolve("checked")).doesNotExist();
     assertThat(rules.rejection(update("shop", CONTENT.without("port")))).isEmpty();
     assertThat(folder.resolve("checked")).exists();
@@ -168,7 +168,7 @@ class RulesIT {
     assertThat(rules(rule).rejection(update("shop", CONTENT)))
         .get()
         .asString()
-        .contains(file.toString(), "not a JSON Schema: /type cannot be \"strin\"");
+        .contains(file.toString(), "not a valid JSON Schema: /type cannot be \"strin\"");
     assertThat(log.lines()).hasSize(1).first().asString().contains(file.toString());
     assertThatThrownBy(rules(rule)::prepare).isInstanceOf(SchemaException.class);
   }

@@ -53,6 +53,6 @@ class RulesTest {
   @Test
   void anEmptyRuleIsAMistake() {
     assertThatThrownBy(() -> rule("shop/*", Optional.empty()))
-        .hasMessage("the rule for shop/* is empty; add a schema, a check, a run or rolling");
+        .hasMessage("the rule for shop/* is empty; add schema, check, run or rolling");
   }
 }

@@ -27,11 +27,11 @@ class SchemaTest {
   /** Patterns for the expected violation messages, by schema keyword. */
   private static final Map<String, String> SENTENCES =
       Map.of(
-          "type", "(must be .+, not |does not fit type$)",
-          "const", "(must be|does not fit const: ).",
-          "enum", "(must be one of|does not fit enum: ).",
+          "type", "(must be .+, not |violates type$)",
+          "const", "(must be|violates const: ).",
+          "enum", "(must be one of|violates enum: ).",
           "minimum", "must be at least .",
-          "maximum", "(must be at most .|does not fit maximum$)",
+          "maximum", "(must be at most .|violates maximum$)",
           "required", "needs .",
           "dependentRequired", "needs .",
           "not allowed", "is not allowed");
@@ -120,7 +120,7 @@ class SchemaTest {
     assertThat(tested.violation(object("{\"x\":" + json(not) + "}"), false))
         .get()
         .asString()
-        .containsPattern(SENTENCES.getOrDefault(keyword, "does not fit " + keyword + "(: .+|$)"))
+        .containsPattern(SENTENCES.getOrDefault(keyword, "violates " + keyword + "(: .+|$)"))
         .startsWith("/x");
   }
 
@@ -140,15 +140,15 @@ class SchemaTest {
         schema("{\"properties\": {\"rate\": {}, \"burst\": {}}, \"additionalProperties\": false}");
     JsonObject content = object("{\"rat\": 1}");
     assertThat(schema.violation(content, true))
-        .contains("/rat is not allowed; the schema knows burst, rate");
+        .contains("/rat is not allowed; the schema allows burst, rate");
     assertThat(schema.violation(content, false))
-        .contains("/* is not allowed; the schema knows burst, rate");
+        .contains("/* is not allowed; the schema allows burst, rate");
   }
 
   @Test
   void saysWhatIsWrongWithASchema() {
     assertThatThrownBy(() -> schema("{\"properties\": {\"a\": {\"type\": \"strin\"}}}").prepare())
-        .hasMessageContaining("not a JSON Schema: /properties/a/type cannot be \"strin\"");
+        .hasMessageContaining("not a valid JSON Schema: /properties/a/type cannot be \"strin\"");
   }
 
   @Test
@@ -166,13 +166,13 @@ class SchemaTest {
         .satisfiesAnyOf(
             line ->
                 assertThat(line)
-                    .isEqualTo("/port must be a whole number, not a text; / needs host"),
+                    .isEqualTo("/port must be an integer, not a string; / needs host"),
             line ->
                 assertThat(line)
-                    .isEqualTo("/ needs host; /port must be a whole number, not a text"));
+                    .isEqualTo("/ needs host; /port must be an integer, not a string"));
     assertThat(
             schema.violation(object("{\"db\":{\"hosts\":[\"a\",1]},\"host\":1,\"port\":1}"), false))
-        .contains("/db/hosts/1 must be a text, not a number");
+        .contains("/db/hosts/1 must be a string, not a number");
     assertThat(schema.violation(object("{}"), false)).contains("/ needs host, port");
   }
 
@@ -181,7 +181,7 @@ class SchemaTest {
     Schema schema = schema("{\"additionalProperties\":{\"items\":{\"type\":\"string\"}}}");
     assertThat(schema.violation(object("{\"a\":[1,2,3,4,5]}"), false))
         .contains(
-            "/*/0 must be a text, not a number; /*/1 must be a text, not a number; /*/2 must be a text,"
+            "/*/0 must be a string, not a number; /*/1 must be a string, not a number; /*/2 must be a string,"
                 + " not a number and 2 more");
   }
 
@@ -207,17 +207,17 @@ class SchemaTest {
     String text = "a".repeat(100) + "!";
     Schema values = schema("{\"properties\":{\"x\":{\"pattern\":\"" + ENDLESS + "\"}}}");
     assertThat(values.violation(object("{\"x\":\"" + text + "\"}"), false))
-        .contains("it takes too long to validate");
+        .contains("validation takes too long");
     Schema names = schema("{\"patternProperties\":{\"" + ENDLESS + "\":true}}");
     assertThat(names.violation(object("{\"" + text + "\":1}"), false))
-        .contains("it takes too long to validate");
+        .contains("validation takes too long");
   }
 
   @Test
   void stopsAPatternWithTooDeepRecursion() throws Exception {
     Schema schema = schema("{\"properties\":{\"x\":{\"pattern\":\"^(a|b)*$\"}}}");
     assertThat(schema.violation(object("{\"x\":\"" + "a".repeat(900_000) + "\"}"), false))
-        .contains("it takes too deep a stack to validate");
+        .contains("validation exceeds the maximum stack depth");
     assertThat(schema.violation(object("{\"x\":\"ab\"}"), false)).isEmpty();
   }
 
@@ -240,7 +240,7 @@ class SchemaTest {
       defs.append(",\"d").append(i).append("\":{\"allOf\":[" + below + "," + below + "]}");
     }
     Schema schema = schema("{\"$defs\":{" + defs + "},\"$ref\":\"#/$defs/d39\"}");
-    assertThat(schema.violation(object("{}"), false)).contains("it takes too long to validate");
+    assertThat(schema.violation(object("{}"), false)).contains("validation takes too long");
   }
 
   @Test
@@ -271,7 +271,7 @@ class SchemaTest {
     String name = "n".repeat(400_000);
     assertThat(schema.violation(object("{\"n\":{" + members + "}}"), false)).isEmpty();
     assertThat(schema.violation(object("{\"" + name + "\":{" + members + "}}"), false))
-        .contains("it takes too much memory to validate");
+        .contains("validation needs too much memory");
   }
 
   @Test
@@ -316,7 +316,7 @@ class SchemaTest {
             512 * 1024);
     thread.start();
     assertThat(misfit.get(60, TimeUnit.SECONDS))
-        .contains("/a".repeat(depth) + " must be a text, not a number");
+        .contains("/a".repeat(depth) + " must be a string, not a number");
   }
 
   @Test
@@ -370,14 +370,14 @@ class SchemaTest {
     Schema schema = schema("{\"properties\":{\"port\":{\"type\":\"strin\"}}}");
     assertThatThrownBy(schema::prepare)
         .isInstanceOf(SchemaException.class)
-        .hasMessageStartingWith("schema " + FILE + ": not a JSON Schema: ")
+        .hasMessageStartingWith("schema " + FILE + ": not a valid JSON Schema: ")
         .hasMessageContaining("/properties/port/type")
-        .hasMessageEndingWith("; fix it there");
+        .hasMessageEndingWith("; correct the schema file");
     assertThatThrownBy(() -> schema.violation(JsonObject.EMPTY, false))
         .isInstanceOf(SchemaException.class);
     assertThatThrownBy(() -> schema("{\"pattern\":\"(\"}").prepare())
         .isInstanceOf(SchemaException.class)
-        .hasMessageContaining("not a regular expression of Java");
+        .hasMessageContaining("not a valid Java regular expression");
   }
 
   @Test
@@ -401,7 +401,7 @@ class SchemaTest {
     Schema old = schema("{\"$schema\":\"http://json-schema.org/draft-07/schema#\"," + items);
     assertThat(old.violation(object("{\"x\":[\"a\",1]}"), false)).isEmpty();
     assertThat(old.violation(object("{\"x\":[1]}"), false))
-        .contains("/x/0 must be a text, not a number");
+        .contains("/x/0 must be a string, not a number");
     assertThatThrownBy(() -> schema("{" + items).prepare()).isInstanceOf(SchemaException.class);
     assertThatThrownBy(() -> schema("{\"$schema\":\"urn:unknown\"}").prepare())
         .isInstanceOf(SchemaException.class);

@@ -22,7 +22,7 @@ public final class ConfigCommands {
           long number = Version.parseNumber(text);
           if (number < 0) {
             throw new InvalidValueException(
-                text, "is not a version; allowed is 0 to " + Version.MAX_NUMBER);
+                text, "is not a version number; use an integer from 0 to " + Version.MAX_NUMBER);
           }
           return number;
         }

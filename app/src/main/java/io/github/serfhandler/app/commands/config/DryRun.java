@@ -35,7 +35,7 @@ import java.util.TreeMap;
 final class DryRun {
   static final Setting<Boolean> OPTION =
       Setting.ofSwitch(
-          "--dry-run", "print the difference, who accepts it and what restarts; change nothing");
+          "--dry-run", "show the diff, which nodes accept it and what restarts; change nothing");
 
   private static final String REJECTS = "rejects";
 
@@ -83,7 +83,7 @@ final class DryRun {
       invocation.printDiff(difference);
       invocation.print(
           isUnchanged
-              ? "unchanged " + keyName + " " + update.version() + ": the nodes have this content"
+              ? "unchanged " + keyName + " " + update.version() + ": the nodes already have this content"
               : "would publish " + keyName + " " + update.version() + " (dry run)");
       Map<Result, List<String>> alike = new LinkedHashMap<>();
       results.forEach(
@@ -97,7 +97,7 @@ final class DryRun {
     long rejecting = results.values().stream().filter(one -> one.word().equals(REJECTS)).count();
     if (rejecting > 0) {
       throw new FailedException(
-          "%d of %d nodes would reject %s; fix what the reasons say"
+          "%d of %d nodes would reject %s; correct the errors shown above"
               .formatted(rejecting, results.size(), update.key()));
     }
     return ExitStatus.DONE;
@@ -118,11 +118,11 @@ final class DryRun {
     SortedSet<String> asked = ProductNodes.names();
     for (String node : fleet.of(update.key().product())) {
       if (earlier.contains(node)) {
-        results.put(node, new Result("unknown", "its serf-handler is older, and cannot tell"));
+        results.put(node, new Result("unknown", "the node runs an older serf-handler without dry runs"));
       } else if (fleet.isSerfOnly(node)) {
         results.put(node, new Result("absent", ProductNodes.NEVER_RAN));
       } else {
-        results.put(node, new Result("unknown", "no answer in time"));
+        results.put(node, new Result("unknown", "no response before the timeout"));
         asked.add(node);
       }
     }
@@ -147,7 +147,7 @@ final class DryRun {
   private static Result result(String node, Payload answer, boolean isChecked) {
     Preview preview = Queries.Config.PREVIEW.response(node, answer).orElse(null);
     if (preview == null) {
-      return new Result("unknown", "it answered: " + ProductNodes.firstLine(answer));
+      return new Result("unknown", "unexpected response: " + ProductNodes.firstLine(answer));
     }
     if (!preview.rejection().isEmpty()) {
       return new Result(REJECTS, preview.rejection());
@@ -155,6 +155,6 @@ final class DryRun {
     String effects = preview.effects().isEmpty() ? "nothing restarts" : preview.effects();
     return isChecked
         ? new Result("accepts", effects)
-        : new Result("unknown", "too long to ask its rules; " + effects);
+        : new Result("unknown", "the value is too large to check against the node's rules; " + effects);
   }
 }

@@ -53,7 +53,7 @@ final class EditCommand {
   static Command command(Map<String, String> environment) {
     return PublishCommands.command(
             "config edit",
-            "opens a key in an editor and publishes it",
+            "opens a key in an editor and publishes the result",
             invocation -> edit(invocation, environment))
         .arguments("PRODUCT KEY")
         .options(Publication.ROLLING_OPTIONS.toArray(new Setting<?>[0]));
@@ -93,7 +93,7 @@ final class EditCommand {
     String near = isNew ? local.keyHint(key) : "";
     byte[] text =
         withComment(
-            "%s%s Save and close this file to publish it; comments are left out"
+            "%s%s Save and close this file to publish it; comments are not published"
                 .formatted(isNew ? key + " is a new key" : base, near.isEmpty() ? "." : near),
             latin(LocalCommands.text(base) + "\n"));
     while (true) {
@@ -112,7 +112,7 @@ final class EditCommand {
           invocation.print("nothing was published: the content is unchanged");
           if (isQuick) {
             invocation.note(
-                "if the editor is still open, add the option with which it waits, as EDITOR=\"code --wait\"");
+                "if the editor is still open, add its option to wait, as in EDITOR=\"code --wait\"");
           }
           return ExitStatus.DONE;
         }
@@ -128,7 +128,7 @@ final class EditCommand {
         throw e;
       } catch (OutdatedException e) {
         String reason =
-            "nothing was published: others have published %s meanwhile; compare: %s"
+            "nothing was published: %s was published while you were editing; compare with: %s"
                 .formatted(e.newest(), LocalCopy.command("diff", key));
         throw kept(file, reason + " " + base.version().number(), e);
       } catch (FailedException | SerfException | TooLongException | StoreException e) {
@@ -143,7 +143,7 @@ final class EditCommand {
     if (json.member(Update.VERSION_MEMBER).isPresent()
         && Update.number(Update.VERSION_MEMBER, json) != number) {
       throw new RejectedException(
-          "%s must stay %d: it is the version that you edit"
+          "%s must remain %d, the version that you are editing"
               .formatted(Update.VERSION_MEMBER, number));
     }
     return json.without(Update.VERSION_MEMBER);
@@ -151,7 +151,7 @@ final class EditCommand {
 
   private static FailedException kept(EditedFile file, String message, Exception e) {
     return new FailedException(
-        message + "; your text is in " + ShellWord.of(file.keep().toString()), e);
+        message + "; your changes are saved in " + ShellWord.of(file.keep().toString()), e);
   }
 
   /**
@@ -167,7 +167,7 @@ final class EditCommand {
       now = e.reason();
     }
     return withComment(
-        "not published: " + now + ". Close this file without a change to stop", rest);
+        "not published: " + now + ". Close this file unchanged to cancel", rest);
   }
 
   /**

@@ -52,7 +52,7 @@ final class EditedFile implements AutoCloseable {
     }
     if (!StandardStreams.inIsTerminal()) {
       throw new FailedException(
-          "there is no terminal for an editor; use ssh -t, or serf-handler config set, or set EDITOR to a program that needs none");
+          "cannot start an editor without a terminal; use ssh -t or serf-handler config set, or set EDITOR to a program that needs no terminal");
     }
     for (String name : EDITORS) {
       for (String directory : environment.getOrDefault("PATH", "/usr/bin:/bin").split(":", -1)) {
@@ -61,7 +61,7 @@ final class EditedFile implements AutoCloseable {
         }
       }
     }
-    throw new FailedException("there is no editor; install one (apt install nano), or set EDITOR");
+    throw new FailedException("no editor was found; install one (apt install nano), or set EDITOR");
   }
 
   /** Opens a text in the editor and returns the saved content. */
@@ -84,11 +84,11 @@ final class EditedFile implements AutoCloseable {
     }
     if (status != 0) {
       throw new FailedException(
-          "nothing was published: the editor %s ended with status %d%s"
+          "nothing was published: the editor %s exited with status %d%s"
               .formatted(
                   SafeText.quote(editor),
                   status,
-                  status == 127 ? "; set EDITOR to one that is installed" : ""));
+                  status == 127 ? "; set EDITOR to an installed editor" : ""));
     }
     return read();
   }
@@ -125,7 +125,7 @@ final class EditedFile implements AutoCloseable {
     // directory.
     try (Stream<Path> files = Files.list(folder)) {
       if (isChanged() || files.count() > 1) {
-        invocation.report("your text is in " + keep());
+        invocation.report("your changes are saved in " + keep());
       }
     } catch (IOException e) {
       return; // The directory has already been removed.

@@ -104,7 +104,7 @@ final class FieldEdit {
   static FieldEdit parse(String argument, Function<String, byte[]> files) {
     if (argument.indexOf('\ufffd') >= 0) {
       throw new UsageException(
-          "%s has characters that this locale does not have; run it with LC_ALL=C.UTF-8, or write them as \\u00fc in NAME:=JSON"
+          "%s contains characters that the current locale cannot represent; run the command with LC_ALL=C.UTF-8, or escape them as \\u00fc in NAME:=JSON"
               .formatted(SafeText.quote(argument, MAX_SHOWN)));
     }
     int end = indexOf('=', argument);
@@ -114,7 +114,7 @@ final class FieldEdit {
     }
     if (end < 0) {
       throw new UsageException(
-          "%s has no value; write NAME=VALUE, as port=5433"
+          "%s has no value; write NAME=VALUE, such as port=5433"
               .formatted(SafeText.quote(argument, MAX_SHOWN)));
     }
     String value = argument.substring(end + 1);
@@ -127,7 +127,7 @@ final class FieldEdit {
         json = isFromFile ? JsonValue.parseWritten(bytes) : JsonValue.parse(value);
       } catch (JsonException e) {
         throw new UsageException(
-            "%s: not JSON: %s; write quotes around the whole argument, as 'hosts:=[\"db1\"]'"
+            "%s: invalid JSON: %s; quote the whole argument, as in 'hosts:=[\"db1\"]'"
                 .formatted(SafeText.escape(name), e.getMessage()));
       }
     } else if (isFromFile) {
@@ -185,7 +185,7 @@ final class FieldEdit {
       i += text.charAt(i) == '\\' ? 1 : 0;
     }
     throw new UsageException(
-        SafeText.quote(text, MAX_SHOWN) + " has a quote that is not closed before the value");
+        SafeText.quote(text, MAX_SHOWN) + " has an unclosed quote in the field name");
   }
 
   /**
@@ -204,7 +204,7 @@ final class FieldEdit {
         names.add(rest.substring(0, end));
         if (end == 0) {
           throw new UsageException(
-              "%s has an empty name; write NAME=VALUE, as port=5433"
+              "%s has an empty field name; write NAME=VALUE, such as port=5433"
                   .formatted(SafeText.quote(argument, MAX_SHOWN)));
         }
       }
@@ -217,7 +217,7 @@ final class FieldEdit {
       }
       if (!rest.startsWith(".")) {
         throw new UsageException(
-            SafeText.quote(argument, MAX_SHOWN) + ": a dot is missing after the quotes");
+            SafeText.quote(argument, MAX_SHOWN) + ": expected a dot after the closing quote");
       }
       rest = rest.substring(1);
     }
@@ -250,7 +250,7 @@ final class FieldEdit {
     if (operation == Operation.ADD) {
       if (!(before instanceof JsonArray array)) {
         throw new FailedException(
-            "cannot add to %s: it is %s, not an array; write '%s:=[...]' for a new one"
+            "cannot add to %s: it is %s, not an array; to create an array, write '%s:=[...]'"
                 .formatted(shown(), before == null ? "missing" : before.kind(), typed));
       }
       path.add(Integer.toString(array.size()));
@@ -266,7 +266,7 @@ final class FieldEdit {
           content,
           Optional.empty(),
           Optional.empty(),
-          shown() + ": was missing" + nameHint(content));
+          shown() + ": no such field" + nameHint(content));
     }
     try {
       JsonObject changed = replace(content, path, after).asObject();
@@ -294,7 +294,7 @@ final class FieldEdit {
       return name + ": removed";
     }
     if (after.equals(before)) {
-      return name + ": has this value already";
+      return name + ": already has this value";
     }
     boolean isShown = !isSecret() && !isContainer(before) && !isContainer(after);
     String value = isShown ? SafeText.shorten(after.compact(), MAX_SHOWN) : "";
@@ -361,9 +361,9 @@ final class FieldEdit {
     if (!value.kind().equals(present.kind())) {
       throw new FailedException(
           operation == Operation.ADD
-              ? "cannot add to %s: its last element is %s, and the new one is not; write all of them as JSON: '%s:=[...]'"
+              ? "cannot add to %s: its last element is %s, but the new element is not; write the whole array as JSON: '%s:=[...]'"
                   .formatted(shown(), present.kind(), shown())
-              : "cannot set %s: it is %s, and the new value is not; %s"
+              : "cannot set %s: it is %s, but the new value is not; %s"
                   .formatted(shown(), present.kind(), remedy(present, value)));
     }
     return value;
@@ -372,10 +372,10 @@ final class FieldEdit {
   /** Suggests what to type instead of a value whose type differs from the field's. */
   private String remedy(JsonValue present, JsonValue value) {
     if (present instanceof JsonObject) {
-      return "to change one of its members, write " + shown() + ".NAME=VALUE";
+      return "to change one of its fields, write " + shown() + ".NAME=VALUE";
     }
     if (present instanceof JsonArray array && !(value instanceof JsonNull)) {
-      return "to add an element, write %s+=VALUE; to replace all, write %s"
+      return "to add an element, write %s+=VALUE; to replace the array, write %s"
           .formatted(shown(), shownJson(list(array, value)));
     }
     Optional<JsonValue> truth = truth(text);
@@ -426,7 +426,7 @@ final class FieldEdit {
     boolean isTyped = operation == Operation.SET && json == null && !isFromFile;
     return isTyped && after.equals(new JsonText(text))
         ? truth(text)
-            .map(truth -> "; a text: for " + truth.compact() + ", write " + shownJson(truth))
+            .map(truth -> "; stored as a string: for the boolean " + truth.compact() + ", write " + shownJson(truth))
             .orElse("")
         : "";
   }
@@ -440,7 +440,7 @@ final class FieldEdit {
         return new JsonText(text);
       }
       throw new FailedException(
-          "cannot set %s: the value begins as JSON, but is none (%s); write quotes around the whole argument, as 'hosts=[\"db1\"]', or for a text '%s:=\"...\"'"
+          "cannot set %s: the value looks like JSON but is invalid (%s); quote the whole argument, as in 'hosts=[\"db1\"]', or write '%s:=\"...\"' for a string"
               .formatted(shown(), e.getMessage(), shown()),
           e);
     }
@@ -463,7 +463,7 @@ final class FieldEdit {
     String joined = SafeText.escape(String.join(".", parent));
     if (around instanceof JsonArray array) {
       throw new FailedException(
-          "cannot set %s: %s has %d elements, the first one is %s.0; to add one, write %s+=VALUE"
+          "cannot set %s: %s has %d elements, numbered from %s.0; to add an element, write %s+=VALUE"
               .formatted(shown(), joined, array.size(), joined, joined));
     }
     if (around != null) {
@@ -472,7 +472,7 @@ final class FieldEdit {
     }
     String hint = NameSuggestions.hint(parent.get(0), List.copyOf(content.members().keySet()));
     throw new FailedException(
-        "cannot set %s: there is no object %s%s To create it, write '%s:={\"%s\": ...}'; for one name with a dot, '\"%s\"=...'"
+        "cannot set %s: there is no object %s%s To create it, write '%s:={\"%s\": ...}'; for a field name that contains a dot, write '\"%s\"=...'"
             .formatted(
                 shown(),
                 joined,

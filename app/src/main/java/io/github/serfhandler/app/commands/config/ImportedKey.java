@@ -49,13 +49,13 @@ public record ImportedKey(String name, Key key, JsonObject content, Optional<Lon
     }
     if (number.isPresent()) {
       throw new OutdatedException(
-          "the export has version %d, and the nodes have %s%s; to replace that, add --force"
-              .formatted(number.get(), number.get() == newest.number() ? "another " : "", newest),
+          "the export has version %d, but the nodes have %s%s; to overwrite it, add --force"
+              .formatted(number.get(), number.get() == newest.number() ? "a different " : "", newest),
           newest);
     }
     if (!newest.deleted()) {
       throw new OutdatedException(
-          "the nodes have a different value in %s; to replace that, add --force".formatted(newest),
+          "the nodes have a different value in %s; to overwrite it, add --force".formatted(newest),
           newest);
     }
   }

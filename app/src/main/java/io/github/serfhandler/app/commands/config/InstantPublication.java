@@ -157,6 +157,13 @@ final class InstantPublication {
     }
   }
 
+  /** Describes how the update was sent. An announced value has no size limit of its own. */
+  private static String describeTransport(String way, int size, int room) {
+    return room > 0
+        ? "sent as a Serf %s: %d bytes, limit %d".formatted(way, size, room)
+        : "%d bytes, too large for gossip: nodes fetch it from the peer port".formatted(size);
+  }
+
   private int report(boolean isUnchanged, String way, int size, int room) {
     results.explainSilence();
     String state = isUnchanged ? "unchanged" : update.isDeletion() ? "deleted" : "published";
@@ -176,15 +183,10 @@ final class InstantPublication {
     } else {
       invocation.print(
           isUnchanged
-              ? "unchanged " + name + " " + update.version() + ": the nodes have this content"
-              : "%s %s version %d (%s, %d%s bytes)"
+              ? "unchanged " + name + " " + update.version() + ": the nodes already have this content"
+              : "%s %s version %d (%s)"
                   .formatted(
-                      state,
-                      name,
-                      update.version().number(),
-                      way,
-                      size,
-                      room > 0 ? " of " + room : ""));
+                      state, name, update.version().number(), describeTransport(way, size, room)));
       results.print(/* isSent= */ !isUnchanged);
     }
     results.check();

@@ -28,16 +28,16 @@ final class KeygenCommand {
           "--out",
           ValueTypes.path("FILE"),
           null,
-          "file of the secret (default: NAME.key or peer.secret)");
+          "output file (default: NAME.key or peer.secret)");
 
   private static final Setting<Boolean> PEER =
-      Setting.ofSwitch("--peer", "make a secret for the peer port instead (peer.secret_file)");
+      Setting.ofSwitch("--peer", "generate a peer secret (peer.secret_file) instead of a signing key");
 
   private KeygenCommand() {}
 
   static Command command() {
     return new Command(
-            "config keygen", "creates a signing key or a peer secret", KeygenCommand::run)
+            "config keygen", "generates a signing key or a peer secret", KeygenCommand::run)
         .arguments("[NAME]")
         .options(OUT, PEER)
         .settings("");
@@ -46,16 +46,16 @@ final class KeygenCommand {
   private static int run(Invocation invocation) {
     if (invocation.value(PEER)) {
       if (!invocation.arguments().isEmpty()) {
-        throw new UsageException("--peer needs no name: config keygen --peer");
+        throw new UsageException("--peer takes no name; use: config keygen --peer");
       }
       Path file = invocation.given(OUT).orElse(Path.of("peer.secret"));
       write(file, PeerSecret.generate() + "\n");
-      invocation.note("The secret is in " + SafeText.escape(file.toString()) + ": keep it secret");
-      invocation.note("Copy it to all nodes and name it in peer.secret_file");
+      invocation.note("The peer secret was written to " + SafeText.escape(file.toString()) + "; keep it private");
+      invocation.note("Copy the file to all nodes and set peer.secret_file to its path");
       return ExitStatus.DONE;
     }
     if (invocation.arguments().isEmpty()) {
-      throw new UsageException("the name of the key is needed, as in: config keygen ops");
+      throw new UsageException("the key name is missing; for example: config keygen ops");
     }
     String name = ConfigCommands.legal("name", invocation.arguments().get(0));
     Path file = invocation.given(OUT).orElse(Path.of(name + ".key"));
@@ -88,7 +88,7 @@ final class KeygenCommand {
     } catch (FileAlreadyExistsException e) {
       throw new FailedException(
           SafeText.escape(file.toString())
-              + ": already exists, and keys are never overwritten; use another name for --out",
+              + ": the file already exists, and keys are never overwritten; choose another file with --out",
           e);
     } catch (IOException e) {
       throw new FailedException(

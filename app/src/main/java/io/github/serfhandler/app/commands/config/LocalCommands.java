@@ -43,10 +43,10 @@ final class LocalCommands {
 
   private static final Setting<Long> VERSION =
       Setting.option(
-          "--version", ConfigCommands.NUMBER, null, "an earlier version (default: the newest)");
+          "--version", ConfigCommands.NUMBER, null, "version to print (default: the newest)");
 
   private static final Setting<Boolean> FILE =
-      Setting.ofSwitch("--file", "compare the newest version with the file, which someone edited");
+      Setting.ofSwitch("--file", "compare the newest version with the file on disk, to show local edits");
 
   private LocalCommands() {}
 
@@ -87,7 +87,7 @@ final class LocalCommands {
   }
 
   static Command list() {
-    return command("config list", "shows the keys that this node has", LocalCommands::list)
+    return command("config list", "lists the configuration keys on this node", LocalCommands::list)
         .arguments("[PRODUCT]")
         .options(Rows.FORMAT);
   }
@@ -117,7 +117,7 @@ final class LocalCommands {
           "this node has no keys of the product %s%s"
               .formatted(selected, hint.isEmpty() ? "; see: serf-handler config list" : hint));
     }
-    table(rows).print(invocation);
+    table(rows, invocation.value(Rows.FORMAT)).print(invocation);
     return ExitStatus.DONE;
   }
 
@@ -139,7 +139,7 @@ final class LocalCommands {
    * Builds the table, listing KV pairs after the other keys of their product. The NAME column
    * appears only if there are pairs.
    */
-  private static Rows table(List<ListedKey> keys) {
+  private static Rows table(List<ListedKey> keys, boolean isJson) {
     String[] columns = {"product", "key", "version", "bytes", "updated", "origin", "state", "name"};
     int count = columns.length - (keys.stream().allMatch(row -> row.pairName() == null) ? 1 : 0);
     Rows rows = new Rows(Arrays.copyOf(columns, count));
@@ -153,7 +153,7 @@ final class LocalCommands {
         row.version(),
         row.bytes(),
         row.updated(),
-        row.origin(),
+        isJson ? row.origin() : HistoryText.origin(row.origin()),
         row.state(),
         row.pairName()
       };
@@ -193,28 +193,37 @@ final class LocalCommands {
   }
 
   static Command history() {
-    return command("config history", "shows the versions of a key", LocalCommands::history)
+    return command("config history", "lists the published versions of a key", LocalCommands::history)
         .arguments("PRODUCT KEY")
         .options(Rows.FORMAT);
   }
 
   private static int history(Invocation invocation) throws InterruptedException {
     Rows rows = new Rows("version", "time", "origin", "bytes", "sha256", "state", "by", "message");
-    for (Entry entry : new LocalCopy(invocation).history(PairNames.key(invocation))) {
+    Key key = PairNames.key(invocation);
+    LocalCopy local = new LocalCopy(invocation);
+    List<Entry> history = local.history(key);
+    boolean isJson = invocation.value(Rows.FORMAT);
+    for (Entry entry : history) {
       Version version = entry.version();
       String hash = version.sha256();
-      boolean isShort = !invocation.value(Rows.FORMAT) && !version.deleted();
+      boolean isShort = !isJson && !version.deleted();
+      String state = isJson ? "kept" : entry.equals(history.get(0)) ? "current" : "superseded";
       rows.add(
           version.number(),
           entry.time(),
-          entry.origin(),
+          isJson ? entry.origin() : HistoryText.origin(entry.origin()),
           entry.size(),
           isShort ? hash.substring(0, SHORT_HASH) : hash,
-          version.deleted() ? "deleted" : "kept",
+          version.deleted() ? "deleted" : state,
           entry.authorship().by(),
           entry.authorship().message());
     }
     rows.print(invocation);
+    if (!isJson) {
+      invocation.out().flush();
+      HistoryText.unlisted(local.store(), key, history).forEach(invocation::note);
+    }
     return ExitStatus.DONE;
   }
 
@@ -233,14 +242,14 @@ final class LocalCommands {
     Version newest = history.get(0).version();
     if (invocation.value(FILE)) {
       if (first.isPresent()) {
-        throw new UsageException("--file compares the newest version; leave the versions out");
+        throw new UsageException("--file always compares with the newest version; omit the version numbers");
       }
       invocation.printDiff(fileDiff(key, local, newest));
       return ExitStatus.DONE;
     }
     if (first.isEmpty() && history.size() < 2) {
       throw new FailedException(
-          "this node keeps only one version of %s, %d; there is nothing to compare it with"
+          "this node has only one version of %s (version %d), so there is nothing to compare"
               .formatted(key, newest.number()));
     }
     Version old =
@@ -286,7 +295,7 @@ final class LocalCommands {
   }
 
   static Command restore() {
-    return command("config restore", "undoes edits of a configuration file", LocalCommands::restore)
+    return command("config restore", "reverts local edits to a configuration file", LocalCommands::restore)
         .arguments("PRODUCT KEY");
   }
 
@@ -296,7 +305,7 @@ final class LocalCommands {
     List<Entry> unused = local.history(key); // Fails if the key has no history.
     if (local.store().state(key).drift().equals(Optional.of(Drift.TRYING))) {
       throw new FailedException(
-          "%s is not edited: this node tries a version that is on its way in turns; to end that: %s"
+          "cannot restore %s: its file holds the staged version of a rolling update, not a local edit; to abort the update, run: %s"
               .formatted(key, LocalCopy.command("rollback", key)));
     }
     UpdateResult result =
@@ -306,7 +315,7 @@ final class LocalCommands {
             .orElseThrow(
                 () ->
                     new FailedException(
-                        "cannot restore %s: its record is damaged; this node gets it again from others, or publish it again"
+                        "cannot restore %s: its history file is corrupt; wait for this node to fetch the key from other nodes, or publish it again"
                             .formatted(key)));
     result.notice().ifPresent(notice -> invocation.note(SafeText.escape(notice)));
     invocation.print((result.changed() ? "restored " : "unchanged ") + key + " " + result.stored());

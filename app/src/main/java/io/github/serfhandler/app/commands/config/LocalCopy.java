@@ -37,7 +37,7 @@ public final class LocalCopy {
   private static final Duration ARRIVAL_TIMEOUT = Duration.ofSeconds(10);
 
   public static final String SEE_LIST =
-      "run this on a node of the product; see: serf-handler config list, and --conf-dir";
+      "run this command on a node of the product, or check --conf-dir; see: serf-handler config list";
 
   private final Settings settings;
   private final ConfigStore store;
@@ -64,7 +64,7 @@ public final class LocalCopy {
   private FailedException unknown(Key key) {
     String hint = keyHint(key);
     return new FailedException(
-        "there is no record of %s in %s%s"
+        "key %s was not found in %s%s"
             .formatted(
                 key,
                 SafeText.escape(settings.text(SettingsTable.CONF_DIR)),
@@ -102,11 +102,11 @@ public final class LocalCopy {
     Optional<Drift> drift = store.state(key).drift();
     if (drift.equals(Optional.of(Drift.TRYING))) {
       invocation.note(
-          "this is %s; this node tries a newer one that is on its way in turns; see: %s"
+          "showing the published %s; this node has staged a newer version in a rolling update; see: %s"
               .formatted(version, command("status", key)));
     } else if (!version.deleted() && drift.isPresent()) {
       invocation.warn(
-          "the file of %s is not as published; this is %s; see: %s --file"
+          "the file of %s differs from the published version; showing the published %s; see: %s --file"
               .formatted(key, version, command("diff", key)));
     }
     return Optional.of(new Update(key, version, content(key, version), Optional.empty()));
@@ -126,7 +126,7 @@ public final class LocalCopy {
 
   static FailedException deleted(Key key, Version version) {
     return new FailedException(
-        "%s is deleted in version %d; see: %s"
+        "%s was deleted in version %d; see: %s"
             .formatted(key, version.number(), command("history", key)));
   }
 
@@ -159,7 +159,7 @@ public final class LocalCopy {
    */
   FailedException outdatedError(Key key, Version version, OutdatedException e) {
     return new FailedException(
-        "%s was not changed: this node has %s, and others have %s; run it there, or see: %s"
+        "%s was not changed: this node has %s, but other nodes have %s; run the command on one of them, or see: %s"
             .formatted(
                 key,
                 version.number() == 0 ? "no version" : version,
@@ -216,7 +216,7 @@ public final class LocalCopy {
       }
     }
     throw new FailedException(
-        "version %d of %s is not kept here; see: %s"
+        "version %d of %s is not in this node's history; see: %s"
             .formatted(number, key, command("history", key)));
   }
 
@@ -225,7 +225,7 @@ public final class LocalCopy {
     Optional<JsonObject> content = store.content(key, version);
     if (content.isEmpty() && !version.deleted()) {
       throw new FailedException(
-          "the content of %s %s is not kept any more; config.history sets how many versions are kept"
+          "the content of %s %s is no longer stored; config.history sets how many versions are kept"
               .formatted(key, version));
     }
     return content;
@@ -261,7 +261,7 @@ public final class LocalCopy {
       UpdateResult result = Factories.replica(settings, store).apply(update, "publish");
       if (!result.stored().equals(update.version())) {
         throw new FailedException(
-            "cannot publish %s: this node has %s by now; publish it again"
+            "cannot publish %s: this node has received %s in the meantime; publish it again"
                 .formatted(update, result.stored()));
       }
     } catch (RejectedException e) {
@@ -296,7 +296,7 @@ public final class LocalCopy {
     String product = update.key().product();
     if (!isSubscribed(product, fleet)) {
       throw new FailedException(
-          "cannot publish %1$s: it is too long for gossip, and this node does not belong to %2$s, so that others could not fetch it here; publish it on a node of %2$s"
+          "cannot publish %1$s: it is too large for gossip, and other nodes cannot fetch it from this node, which does not belong to %2$s; publish it on a node of %2$s"
               .formatted(update, product));
     }
   }

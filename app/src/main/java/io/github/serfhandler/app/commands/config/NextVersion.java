@@ -65,14 +65,14 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
         newest = Optional.of(version);
       } else {
         warnings.accept(
-            "ignoring the answer of %s that it has %s of %s: %s; if it is right, use --version"
+            "ignoring the response of %s, which reports %s of %s: %s; if that version is genuine, use --version"
                 .formatted(
                     answer.getKey(),
                     version,
                     key,
                     trust.requiresSignature()
-                        ? "it has no signature of a trusted key"
-                        : "that is far above what other nodes have"));
+                        ? "it is not signed by a trusted key"
+                        : "the number is far higher than on other nodes"));
       }
     }
     boolean asked = !answers.silent().isEmpty() || !answers.errors().isEmpty();
@@ -108,7 +108,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
   long number() {
     if (isUnknown) {
       throw new FailedException(
-          "cannot find the next version of %s: no node of %s answers, and this node does not have the key; start serf-handler agent on a node of the product, or give --version"
+          "cannot determine the next version of %s: no node of %s responds, and this node does not have the key; start serf-handler on a node of the product, or specify --version"
               .formatted(key, key.product()));
     }
     return Math.max(rejected, newest.map(Version::number).orElse(0L)) + 1;
@@ -127,23 +127,21 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
     }
     String remedy =
         known.number() == Version.MAX_NUMBER
-            ? ", the highest possible one, which nothing can replace; use another key, or set"
-                + " config.trusted on the nodes and restart them: then they drop unsigned versions"
-                + " as high as this"
-            : (known.number() == update.version().number() ? " with another content" : "")
-                + "; give a higher --version or leave it out";
-    throw new FailedException("cannot publish " + update + ": " + known + " is known" + remedy);
+            ? ", and no version can replace the highest possible number; use another key, or set config.trusted on the nodes and restart them, so that they discard unsigned versions this high"
+            : (known.number() == update.version().number() ? " with different content" : "")
+                + "; specify a higher --version or omit the option";
+    throw new FailedException("cannot publish " + update + ": " + known + " already exists" + remedy);
   }
 
   /** Fails if a version exists that is newer than the one an update was derived from. */
   void checkBase(Version base) {
     if (newest.isPresent() && newest.get().isNewerThan(base)) {
       throw new OutdatedException(
-          "cannot publish %s: this is based on version %d, but %s is known: somebody has published it meanwhile. Get it again and repeat your change, or use: %s. To replace it anyway, or with a copy from another key or cluster, remove _version from the content"
+          "cannot publish %s: the content is based on version %d, but %s has been published since. Get the key again and repeat your change, or use: %s. To overwrite it anyway, or to publish a copy from another key or cluster, remove _version from the content"
               .formatted(
                   key,
                   base.number(),
-                  (newest.get().number() == base.number() ? "another content of " : "")
+                  (newest.get().number() == base.number() ? "a different " : "")
                       + newest.get(),
                   LocalCopy.command("edit", key)),
           newest.get());

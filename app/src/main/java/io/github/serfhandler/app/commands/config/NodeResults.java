@@ -45,25 +45,25 @@ import java.util.regex.PatternSyntaxException;
  */
 final class NodeResults {
   static final Setting<Boolean> WAIT =
-      Setting.ofSwitch("--wait", "wait for the results of the nodes of the product");
+      Setting.ofSwitch("--wait", "wait until the product's nodes have applied the change");
 
   static final Setting<Duration> TIMEOUT =
       Setting.option(
           "--timeout",
           ValueTypes.duration("100ms", "1h"),
           null,
-          "maximum time for --wait (default: as long as the nodes need)");
+          "timeout for --wait (default: as long as the nodes need)");
 
   static final Setting<List<String>> WAIT_FOR =
       Setting.option(
           "--wait-for",
           ValueTypes.texts("NODE[,NODE...]", ","),
           null,
-          "with --wait, wait only for these nodes; all others get the change, too");
+          "with --wait, wait only for these nodes; all nodes still get the change");
 
   /** The former name of {@link #WAIT_FOR}. */
   static final Setting<List<String>> NODES =
-      Setting.option("--nodes", ValueTypes.texts("NODE[,NODE...]", ","), null, "as --wait-for");
+      Setting.option("--nodes", ValueTypes.texts("NODE[,NODE...]", ","), null, "alias for --wait-for");
 
   static final Setting<List<String>> TAG =
       Setting.option(
@@ -107,10 +107,10 @@ final class NodeResults {
    * @param defaultTimeout how long the command waits by default for this result to change
    */
   private record Result(String word, String reason, Duration defaultTimeout) {
-    static final Result NO_ANSWER = new Result("silent", "no answer in time", SILENT_TIMEOUT);
+    static final Result NO_ANSWER = new Result("silent", "no response before the timeout", SILENT_TIMEOUT);
     static final Result APPLIED = new Result("applied", "", Duration.ZERO);
     static final Result ABSENT = new Result("absent", ProductNodes.NEVER_RAN, Duration.ZERO);
-    static final Result CONFLICT = rejected("it has another content with the same version");
+    static final Result CONFLICT = rejected("the node has different content with the same version number");
 
     static Result silent(String reason) {
       return new Result("silent", reason, SILENT_TIMEOUT);
@@ -170,7 +170,7 @@ final class NodeResults {
   }
 
   static String conflict(Update update) {
-    return "another content was published as %s at the same time, and the nodes keep that one; publish again"
+    return "different content was published as %s at the same time and takes precedence; publish again"
         .formatted(update);
   }
 
@@ -181,7 +181,7 @@ final class NodeResults {
     for (String node : nodes) {
       if (!fleet.alive().contains(node)) {
         throw new FailedException(
-            "--wait-for: no alive node is called %s; see: serf-handler nodes"
+            "--wait-for: no alive node is named %s; see: serf-handler nodes"
                 .formatted(SafeText.quote(node)));
       }
     }
@@ -194,7 +194,7 @@ final class NodeResults {
         expected.retainAll(fleet.matching(parts[0], Pattern.compile(parts[1])));
       } catch (PatternSyntaxException e) {
         throw new UsageException(
-            "--tag: %s is not a regular expression: %s"
+            "--tag: %s is not a valid regular expression: %s"
                 .formatted(SafeText.quote(parts[1]), e.getDescription()));
       }
     }
@@ -233,7 +233,7 @@ final class NodeResults {
     return ResponseToken.ERROR
         .read(answer)
         .map(Result::rejected)
-        .orElseGet(() -> Result.silent("it answered: " + answer));
+        .orElseGet(() -> Result.silent("unexpected response: " + answer));
   }
 
   /** Polls the nodes until each has a final result or has timed out. */
@@ -312,7 +312,7 @@ final class NodeResults {
 
   private Result result(Optional<KeyStatus> key) {
     if (key.isEmpty()) {
-      return Result.silent("it does not have the key yet");
+      return Result.silent("the node does not have the key yet");
     }
     Optional<Version> version = key.get().version();
     if (version.isPresent() && update.version().losesConflictWith(version.get())) {
@@ -325,10 +325,10 @@ final class NodeResults {
           : key.get().isPlanned() ? Result.planned(reason) : Result.stored(reason);
     }
     return key.get().rejected().orElse(-1L) == update.version().number()
-        ? Result.rejected(reason.isEmpty() ? "see its log" : reason)
+        ? Result.rejected(reason.isEmpty() ? "see the node's log" : reason)
         : Result.silent(
             reason.isEmpty()
-                ? "it has " + version.map(Version::toString).orElse("no version")
+                ? "the node has " + version.map(Version::toString).orElse("no version")
                 : reason);
   }
 
@@ -362,11 +362,11 @@ final class NodeResults {
     boolean isSelection = invocation.given(NODES).isPresent() || invocation.given(TAG).isPresent();
     if (isSelection && !others.isEmpty()) {
       invocation.print(
-          "the other nodes of %s get it, too: %s%s"
+          "the other nodes of %s also receive the change: %s%s"
               .formatted(
                   update.key().product(),
                   SafeText.escape(NodeReasons.names(others)),
-                  update.isDeletion() ? "" : "; to try it on one node first, use --rolling"));
+                  update.isDeletion() ? "" : "; to test it on one node first, use --rolling"));
     }
   }
 
@@ -413,7 +413,7 @@ final class NodeResults {
     if (results.values().stream()
         .allMatch(one -> done.contains(one) || one.defaultTimeout().equals(IN_PROGRESS_TIMEOUT))) {
       throw new Publication.UnconfirmedException(
-          "%d of %d nodes have not applied it yet, and go on without this command; see: %s; or give it a longer --timeout"
+          "%d of %d nodes are still applying the change and continue in the background; see: %s; to wait longer, increase --timeout"
               .formatted(open, results.size(), LocalCopy.command("status", update.key())));
     }
     boolean hasFailed =
@@ -423,11 +423,11 @@ final class NodeResults {
                     one.word().equals("stored")
                         && !one.defaultTimeout().equals(IN_PROGRESS_TIMEOUT));
     throw new Publication.UnconfirmedException(
-        "%d of %d nodes have not confirmed it; fix what the reasons say, start serf-handler agent on silent nodes, then run: %s%s"
+        "%d of %d nodes have not confirmed the change; correct the reported errors, start serf-handler on nodes that do not respond, then run: %s%s"
             .formatted(
                 open,
                 results.size(),
                 LocalCopy.command("status", update.key()),
-                hasFailed ? "; or go back: " + LocalCopy.command("rollback", update.key()) : ""));
+                hasFailed ? "; or roll back: " + LocalCopy.command("rollback", update.key()) : ""));
   }
 }

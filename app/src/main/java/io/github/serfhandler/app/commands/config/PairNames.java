@@ -45,7 +45,7 @@ final class PairNames {
     if (!Files.exists(key.file(confDir))
         && Files.exists(PlainPair.key(key.product(), key.toString()).file(confDir))) {
       throw new FailedException(
-          "cannot publish %s: a pair of Consul's KV API has this name; change it with consul kv put, or first delete it with: %s"
+          "cannot publish %s: a key in the Consul KV API has the same name; change it with consul kv put, or delete it first: %s"
               .formatted(key, LocalCopy.command("delete", key)));
     }
   }

@@ -59,16 +59,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProductNodes {
   /** The reason shown for an alive node that responds to no query. */
-  public static final String NO_AGENT = "no serf-handler answers there";
+  public static final String NO_AGENT = "serf-handler does not respond on that node";
 
   /**
    * The reason shown for a node that responds to the configuration status query but not to another
    * query.
    */
-  public static final String OLDER = "its serf-handler does not answer this, as older versions do";
+  public static final String OLDER = "the node runs an older serf-handler that does not support this query";
 
   /** The reason shown for a node that is not waited for, see {@link #isSerfOnly}. */
-  static final String NEVER_RAN = "serf-handler has never run there";
+  static final String NEVER_RAN = "serf-handler has never run on that node";
 
   private static final String CLEAR_LINE = "\r\u001b[K";
 
@@ -345,7 +345,7 @@ public final class ProductNodes {
     Catalog now = nodes.isEmpty() ? catalog : Catalog.of(client.members());
     for (String node : nodes) {
       MemberStatus status = now.node(node).map(Node::status).orElse(MemberStatus.LEFT);
-      reasons.put(node, status == MemberStatus.ALIVE ? NO_AGENT : "Serf says " + status.word());
+      reasons.put(node, status == MemberStatus.ALIVE ? NO_AGENT : "Serf reports the node as " + status.word());
     }
     return reasons;
   }
@@ -462,7 +462,7 @@ public final class ProductNodes {
     if (!warned && ResponseToken.ERROR.read(answer).isEmpty()) {
       warned = true;
       invocation.warn(
-          "%s answered %s, which is not from serf-handler: another event handler of Serf answers every query there; limit it to its own ones, as in: query:deploy=COMMAND"
+          "the response of %s, %s, is not from serf-handler: another Serf event handler on that node responds to every query; restrict that handler to its own queries, as in: query:deploy=COMMAND"
               .formatted(node, SafeText.quote(answer)));
     }
   }
@@ -499,7 +499,7 @@ public final class ProductNodes {
     } catch (RejectedException e) {
       throw new RejectedException(
           e.reason()
-              + "; give --signing-key=FILE with the private key of one that config.trusted names");
+              + "; specify --signing-key=FILE with a private key whose public key is in config.trusted");
     }
     return signed;
   }

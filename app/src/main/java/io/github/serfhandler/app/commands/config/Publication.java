@@ -43,22 +43,22 @@ public final class Publication {
           "--version",
           ConfigCommands.NUMBER,
           null,
-          "version to publish (default: one more than the newest)");
+          "version number to publish (default: the newest plus one)");
 
   private static final Setting<Boolean> ALL_AT_ONCE =
       Setting.ofSwitch(
-          "--all-at-once", "change all nodes at once, although config.rolling is required");
+          "--all-at-once", "change all nodes at once, even if config.rolling is required");
 
   private static final Setting<String> MESSAGE =
       Setting.option(
           "--message",
           ValueTypes.freeText("TEXT"),
           null,
-          "the reason, whose first line config history shows; short form: -m");
+          "reason for the change; config history shows its first line (short: -m)");
 
   /** Lets an import replace newer values. */
   static final Setting<Boolean> FORCE =
-      Setting.ofSwitch("--force", "also replace values that were changed after the export");
+      Setting.ofSwitch("--force", "also overwrite values that were changed after the export");
 
   /** The options of an import. */
   public static final List<Setting<?>> IMPORT_OPTIONS =
@@ -247,17 +247,17 @@ public final class Publication {
       boolean isUsed =
           invocation.value(NodeResults.WAIT) || (isRolling && option.equals(NodeResults.TIMEOUT));
       if (!isUsed && invocation.given(option).isPresent()) {
-        throw new UsageException(option + " needs --wait; add it, or leave this out");
+        throw new UsageException(option + " requires --wait; add --wait, or omit this option");
       }
     }
     if (isRolling && invocation.value(NodeResults.WAIT)) {
-      throw new UsageException("--rolling waits for all nodes; leave out --wait");
+      throw new UsageException("--rolling already waits for all nodes; omit --wait");
     }
     if (isRolling && invocation.value(ALL_AT_ONCE)) {
-      throw new UsageException("--rolling and --all-at-once exclude each other; leave out one");
+      throw new UsageException("--rolling and --all-at-once are mutually exclusive; omit one of them");
     }
     if (!isRolling && invocation.given(RollingPublication.SOAK).isPresent()) {
-      throw new UsageException("--soak needs --rolling; add it, or leave this out");
+      throw new UsageException("--soak requires --rolling; add --rolling, or omit --soak");
     }
     return isRolling;
   }
@@ -274,7 +274,7 @@ public final class Publication {
     SortedSet<String> nodes = fleet.of(key.product());
     if (nodes.isEmpty()) {
       invocation.warn(
-          "no alive node belongs to %s by its tags; only nodes whose settings name it apply this%s"
+          "no alive node has the product %s in its tags; only nodes that list it in their settings apply this change%s"
               .formatted(
                   key.product(),
                   NameSuggestions.hint(key.product(), List.copyOf(fleet.byProduct().keySet()))));
@@ -362,11 +362,11 @@ public final class Publication {
         .message()
         .isEmpty()) {
       invocation.warn(
-          "the message has no room beside the content of %s, so other nodes do not get it; shorten one of them"
+          "the message and the content of %s are too large to send together, so other nodes do not receive the message; shorten one of them"
               .formatted(update.key()));
     } else if (!earlier.isEmpty()) {
       invocation.warn(
-          "an older serf-handler keeps neither author nor message, on: "
+          "these nodes run an older serf-handler, which stores neither author nor message: "
               + NodeReasons.names(earlier));
     }
     return update;
@@ -385,16 +385,16 @@ public final class Publication {
                 .map(Map.Entry::getKey)
                 .findFirst();
     if (node.isPresent()) {
-      String reason = "%s wants its changes to go from node to node".formatted(node.get());
+      String reason = "%s requires rolling updates".formatted(node.get());
       if (imported != null) {
         throw new FailedException(
             "%s; publish it with --rolling, or run: %s --all-at-once".formatted(reason, command));
       }
       throw new FailedException(
           isDeletion
-              ? "%s was not deleted: %s, and a deletion cannot; to delete it on all nodes at once: %s --all-at-once"
+              ? "%s was not deleted: %s, which cannot delete a key; to delete it on all nodes at once, run: %s --all-at-once"
                   .formatted(key, reason, command)
-              : "%s was not published: %s; run: %s --rolling; or, if that takes too long, with --all-at-once"
+              : "%s was not published: %s; run: %s --rolling; in an emergency, use --all-at-once instead"
                   .formatted(key, reason, command));
     }
   }
@@ -443,7 +443,7 @@ public final class Publication {
     if (answers.statuses().values().stream()
         .anyMatch(status -> status.key().map(KeyStatus::fromStore).orElse(false))) {
       invocation.warn(
-          "%s comes from a followed store, which will publish its own value again; change it there"
+          "%s is synced from a configuration source, which will overwrite this change; change the value in the source"
               .formatted(key));
     }
   }

@@ -37,7 +37,7 @@ public final class PublishCommands {
           "--to",
           ConfigCommands.NUMBER,
           null,
-          "version to go back to (default: the newest one with another content)");
+          "version to roll back to (default: the newest with different content)");
 
   private PublishCommands() {}
 
@@ -97,7 +97,7 @@ public final class PublishCommands {
     List<String> places = old.map(json -> ChangedNumbers.of(json, content)).orElse(List.of());
     if (!places.isEmpty()) {
       invocation.warn(
-          "%s: numbers have other digits than in %s: %s. Some programs, such as jq, round them; compare with: %s"
+          "%s: some numbers have different digits than in %s: %s. Programs such as jq may round numbers; compare with: %s"
               .formatted(
                   key,
                   before.orElseThrow(),
@@ -123,7 +123,7 @@ public final class PublishCommands {
   private static void requireKey(String product, String key) {
     if (key.contains(".") && Files.isRegularFile(Path.of(key))) {
       throw new FailedException(
-          "no KEY is given before the file; use: serf-handler config publish %s KEY %s"
+          "the KEY argument is missing before the file; use: serf-handler config publish %s KEY %s"
               .formatted(product, key));
     }
   }
@@ -138,7 +138,7 @@ public final class PublishCommands {
     boolean isStandardInput = file.equals(STANDARD_INPUT);
     String name = isStandardInput ? "standard input" : SafeText.escape(file);
     if (isStandardInput && StandardStreams.inIsTerminal()) {
-      String hint = "Type it, then ctrl-d; or end this with ctrl-c and name a FILE";
+      String hint = "Type the content and press Ctrl-D, or press Ctrl-C and specify a FILE";
       invocation.note(hint);
       invocation.err().flush();
     }
@@ -170,7 +170,7 @@ public final class PublishCommands {
     options.addAll(Publication.ROLLING_OPTIONS);
     return command(
             "config rollback",
-            "publishes an earlier version of a key again",
+            "republishes an earlier version of a key, or aborts its rolling update",
             PublishCommands::rollback)
         .arguments("PRODUCT KEY")
         .options(options.toArray(new Setting<?>[0]));
@@ -204,13 +204,13 @@ public final class PublishCommands {
         return Publication.run(invocation, command, key, content, Optional.of(newest));
       } catch (OutdatedException e) {
         throw new FailedException(
-            "cannot roll %s back: this node has %s, but %s is known; run it on a node that has that one, or give --to"
+            "cannot roll back %s: this node has %s, but %s exists; run the command on a node that has that version, or specify --to"
                 .formatted(key, newest, e.newest()),
             e);
       }
     }
     throw new FailedException(
-        "cannot roll %s back: this node keeps no other content than that of %s; publish the content that it should have"
+        "cannot roll back %s: this node's history has no content that differs from %s; publish the content that you want"
             .formatted(key, newest));
   }
 }

@@ -34,6 +34,8 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   /** Number of rolled-back nodes printed so far. */
   private int returned;
 
+  private final ProgressThrottle progress = new ProgressThrottle();
+
   private boolean isAnnounced;
   private boolean hasFailed;
 
@@ -53,7 +55,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
 
   @Override
   public void unreachable(String reason) {
-    fleet.showProgress(reason);
+    showProgress(new Rollout.Wait("waiting for the Serf agent", reason));
   }
 
   @Override
@@ -80,13 +82,16 @@ final class RollingOutput implements RolloutCoordinator.Observer {
       returned = back.size();
     }
     invocation.out().flush();
-    Optional<String> failure = rollout.failure();
-    fleet.showProgress(
-        failure.isPresent()
-            ? failure.get() + "; going back on " + String.join(", ", rollout.current())
-            : rollout
-                .fetching()
-                .orElseGet(() -> "waiting for " + String.join(", ", rollout.current())));
+    rollout.waiting().ifPresent(this::showProgress);
+  }
+
+  /** Prints a line on standard error. With JSON output, only a terminal shows the progress. */
+  private void showProgress(Rollout.Wait wait) {
+    if (invocation.value(Rows.FORMAT)) {
+      fleet.showProgress(wait.stage() + ": " + wait.detail());
+    } else {
+      progress.line(wait, System.nanoTime()).ifPresent(invocation::note);
+    }
   }
 
   private void announce(Update update, Rollout rollout) {
@@ -96,12 +101,12 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     isAnnounced = true;
     long seconds = soak.plus(BATCH_OVERHEAD).multipliedBy(rollout.planned()).toSeconds();
     invocation.print(
-        "%s: %d nodes accept it; %d turn%s, about %s; Ctrl-C takes it back"
+        "%s: accepted by %d nodes; %d batch%s, about %s; press Ctrl-C to roll back"
             .formatted(
                 update,
                 rollout.nodes(),
                 rollout.planned(),
-                rollout.planned() == 1 ? "" : "s",
+                rollout.planned() == 1 ? "" : "es",
                 seconds < 90 ? seconds + " s" : Math.round(seconds / 60.0) + " minutes"));
   }
 
@@ -116,8 +121,8 @@ final class RollingOutput implements RolloutCoordinator.Observer {
               .put("seconds", seconds);
       print(batch.doubt().isEmpty() ? line : line.put("reason", batch.doubt()));
     } else {
-      String doubt = batch.doubt().isEmpty() ? "" : "; but " + batch.doubt();
-      printBatch(batch.number(), nodes, "works after %d s%s".formatted(seconds, doubt));
+      String doubt = batch.doubt().isEmpty() ? "" : "; however, " + batch.doubt();
+      printBatch(batch.number(), nodes, "healthy after %d s%s".formatted(seconds, doubt));
     }
   }
 
@@ -134,18 +139,17 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   }
 
   private void printBatch(int number, Collection<String> nodes, String result) {
-    invocation.print("turn %-3d %-40s %s".formatted(number, String.join(", ", nodes), result));
+    invocation.print("batch %-3d %-40s %s".formatted(number, String.join(", ", nodes), result));
   }
 
   private void printRolledBack(Collection<String> nodes) {
     if (!invocation.value(Rows.FORMAT)) {
-      String again =
+      String result =
           before.isPresent() && !before.get().deleted()
-              ? "version %d again".formatted(before.get().number())
-              : "no version again";
+              ? "rolled back to version %d".formatted(before.get().number())
+              : "rolled back and removed the key";
       invocation.print(
-          "%s %s %s"
-              .formatted(String.join(", ", nodes), nodes.size() == 1 ? "has" : "have", again));
+          String.join(", ", nodes) + " " + result);
     }
   }
 
@@ -154,7 +158,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
       print(result(update, "published").put("nodes", rollout.nodes()));
     } else {
       invocation.print(
-          "published %s: it works on %d of %d nodes"
+          "published %s: healthy on %d of %d nodes"
               .formatted(update, rollout.nodes(), rollout.size()));
     }
   }
@@ -178,7 +182,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   }
 
   private static String failureLocation(FailedBatch batch) {
-    return "it failed on %s; see: journalctl -u serf-handler, there".formatted(batch.node());
+    return "the update failed on %s; on that node, see: journalctl -u serf-handler".formatted(batch.node());
   }
 
   private static JsonObject.Builder result(Update update, String state) {

@@ -38,14 +38,14 @@ import java.util.function.ToLongFunction;
 final class RollingPublication {
   static final Setting<Boolean> ROLLING =
       Setting.ofSwitch(
-          "--rolling", "one node first, then more; ends when it works on all, or takes it back");
+          "--rolling", "update one node, then the rest in batches; roll back if a batch fails");
 
   static final Setting<Duration> SOAK =
       Setting.option(
           "--soak",
           ValueTypes.duration("1s", "1h"),
           Rollout.SOAK.toSeconds() + "s",
-          "with --rolling, how long each turn must work before the next");
+          "with --rolling, how long a batch must stay healthy before the next");
 
   private final RolloutCoordinator.Host host;
   private final ProductNodes fleet;
@@ -126,7 +126,7 @@ final class RollingPublication {
           // If the coordinating command was killed, the end has not been published yet.
           publication.rollbackCoordinator(key, ended).publishEnd();
           invocation.print(
-              "%s version %d was taken back already: all nodes have the published version; to go back further, add --to=VERSION (%s)"
+              "%s version %d was already rolled back: all nodes have the published version; to roll back further, add --to=VERSION (%s)"
                   .formatted(key, ended, LocalCopy.command("history", key)));
         } else {
           publication.requireHistory(key, new LocalCopy(invocation).store());
@@ -135,7 +135,7 @@ final class RollingPublication {
       }
       publication.lead(publication.rollbackCoordinator(key, number), StopSignal.install());
       invocation.print(
-          "%s version %d was on its way and is taken back: all nodes have the published version again"
+          "%s version %d was rolled back and its rolling update aborted: all nodes have the published version again"
               .formatted(key, number));
       return true;
     }
@@ -163,7 +163,7 @@ final class RollingPublication {
     Optional<List<RolloutProgress>> rollouts = fleet.rollouts(answers.statuses().keySet());
     if (rollouts.isEmpty()) {
       throw new FailedException(
-          "cannot roll %s back: %s may have a newer version on trial, but does not answer; start serf-handler there, or name the version that all nodes should have: %s --to=VERSION (%s)"
+          "cannot roll back %s: %s may have staged a newer version but does not respond; start serf-handler there, or specify the version that all nodes should have: %s --to=VERSION (%s)"
               .formatted(
                   key,
                   SafeText.escape(Names.of(silent)),
@@ -188,7 +188,7 @@ final class RollingPublication {
       long previous = status.previous().orElse(-1L);
       if (status.version().equals(newest) && previous > own) {
         throw new FailedException(
-            "cannot roll %s back: this node has missed version %d, to which it would go; run it on %s, or give --to"
+            "cannot roll back %s: this node never received the previous version, %d; run the command on %s, or specify --to"
                 .formatted(key, previous, answer.getKey()));
       }
     }
@@ -252,11 +252,11 @@ final class RollingPublication {
                 RolloutParticipant.PUBLISHER_TIMEOUT.plus(
                     RolloutParticipant.ROLLBACK_INTERVAL.multipliedBy(having));
             throw new FailedException(
-                "%s was not published; the nodes go back to the old version by themselves within %d min"
+                "%s was not published; the nodes roll back automatically within %d min"
                     .formatted(lead.update(), all.toMinutes() + 1));
           }
           stop.allowToFinish(RolloutParticipant.ROLLBACK_INTERVAL.multipliedBy(having + 1L));
-          lead.fail("it was interrupted");
+          lead.fail("the command was interrupted");
         }
       }
     } catch (TooLongException e) {

@@ -26,7 +26,7 @@ import java.util.Optional;
 final class SetCommand {
   private static final Setting<List<String>> REMOVE =
       Setting.option(
-          "--remove", ValueTypes.texts("NAME", "\n"), null, "remove a member; may be repeated");
+          "--remove", ValueTypes.texts("NAME", "\n"), null, "remove a field; may be repeated");
 
   /** Maximum number of attempts. In each round, one of the concurrent publishers succeeds. */
   private static final int MAX_ATTEMPTS = 20;
@@ -37,7 +37,7 @@ final class SetCommand {
     List<Setting<?>> options = new ArrayList<>(List.of(REMOVE));
     options.addAll(Publication.ROLLING_OPTIONS);
     return PublishCommands.command(
-            "config set", "changes members of a key, or makes a new one", SetCommand::set)
+            "config set", "sets fields of a key, creating the key if necessary", SetCommand::set)
         .arguments("PRODUCT KEY [NAME=VALUE] ...")
         .options(PublishCommands.withDryRun(options));
   }
@@ -80,7 +80,7 @@ final class SetCommand {
           throw local.outdatedError(key, base.version(), e);
         }
         invocation.note(
-            "somebody else has published %s %s; making the change in that version"
+            "%s %s was published concurrently; applying the change to that version"
                 .formatted(key, e.newest()));
       }
     }
@@ -90,7 +90,7 @@ final class SetCommand {
     List<String> arguments = invocation.arguments().subList(2, invocation.arguments().size());
     List<FieldEdit> changes = new ArrayList<>();
     if (arguments.size() == 2 && arguments.stream().noneMatch(one -> one.matches(".*[=@].*"))) {
-      throw new UsageException("write one argument: " + ShellWord.of(String.join("=", arguments)));
+      throw new UsageException("write the assignment as one argument: " + ShellWord.of(String.join("=", arguments)));
     }
     for (String argument : arguments) {
       changes.add(FieldEdit.parse(argument, file -> PublishCommands.bytes(file, invocation)));
@@ -99,7 +99,7 @@ final class SetCommand {
         .map(FieldEdit::ofRemoval)
         .forEach(changes::add);
     if (changes.isEmpty()) {
-      throw new UsageException("NAME=VALUE is missing, as port=5433");
+      throw new UsageException("missing argument NAME=VALUE, such as port=5433");
     }
     return changes;
   }
@@ -123,7 +123,7 @@ final class SetCommand {
       Optional<?> before = now.get(i).before();
       if (!before.equals(first.get(i).before()) && !before.equals(first.get(i).after())) {
         throw new FailedException(
-            "%s was not changed: somebody else has changed the same member in %s; now it would be: %s. To do that, run it again"
+            "%s was not changed: the same field was changed concurrently in %s; your change would now be: %s. To apply it, run the command again"
                 .formatted(base.key(), base.version(), now.get(i).line()));
       }
     }

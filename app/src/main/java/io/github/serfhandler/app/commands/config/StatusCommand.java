@@ -38,7 +38,7 @@ final class StatusCommand {
           "--timeout",
           ValueTypes.duration("100ms", "1h"),
           null,
-          "longest wait for the answers (default: the Serf agent's own, some seconds)");
+          "timeout for responses (default: Serf's query timeout, a few seconds)");
 
   private static final String SILENT = "silent";
 
@@ -136,7 +136,7 @@ final class StatusCommand {
   /** Returns the summary line; empty if all nodes are in sync. */
   private String summary(String subject, String hint) {
     if (states.isEmpty()) {
-      return "no alive node belongs to " + subject + " by its tags; see: serf-handler nodes";
+      return "no alive node belongs to " + subject + " according to its tags; see: serf-handler nodes";
     }
     int silent = nodes(SILENT).size();
     int different = states.size() - nodes("").size() - silent;
@@ -144,27 +144,27 @@ final class StatusCommand {
     if (different == 0) {
       return silent == 0
           ? ""
-          : "silent nodes: %d of %d; %s"
+          : "nodes that do not respond: %d of %d; %s"
               .formatted(
                   silent, states.size(), NodeReasons.text(fleet.explainSilence(nodes(SILENT))));
     } else if (different == nodes(NOT_APPLIED).size() + nodes(WAITING).size()) {
-      return "nodes that have not applied everything: %d of %d%s; %s"
+      return "nodes that have not applied all changes: %d of %d%s; %s"
           .formatted(
               different,
               states.size(),
-              silent == 0 ? "" : ", silent: " + silent,
+              silent == 0 ? "" : ", not responding: " + silent,
               nodes(NOT_APPLIED).isEmpty()
-                  ? "wait, they go on without help"
-                  : "fix what the reasons say");
+                  ? "no action is needed, they continue automatically"
+                  : "correct the reported errors");
     }
     return "nodes that differ: %d of %d%s%s"
         .formatted(
             different,
             states.size(),
-            silent == 0 ? "" : ", silent: " + silent,
+            silent == 0 ? "" : ", not responding: " + silent,
             unreadable.isEmpty()
                 ? hint
-                : "; serf-handler may not read its files on %s: there, as root, run: chown -R --reference=DIR DIR, with its configuration directory for DIR"
+                : "; serf-handler has no permission to read its files on %s: as root on each, with DIR as the configuration directory, run: chown -R --reference=DIR DIR"
                     .formatted(String.join(", ", unreadable)));
   }
 
@@ -210,20 +210,20 @@ final class StatusCommand {
               .rollouts(answers.statuses().keySet())
               .map(all -> all.stream().anyMatch(rollout -> rollout.key().equals(key)))
               .orElse(true);
-      return "version %d of %s is on its way in turns%s, or end it: %s"
+      return "rolling update to version %d of %s is in progress%s, or abort it: %s"
           .formatted(
               trying,
               key,
               isLed
-                  ? "; wait"
-                  : ", but nobody leads it any more; publish it again with --rolling to continue",
+                  ? "; wait for it"
+                  : ", but has no coordinator; publish it again with --rolling to resume it",
               LocalCopy.command("rollback", key));
     }
     SortedSet<String> silent = nodes(SILENT);
     return newest == null && nodes(UNREADABLE).isEmpty() && silent.size() < states.size()
         ? silent.isEmpty()
             ? "no node has " + key
-            : "no node that answers has %s; silent: %s".formatted(key, NodeReasons.names(silent))
+            : "no responding node has %s; not responding: %s".formatted(key, NodeReasons.names(silent))
         : summary(key.product(), hint(key));
   }
 
@@ -231,15 +231,14 @@ final class StatusCommand {
   private String hint(Key key) {
     String hint =
         states.values().stream().anyMatch(state -> state.startsWith(REJECTED))
-            ? "; where it is rejected, correct what the reason says, in the value or in the settings"
-                + " of that node, and publish it again"
+            ? "; if a node rejects the value, correct the value or that node's settings, and publish it again"
             : "";
     if (!nodes("edited").isEmpty() || !nodes("broken").isEmpty()) {
       hint +=
-          "; where the file was edited, run: %s --file, and to undo the edit: %s"
+          "; on nodes where the file was edited, run: %s --file, and to revert the edit: %s"
               .formatted(LocalCopy.command("diff", key), LocalCopy.command("restore", key));
     }
-    return hint.isEmpty() ? "; publish it again, or see the log of the node" : hint;
+    return hint.isEmpty() ? "; publish it again, or see the node's log" : hint;
   }
 
   /** Returns the state of a node that did not report its status. */

@@ -96,32 +96,32 @@ class FieldEditTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "port=54x         | it is a number, and the new value is not; to change the type, write 'port:=\"54x\"'",
-        "port=07          | it is a number, and the new value is not",
+        "port=54x         | it is a number, but the new value is not; to change the type, write 'port:=\"54x\"'",
+        "port=07          | it is a number, but the new value is not",
         "port=null        | to change the type, write port:=null",
-        "debug=1          | it is true or false, and the new value is not; write debug=true",
+        "debug=1          | it is true or false, but the new value is not; write debug=true",
         "debug=False      | ; write debug=false",
         "debug=maybe      | to change the type, write 'debug:=\"maybe\"'",
-        "pool=5           | it is an object, and the new value is not; to change one of its members, write pool.NAME=VALUE",
-        "hosts=db1,db2,db3 | to add an element, write hosts+=VALUE; to replace all, write 'hosts:=[\"db1\",\"db2\",\"db3\"]'",
-        "hosts=80         | to replace all, write 'hosts:=[\"80\"]'",
-        "ports=80         | to replace all, write 'ports:=[80]'",
-        "ports=80, 81     | to replace all, write 'ports:=[80,81]'",
-        "ports+=x         | cannot add to ports: its last element is a number, and the new one is not; write all of them as JSON: 'ports:=[...]'",
-        "new=[a,b]        | the value begins as JSON, but is none (line 1, column 2",
-        "hosts=[a,b]      | the value begins as JSON, but is none (line 1, column 2",
-        "port:=x          | port: not JSON",
+        "pool=5           | it is an object, but the new value is not; to change one of its fields, write pool.NAME=VALUE",
+        "hosts=db1,db2,db3 | to add an element, write hosts+=VALUE; to replace the array, write 'hosts:=[\"db1\",\"db2\",\"db3\"]'",
+        "hosts=80         | to replace the array, write 'hosts:=[\"80\"]'",
+        "ports=80         | to replace the array, write 'ports:=[80]'",
+        "ports=80, 81     | to replace the array, write 'ports:=[80,81]'",
+        "ports+=x         | cannot add to ports: its last element is a number, but the new element is not; write the whole array as JSON: 'ports:=[...]'",
+        "new=[a,b]        | the value looks like JSON but is invalid (line 1, column 2",
+        "hosts=[a,b]      | the value looks like JSON but is invalid (line 1, column 2",
+        "port:=x          | port: invalid JSON",
         "pol.max=10       | there is no object pol; did you mean pool",
         "port.max=10      | port is a number, not an object",
-        "hosts.5=a        | hosts has 2 elements, the first one is hosts.0",
+        "hosts.5=a        | hosts has 2 elements, numbered from hosts.0",
         "port+=1          | cannot add to port: it is a number",
         "port             | has no value; write NAME=VALUE",
-        "key=$ANSIBLE_VAULT;1.1;AES256 | key: the text has what Ansible Vault has encrypted (run",
+        "key=$ANSIBLE_VAULT;1.1;AES256 | key: the string has what Ansible Vault has encrypted (run",
         "keys:=['ENC[AES256_GCM,data:']  | keys: /0 has what SOPS has encrypted (run sops -d)",
-        "=5               | has an empty name",
-        "pool.=5          | has an empty name",
-        "'a=5             | has a quote that is not closed",
-        "'a'b=5           | a dot is missing after the quotes",
+        "=5               | has an empty field name",
+        "pool.=5          | has an empty field name",
+        "'a=5             | has an unclosed quote",
+        "'a'b=5           | expected a dot after the closing quote",
         "new=M\ufffdller  | LC_ALL=C.UTF-8",
       })
   void explainsWhatItDoesNotChange(String argument, String reason) {
@@ -132,11 +132,11 @@ class FieldEditTest {
   @Test
   void saysWhatItDoesWithoutSecrets() {
     assertThat(apply("port=5433").line()).isEqualTo("port: 5432 -> 5433");
-    assertThat(apply("port=5432").line()).isEqualTo("port: has this value already");
+    assertThat(apply("port=5432").line()).isEqualTo("port: already has this value");
     assertThat(apply("zip=07").line()).isEqualTo("zip: \"06\" -> \"07\"");
     assertThat(apply("prot=5433").line()).isEqualTo("prot: 5433 (new; did you mean port?)");
     assertThat(apply("enabled=yes").line())
-        .isEqualTo("enabled: \"yes\" (new; a text: for true, write enabled:=true)");
+        .isEqualTo("enabled: \"yes\" (new; stored as a string: for the boolean true, write enabled:=true)");
     assertThat(apply("enabled='yes'".replace('\'', '"')).line())
         .isEqualTo("enabled: \"yes\" (new)");
     assertThat(apply("db2=x").line()).isEqualTo("db2: \"x\" (new)");
@@ -178,6 +178,6 @@ class FieldEditTest {
         .isEqualTo(CONTENT.with("hosts", JsonValue.parse("[\"db2\"]")));
     FieldEdit.Result missing = FieldEdit.ofRemoval("prot").applyTo(CONTENT);
     assertThat(missing.content()).isEqualTo(CONTENT);
-    assertThat(missing.line()).isEqualTo("prot: was missing; did you mean port?");
+    assertThat(missing.line()).isEqualTo("prot: no such field; did you mean port?");
   }
 }

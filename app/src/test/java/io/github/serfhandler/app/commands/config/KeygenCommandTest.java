@@ -67,7 +67,7 @@ class KeygenCommandTest {
 
   @Test
   void requiresAValidName() {
-    Run.of("config", "keygen").assertFailed(2, "the name of the key is needed");
+    Run.of("config", "keygen").assertFailed(2, "the key name is missing");
     Run.of("config", "keygen", "../ops").assertFailed(2, "../ops", NameRules.RULE);
   }
 }

@@ -10,6 +10,7 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LentVersion;
+import io.github.serfhandler.config.LentVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
@@ -179,19 +180,18 @@ class LocalCommandsTest {
     assertThat(run.out()).contains("5433");
     assertThat(run.err())
         .isEqualTo(
-            "serf-handler: warning: the file of shop/db is not as published; this is version 13;"
-                + " see: serf-handler config diff shop db --file\n");
+            "serf-handler: warning: the file of shop/db differs from the published version; showing the published version 13; see: serf-handler config diff shop db --file\n");
   }
 
   @Test
   void explainsWhyGetFails() throws InterruptedException {
     run("get", "shop", "none")
         .assertFailed(
-            1, "there is no record of shop/none in " + conf, "run this on a node of the product");
+            1, "key shop/none was not found in " + conf, "run this command on a node of the product");
     run("get", "shop", "db", "--version=11")
-        .assertFailed(1, "version 11 of shop/db is not kept here", "config history shop db");
+        .assertFailed(1, "version 11 of shop/db is not in this node's history", "config history shop db");
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
-    run("get", "shop", "db").assertFailed(1, "shop/db is deleted in version 14");
+    run("get", "shop", "db").assertFailed(1, "shop/db was deleted in version 14");
   }
 
   @Test
@@ -203,16 +203,48 @@ class LocalCommandsTest {
                 assertThat(line)
                     .matches("VERSION +TIME +ORIGIN +BYTES +SHA256 +STATE +BY +MESSAGE"),
             line ->
-                assertThat(line).matches("14 +2026-11-25T08:30:00Z +event +0 +- +deleted +- +-"),
+                assertThat(line).matches("14 +2026-11-25T08:30:00Z +gossip +0 +- +deleted +- +-"),
             line ->
                 assertThat(line)
-                    .matches("13 +2026-11-25T08:30:00Z +event +25 +[0-9a-f]{12} +kept +- +-"),
+                    .matches("13 +2026-11-25T08:30:00Z +gossip +25 +[0-9a-f]{12} +superseded +- +-"),
             line ->
                 assertThat(line)
-                    .matches("12 +2026-11-25T08:30:00Z +event +25 +[0-9a-f]{12} +kept +- +-"));
+                    .matches("12 +2026-11-25T08:30:00Z +gossip +25 +[0-9a-f]{12} +superseded +- +-"));
     assertThat(run("history", "shop", "db", "--format=json").assertDone().out())
-        .contains("\"state\": \"deleted\"")
+        .contains("\"state\": \"deleted\"", "\"state\": \"kept\"", "\"origin\": \"event\"")
         .containsPattern("\"sha256\": \"[0-9a-f]{64}\"");
+  }
+
+  @Test
+  void historyMentionsAStagedOrRolledBackVersion() throws InterruptedException {
+    Key key = new Key("shop", "db");
+    Update bad = Update.of(key, 14, json("{'port': 1}"));
+    ConfigStore store =
+        new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {});
+    store.lend(bad, new LentVersion(bad.version(), 1, "1a", "node1"));
+    assertThat(run("history", "shop", "db").err())
+        .isEqualTo("version 14 is not listed: it is staged by a rolling update in progress\n");
+
+    assertThat(store.giveBack(key, "shop/web is unhealthy")).isTrue();
+    Run rolledBack = run("history", "shop", "db");
+    assertThat(rolledBack.out()).containsPattern("\n13 .* current ").doesNotContain("\n14 ");
+    assertThat(rolledBack.err())
+        .isEqualTo(
+            "version 14 is not listed: it was rolled back and never published: shop/web is unhealthy\n");
+    assertThat(run("history", "shop", "db", "--format=json").err()).isEmpty();
+
+    apply(Update.of(key, 15, json("{'port': 2}")));
+    assertThat(run("history", "shop", "db").err())
+        .isEqualTo(
+            "version 14 is not listed: it was rolled back, skipped, or never reached this node\n");
+  }
+
+  @Test
+  void describesOrigins() {
+    assertThat(HistoryText.origin("query, signed by ops")).isEqualTo("gossip, signed by ops");
+    assertThat(HistoryText.origin("publish")).isEqualTo("this node");
+    assertThat(HistoryText.origin("store: event")).isEqualTo("source: gossip");
+    assertThat(HistoryText.origin("peer event")).isEqualTo("peer event");
   }
 
   @Test
@@ -242,10 +274,10 @@ class LocalCommandsTest {
   @Test
   void explainsWhyDiffFails() throws InterruptedException {
     apply(Update.of(new Key("shop", "one"), 1, JsonObject.EMPTY));
-    run("diff", "shop", "one").assertFailed(1, "keeps only one version of shop/one, 1");
-    run("diff", "shop", "db", "11").assertFailed(1, "version 11 of shop/db is not kept here");
+    run("diff", "shop", "one").assertFailed(1, "has only one version of shop/one (version 1)");
+    run("diff", "shop", "db", "11").assertFailed(1, "version 11 of shop/db is not in this node's history");
     run("diff", "shop", "db", "x").assertFailed(2, "\"x\" is not a version");
-    run("diff", "shop", "db", "12", "--file").assertFailed(2, "leave the versions out");
+    run("diff", "shop", "db", "12", "--file").assertFailed(2, "omit the version numbers");
   }
 
   @Test
@@ -265,7 +297,7 @@ class LocalCommandsTest {
   @Tag("slow")
   void rollbackPublishesANewVersion() {
     Run run = run("rollback", "shop", "db", fleet.option());
-    assertThat(run.assertDone().out()).startsWith("published shop/db version 14 (event, ");
+    assertThat(run.assertDone().out()).startsWith("published shop/db version 14 (sent as a Serf event: ");
     assertThat(FakeFleet.message(fleet.event()).update())
         .isEqualTo(Update.of(new Key("shop", "db"), 14, json("{'port': 5432, 'user': 'me'}")));
   }
@@ -297,7 +329,7 @@ class LocalCommandsTest {
     FakeFleet unused = fleet.key("node2", status(good, Optional.of(14L), Optional.empty()));
     assertThat(run("rollback", "shop", "db", fleet.option()).assertDone().out())
         .isEqualTo(
-            "shop/db version 14 was taken back already: all nodes have the published version; to go back further, add --to=VERSION (serf-handler config history shop db)\n");
+            "shop/db version 14 was already rolled back: all nodes have the published version; to roll back further, add --to=VERSION (serf-handler config history shop db)\n");
     fleet.assertNoEvent();
     run("rollback", "shop", "db", fleet.option(), "--to=12").assertDone();
     assertThat(FakeFleet.message(fleet.event()).update().content())
@@ -311,7 +343,7 @@ class LocalCommandsTest {
     fleet.answer("config_status", "node2", "error: busy");
     run("rollback", "shop", "db", fleet.option())
         .assertFailed(
-            1, "node2 may have a newer version on trial", "rollback shop db --to=VERSION");
+            1, "node2 may have staged a newer version", "rollback shop db --to=VERSION");
     fleet.assertNoEvent();
     assertThat(fleet.queries(BatchQuery.NAME)).isEmpty();
     fleet.hasHeard("node1"); // No rolling update is in progress.
@@ -353,14 +385,14 @@ class LocalCommandsTest {
     run("rollback", "shop", "new", fleet.option())
         .assertFailed(
             1,
-            "cannot roll shop/new back: this node keeps no other content than that of version 2");
+            "cannot roll back shop/new: this node's history has no content that differs from version 2");
   }
 
   @Test
   void doesNotRollBackAnOutdatedCopy() {
     fleet.holds("node2", 15);
     run("rollback", "shop", "db", fleet.option())
-        .assertFailed(1, "this node has version 13, but version 15 is known", "--to");
+        .assertFailed(1, "this node has version 13, but version 15 exists", "--to");
     fleet.assertNothingSent();
     run("rollback", "shop", "db", fleet.option(), "--to=13").assertDone();
     assertThat(FakeFleet.message(fleet.event()).update().version().number()).isEqualTo(16);
@@ -374,7 +406,7 @@ class LocalCommandsTest {
     FakeFleet unused =
         fleet.key("node2", status(newest.version(), Optional.empty(), Optional.of(14L)));
     run("rollback", "shop", "db", fleet.option())
-        .assertFailed(1, "this node has missed version 14", "run it on node2, or give --to");
+        .assertFailed(1, "this node never received the previous version, 14", "run the command on node2, or specify --to");
     fleet.assertNothingSent();
     run("rollback", "shop", "db", fleet.option(), "--to=13").assertDone();
   }
@@ -385,9 +417,9 @@ class LocalCommandsTest {
     run("rollback", "shop", "one", fleet.option())
         .assertFailed(
             1,
-            "cannot roll shop/one back: this node keeps no other content than that of version 1");
-    run("rollback", "shop", "db", fleet.option(), "--to=11").assertFailed(1, "is not kept here");
-    run("rollback", "shop", "none", fleet.option()).assertFailed(1, "there is no record");
+            "cannot roll back shop/one: this node's history has no content that differs from version 1");
+    run("rollback", "shop", "db", fleet.option(), "--to=11").assertFailed(1, "is not in this node's history");
+    run("rollback", "shop", "none", fleet.option()).assertFailed(1, "was not found");
     fleet.assertNothingSent();
   }
 
@@ -401,7 +433,7 @@ class LocalCommandsTest {
     assertThat(run.out()).isEqualTo("restored shop/db version 13\n");
     assertThat(run.err()).contains("; replaced by version 13, the old file is kept as ");
     assertThat(Files.readString(conf.resolve("shop/db.json"))).contains("5433");
-    run("restore", "shop", "none").assertFailed(1, "there is no record of shop/none", "--conf-dir");
+    run("restore", "shop", "none").assertFailed(1, "key shop/none was not found", "--conf-dir");
   }
 
   @Test
@@ -409,8 +441,8 @@ class LocalCommandsTest {
     Update next = Update.of(new Key("shop", "db"), 14, json("{'a': 1}"));
     new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {})
         .lend(next, new LentVersion(next.version(), 1, "0abc", "web1"));
-    assertThat(run("get", "shop", "db").err()).contains("tries a newer one");
-    run("restore", "shop", "db").assertFailed(1, "is not edited", "config rollback shop db");
+    assertThat(run("get", "shop", "db").err()).contains("has staged a newer version");
+    run("restore", "shop", "db").assertFailed(1, "not a local edit", "config rollback shop db");
   }
 
   @Test

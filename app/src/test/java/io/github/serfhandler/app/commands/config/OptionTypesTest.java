@@ -22,6 +22,6 @@ class OptionTypesTest {
   void rejectsInvalidVersions(String text) {
     assertThatThrownBy(() -> ConfigCommands.NUMBER.parse(text))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageEndingWith("is not a version; allowed is 0 to 9007199254740991");
+        .hasMessageEndingWith("is not a version number; use an integer from 0 to 9007199254740991");
   }
 }

@@ -91,7 +91,7 @@ class PublishCommandTest {
     assertThat(fleet.event().field("Coalesce")).isEqualTo(false);
     assertThat(run.out())
         .isEqualTo(
-            "published shop/db version 13 (event, %d of 462 bytes)\n".formatted(58 + AUTHOR_BYTES));
+            "published shop/db version 13 (sent as a Serf event: %d bytes, limit 462)\n".formatted(58 + AUTHOR_BYTES));
   }
 
   /** Serf does not keep the message, so the update would be lost. */
@@ -123,7 +123,7 @@ class PublishCommandTest {
       fleet.key(node, FakeFleet.status(12, hash, "", Optional.empty()));
     }
     assertThat(publish().assertDone().out())
-        .isEqualTo("unchanged shop/db version 12: the nodes have this content\n");
+        .isEqualTo("unchanged shop/db version 12: the nodes already have this content\n");
     Run run = publish("--wait", "--wait-for=node1,node2", "--format=json").assertDone();
     assertThat(run.out()).contains("\"state\": \"unchanged\"", "\"result\": \"applied\"");
     fleet.assertNothingSent();
@@ -198,7 +198,7 @@ class PublishCommandTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err())
         .startsWith(
-            "serf-handler: shop/db was not published: node2 wants its changes to go from node to node; run: serf-handler config publish shop db /")
+            "serf-handler: shop/db was not published: node2 requires rolling updates; run: serf-handler config publish shop db /")
         .contains("db.json --rolling; or");
     fleet.assertNothingSent();
     publish("--all-at-once").assertDone();
@@ -230,7 +230,7 @@ class PublishCommandTest {
     Run run = publish();
     assertThat(run.out()).startsWith("published shop/db version 13 (");
     assertThat(run.err())
-        .contains("warning: ignoring the answer of node10 that it has version 9007199254740990");
+        .contains("warning: ignoring the response of node10, which reports version 9007199254740990");
   }
 
   @Test
@@ -253,7 +253,7 @@ class PublishCommandTest {
     Path key = Files.writeString(folder.resolve("ops.key"), pair.text());
     Run run = publish("--trusted=" + pair.publicKey().text(), "--signing-key=" + key);
     assertThat(run.out()).startsWith("published shop/db version 13 (");
-    assertThat(run.err()).contains("node2", "node10", "no signature of a trusted key");
+    assertThat(run.err()).contains("node2", "node10", "not signed by a trusted key");
   }
 
   @Test
@@ -285,7 +285,7 @@ class PublishCommandTest {
     }
     Run run = publish(signed);
     assertThat(run.out()).startsWith("published shop/db version 1 (");
-    assertThat(run.err()).contains("no signature of a trusted key; if it is right, use --version");
+    assertThat(run.err()).contains("not signed by a trusted key; if that version is genuine, use --version");
   }
 
   @Test
@@ -308,7 +308,7 @@ class PublishCommandTest {
             .apply(Update.of(new Key("shop", "db"), 7, before), "event");
     Path changed = content("{\"_version\": 7, \"id\": 70000000023456780}");
     Run run = Run.of("config", "publish", "shop", "db", changed.toString(), fleet.option(), conf());
-    assertThat(run.err()).contains("numbers have other digits than in version 7: id.");
+    assertThat(run.err()).contains("numbers have different digits than in version 7: id.");
     assertThat(run.out()).startsWith("published shop/db version 8 (");
   }
 
@@ -384,7 +384,7 @@ class PublishCommandTest {
 
   @Test
   void requiresAVersionIfNoNodeResponds() throws IOException {
-    publish().assertFailed(1, "cannot find the next version of shop/db", "give --version");
+    publish().assertFailed(1, "cannot determine the next version of shop/db", "specify --version");
     assertThat(fleet.queries("config_status")).hasSize(4);
     fleet.assertNothingSent();
     assertThat(publish("--version=1").assertDone().out())
@@ -402,7 +402,7 @@ class PublishCommandTest {
     for (String node : List.of("node1", "node2", "node10")) {
       fleet.answer("config_status", node, "error: config_status failed on " + node);
     }
-    publish().assertFailed(1, "cannot find the next version of shop/db", "give --version");
+    publish().assertFailed(1, "cannot determine the next version of shop/db", "specify --version");
     fleet.assertNothingSent();
   }
 
@@ -410,8 +410,8 @@ class PublishCommandTest {
   void rejectsAVersionThatTheNodesWouldIgnore() throws IOException {
     fleet.holds("node1", 12);
     publish("--version=11")
-        .assertFailed(1, "cannot publish shop/db version 11: version 12 is known", "--version");
-    publish("--version=12").assertFailed(1, "version 12 is known with another content");
+        .assertFailed(1, "cannot publish shop/db version 11: version 12 already exists", "--version");
+    publish("--version=12").assertFailed(1, "version 12 already exists with different content");
     fleet.assertNothingSent();
   }
 
@@ -424,7 +424,7 @@ class PublishCommandTest {
     Run.of(args)
         .assertFailed(
             1,
-            "based on version 11, but version 12 is known: somebody has published it meanwhile. Get it again",
+            "based on version 11, but version 12 has been published since. Get the key again",
             "or use: serf-handler config edit shop db.",
             "remove _version");
     fleet.assertNothingSent();
@@ -439,8 +439,8 @@ class PublishCommandTest {
     for (String node : List.of("node1", "node2", "node10")) {
       fleet.holds(node, Version.MAX_NUMBER);
     }
-    publish("--version=5").assertFailed(1, "the highest possible one, which nothing can replace");
-    publish().assertFailed(1, "the highest possible one, which nothing can replace");
+    publish("--version=5").assertFailed(1, "no version can replace the highest possible number");
+    publish().assertFailed(1, "no version can replace the highest possible number");
     fleet.assertNothingSent();
   }
 
@@ -463,18 +463,16 @@ class PublishCommandTest {
     assertThat(run.out())
         .isEqualTo(
             """
-            published shop/db version 13 (query, %d of 881 bytes)
+            published shop/db version 13 (sent as a Serf query: %d bytes, limit 881)
             NODE     RESULT     REASON
             node10   applied    -
-            node1    silent     no serf-handler answers there
+            node1    silent     serf-handler does not respond on that node
             node2    rejected   user is missing
             """
                 .formatted(67 + AUTHOR_BYTES));
     assertThat(run.err())
         .isEqualTo(
-            "serf-handler: 2 of 3 nodes have not confirmed it; fix what the reasons say,"
-                + " start serf-handler agent on silent nodes, then run: serf-handler config"
-                + " status shop db\n");
+            "serf-handler: 2 of 3 nodes have not confirmed the change; correct the reported errors, start serf-handler on nodes that do not respond, then run: serf-handler config status shop db\n");
     assertThat(FakeFleet.message(fleet.queries("config_updated").get(0)).wantsAnswer()).isTrue();
   }
 
@@ -492,7 +490,7 @@ class PublishCommandTest {
     }
     int before = fleet.queries("config_status").size();
     assertThat(publish("--wait", "--timeout=10m").assertDone().out())
-        .endsWith("node10   absent    serf-handler has never run there\n");
+        .endsWith("node10   absent    serf-handler has never run on that node\n");
     assertThat(fleet.queries("config_status").stream().skip(before))
         .as("one question and its repetition, however long --timeout is")
         .hasSize(2);
@@ -504,11 +502,11 @@ class PublishCommandTest {
         .as("no repetition for a node that the agent has found silent")
         .hasSize(1);
     assertThat(Run.of("config", "status", "shop", "db", fleet.option(), conf()).assertDone().out())
-        .containsPattern("node10 +- +- +absent +serf-handler has never run there");
+        .containsPattern("node10 +- +- +absent +serf-handler has never run on that node");
     assertThat(publish("--wait", "--wait-for=node10", "--timeout=300ms").status()).isEqualTo(1);
     Files.delete(known);
     assertThat(publish("--wait", "--timeout=300ms").out())
-        .contains("node10   silent    no serf-handler answers there");
+        .contains("node10   silent    serf-handler does not respond on that node");
   }
 
   /**
@@ -590,7 +588,7 @@ class PublishCommandTest {
     Run run = publish("--wait", "--wait-for=node2", "--timeout=700ms", "--version=13");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out()).endsWith("node2   stored   stored, but the reload of db.env failed\n");
-    assertThat(run.err()).endsWith("; or go back: serf-handler config rollback shop db\n");
+    assertThat(run.err()).endsWith("; or roll back: serf-handler config rollback shop db\n");
     fleet.key("node2", stored);
     run = publish("--wait", "--wait-for=node2", "--timeout=9s", "--version=13").assertDone();
     assertThat(run.out()).endsWith("node2   applied   -\n");
@@ -619,8 +617,8 @@ class PublishCommandTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out()).endsWith("node2   stored   stored, but " + reason + "\n");
     assertThat(run.err())
-        .contains("1 of 1 nodes have not applied it yet")
-        .doesNotContain("go back");
+        .contains("1 of 1 nodes are still applying the change")
+        .doesNotContain("roll back");
   }
 
   @Test
@@ -632,9 +630,9 @@ class PublishCommandTest {
     Run run = publish("--wait");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
-        .contains("node2, node10   rejected   it has another content with the same");
+        .contains("node2, node10   rejected   the node has different content with the same");
     assertThat(run.err())
-        .contains("another content was published as shop/db version 13", "; publish again");
+        .contains("different content was published as shop/db version 13", "; publish again");
   }
 
   @Test
@@ -683,14 +681,14 @@ class PublishCommandTest {
     assertThat(run.out())
         .contains("node2   applied")
         .endsWith(
-            "the other nodes of shop get it, too: node1, node10; to try it on one node first, use --rolling\n");
+            "the other nodes of shop also receive the change: node1, node10; to test it on one node first, use --rolling\n");
     Request query = fleet.queries("config_updated").get(0);
     // Zero would select Serf's default timeout.
     assertThat(query.field("Timeout")).isNotEqualTo(0L);
-    publish("--wait", "--wait-for=gone").assertFailed(1, "no alive node is called \"gone\"");
+    publish("--wait", "--wait-for=gone").assertFailed(1, "no alive node is named \"gone\"");
     String[] tags = {"--tag=role=^we", "--tag=products=blog"};
     run = publish("--wait", tags[0], tags[1]).assertDone();
-    assertThat(run.out()).contains("node2   applied", "the other nodes of shop get it, too");
+    assertThat(run.out()).contains("node2   applied", "the other nodes of shop also receive the change");
     publish("--wait", "--tag=role=db").assertFailed(1, "nothing was published", "with this tag");
   }
 
@@ -698,9 +696,9 @@ class PublishCommandTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--nodes=a | --nodes needs --wait",
-        "--timeout=5s | --timeout needs --wait",
-        "--tag=role=web | --tag needs --wait",
+        "--nodes=a | --nodes requires --wait",
+        "--timeout=5s | --timeout requires --wait",
+        "--tag=role=web | --tag requires --wait",
         "--tag=role | is not KEY=REGEX",
         "--version=x | --version: \"x\"",
         "--timeout=1ms | --timeout: \"1ms\"",
@@ -721,7 +719,7 @@ class PublishCommandTest {
       delimiter = '|',
       value = {
         "{'a': 1,,}| db.json: not JSON: line 1, column",
-        "[1]| db.json: contains an array; a JSON object is expected",
+        "[1]| db.json: contains an array; expected a JSON object",
         "{'_version': 'x'}| _version is not a version",
         "' '| db.json: is empty",
         "{'a': 1} x| db.json: not JSON: line 1, column",
@@ -740,7 +738,7 @@ class PublishCommandTest {
   void rejectsContentThatIsNestedTooDeep() throws IOException {
     Path file = content("{\"a\":".repeat(127) + "{}" + "}".repeat(127));
     Run.of("config", "publish", "shop", "db", file.toString(), fleet.option(), "--version=1")
-        .assertFailed(1, "nested deeper than 64 arrays and objects");
+        .assertFailed(1, "nested deeper than 64 levels of arrays and objects");
     fleet.assertNothingSent();
   }
 
@@ -750,7 +748,7 @@ class PublishCommandTest {
     Path key = Files.writeString(folder.resolve("ops.key"), pair.text());
     String trusted = "--trusted=" + pair.publicKey().text();
     publish("--version=1", trusted)
-        .assertFailed(1, "cannot publish shop/db version 1: not signed", "give --signing-key=FILE");
+        .assertFailed(1, "cannot publish shop/db version 1: not signed", "specify --signing-key=FILE");
     fleet.assertNothingSent();
     publish("--version=1", trusted, "--signing-key=" + key).assertDone();
     Update update = FakeFleet.message(fleet.event()).update();
@@ -835,8 +833,8 @@ class PublishCommandTest {
     Run run = Run.of(args);
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
-        .contains("published shop/db version 1 (announced, 2008 bytes)")
-        .contains("it does not have the key yet");
+        .contains("published shop/db version 1 (2008 bytes, too large for gossip: nodes fetch it from the peer port)")
+        .contains("the node does not have the key yet");
     assertThat(fleet.event().field("Name")).isEqualTo("config_announced");
     assertThat(FakeFleet.message(fleet.event()).announcement().version()).isEqualTo(revision);
     assertThat(Files.readString(folder.resolve("conf/shop/db.json"))).contains("\"_version\": 1");
@@ -886,7 +884,7 @@ class PublishCommandTest {
     Path file = content("{}");
     Run run = Run.of("config", "publish", "shpo", "db", file.toString(), fleet.option(), conf());
     assertThat(run.status()).isZero();
-    assertThat(run.err()).contains("warning: no alive node belongs to shpo");
+    assertThat(run.err()).contains("warning: no alive node has the product shpo");
     assertThat(run.out()).startsWith("published shpo/db version 1 (event");
   }
 
@@ -897,7 +895,7 @@ class PublishCommandTest {
     assertThat(fleet.event().field("Name")).isEqualTo("config_deleted");
     assertThat(FakeFleet.message(fleet.event()).deletion())
         .isEqualTo(Update.ofDeletion(new Key("shop", "db"), 13));
-    assertThat(run.out()).startsWith("deleted shop/db version 13 (event, ");
+    assertThat(run.out()).startsWith("deleted shop/db version 13 (sent as a Serf event: ");
   }
 
   @Test
@@ -915,7 +913,7 @@ class PublishCommandTest {
       fleet.answer("config_deleted", node, "ok");
     }
     Run run = Run.of("config", "delete", "shop", "db", fleet.option(), conf(), "--wait");
-    assertThat(run.assertDone().out()).startsWith("deleted shop/db version 13 (query, ");
+    assertThat(run.assertDone().out()).startsWith("deleted shop/db version 13 (sent as a Serf query: ");
   }
 
   @Test
@@ -923,12 +921,12 @@ class PublishCommandTest {
     String hash = "0123456789abcdef";
     fleet.key("node2", FakeFleet.status(3, hash, "", Optional.empty(), Optional.empty(), true));
     assertThat(publish().err())
-        .contains("shop/db comes from a followed store, which will publish its own value again");
+        .contains("shop/db is synced from a configuration source, which will overwrite this change");
   }
 
   @Test
   void suggestsASimilarProduct() {
     Run run = Run.of("config", "delete", "shpo", "db", "--version=1", fleet.option(), conf());
-    assertThat(run.err()).contains("no alive node belongs to shpo", "did you mean shop?");
+    assertThat(run.err()).contains("no alive node has the product shpo", "did you mean shop?");
   }
 }

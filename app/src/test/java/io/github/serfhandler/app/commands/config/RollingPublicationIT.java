@@ -103,15 +103,15 @@ class RollingPublicationIT {
     answer("node2", new BatchResponse(State.LENT, true, 1, -1, "restarting"));
     PackagedProgram program = start("{\"port\": 1}");
     Waiting.until(
-        "the first turn", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
+        "the first batch", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
     program.process().destroy();
     Waiting.until(
-        "the message to give it back", () -> assertThat(last("config_turn")).contains(" 0\""));
+        "the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node2", "node10")) {
       answer(node, new BatchResponse(State.RETURNED, true, 0, 1, ""));
     }
     assertThat(program.status()).isEqualTo(1);
-    assertThat(program.err()).contains("version 13 was not published: it was interrupted");
+    assertThat(program.err()).contains("version 13 was not published: the command was interrupted");
     fleet.assertNoEvent();
   }
 
@@ -120,20 +120,22 @@ class RollingPublicationIT {
     answer("node2", new BatchResponse(State.LENT, true, 1, -1, "restarting"));
     PackagedProgram program = start("{\"port\": 1}", "--soak=1s");
     Waiting.until(
-        "the first turn", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
+        "the first batch", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
     answer("node2", new BatchResponse(State.RETURNED, true, 0, 1, "shop/web is critical: 500"));
     Waiting.until(
-        "the message to give it back", () -> assertThat(last("config_turn")).contains(" 0\""));
+        "the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node10")) {
       answer(node, new BatchResponse(State.RETURNED, true, 0, 1, ""));
     }
     assertThat(program.status()).isEqualTo(1);
     assertThat(program.out())
         .contains("node2  ", "failed: shop/web is critical: 500\n")
-        .containsPattern("node2 ha(s|ve) version 12 again");
+        .contains("node2 rolled back to version 12");
     assertThat(program.err())
-        .isEqualTo(
-            "serf-handler: shop/db version 13 was not published: it failed on node2; see: journalctl -u serf-handler, there\n");
+        .containsPattern(
+            "batch 1 of \\d staged on .*: waiting for node2 to become healthy: restarting")
+        .endsWith(
+            "\nserf-handler: shop/db version 13 was not published: the update failed on node2; on that node, see: journalctl -u serf-handler\n");
   }
 
   @Test
@@ -141,7 +143,7 @@ class RollingPublicationIT {
     PackagedProgram program = publish("{\"text\": \"" + "a".repeat(900) + "\"}");
     assertThat(program.status()).isEqualTo(1);
     assertThat(program.err())
-        .contains("cannot publish shop/db version 13 in turns: its message is");
-    assertThat(publish("{}", "--wait").err()).contains("--rolling waits for all nodes");
+        .contains("cannot publish shop/db version 13 as a rolling update: its message is");
+    assertThat(publish("{}", "--wait").err()).contains("--rolling already waits for all nodes");
   }
 }

@@ -99,7 +99,7 @@ class SetCommandTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err())
         .contains(
-            "shop/db was not changed: somebody else has changed the same member in version 13")
+            "shop/db was not changed: the same field was changed concurrently in version 13")
         .contains("port: 6000 -> 5433");
     fleet.assertNothingSent();
   }
@@ -107,16 +107,16 @@ class SetCommandTest {
   @Test
   void publishesNothingWithoutAChange() {
     assertThat(set("db", "user=me").assertDone().out())
-        .startsWith("user: has this value already\nunchanged shop/db version 12: ")
+        .startsWith("user: already has this value\nunchanged shop/db version 12: ")
         .hasLineCount(2);
     fleet.assertNothingSent();
   }
 
   @Test
   void explainsWhatIsWrong() {
-    set("bd", "--remove=port").assertFailed(1, "no record of shop/bd", "did you mean shop/db?");
-    set("db").assertFailed(2, "NAME=VALUE is missing, as port=5433");
-    set("db", "port", "5433").assertFailed(2, "write one argument: port=5433");
+    set("bd", "--remove=port").assertFailed(1, "key shop/bd was not found", "did you mean shop/db?");
+    set("db").assertFailed(2, "missing argument NAME=VALUE, such as port=5433");
+    set("db", "port", "5433").assertFailed(2, "write the assignment as one argument: port=5433");
     set("db", "port=high").assertFailed(1, "port: it is a number", "'port:=\"high\"'");
     fleet.assertNothingSent();
   }
@@ -140,10 +140,10 @@ class SetCommandTest {
     var unused = fleet.answer("config_status", "node10", "{\"products\":[]}");
 
     assertThat(set("db", "port=1", "--dry-run").out())
-        .containsPattern("node10 +unknown +its serf-handler is older");
+        .containsPattern("node10 +unknown +the node runs an older serf-handler");
     fleet.assertNoEvent();
     assertThat(set("db", "port=1", "-m", "a test").err())
-        .endsWith("keeps neither author nor message, on: node10\n");
+        .endsWith("stores neither author nor message: node10\n");
     assertThat(FakeFleet.message(fleet.event()).update().authorship().message())
         .isEqualTo("a test");
   }
@@ -154,7 +154,7 @@ class SetCommandTest {
     Run run = set("db", "user=" + "x".repeat(700), "-m", "y".repeat(200));
 
     assertThat(run.status()).as(run.toString()).isZero();
-    assertThat(run.err()).contains("the message has no room");
+    assertThat(run.err()).contains("are too large to send together");
     Authorship sent =
         FakeFleet.message(fleet.queries("config_updated").get(0)).update().authorship();
     assertThat(sent.by()).endsWith("@node1");

@@ -69,12 +69,12 @@ class StatusCommandTest {
   @Test
   void queriesAllNodesAgainIfTheirNamesDoNotFitInAQuery() {
     fleet.silentNodes(100);
-    assertThat(status("shop").err()).contains("silent nodes: 100 of 100");
+    assertThat(status("shop").err()).contains("nodes that do not respond: 100 of 100");
     assertThat(fleet.queries("config_status"))
         .hasSize(2)
         .allSatisfy(query -> assertThat(query.field("FilterNodes")).isEqualTo(List.of()));
     fleet.silentNodes(3);
-    assertThat(status("shop").err()).contains("silent nodes: 3 of 3");
+    assertThat(status("shop").err()).contains("nodes that do not respond: 3 of 3");
     assertThat(fleet.queries("config_status").get(3).field("FilterNodes"))
         .isEqualTo(List.of("silent0", "silent1", "silent2"));
   }
@@ -117,7 +117,7 @@ class StatusCommandTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out()).containsPattern("node2 .* 1 +unreadable\n");
     assertThat(run.err())
-        .startsWith("nodes that differ: 1 of 3; serf-handler may not read its files on node2: ")
+        .startsWith("nodes that differ: 1 of 3; serf-handler has no permission to read its files on node2: ")
         .contains("chown -R --reference=DIR DIR");
     assertThat(status("shop", "--format=json").out()).contains("\"state\": \"unreadable\"");
   }
@@ -185,10 +185,7 @@ class StatusCommandTest {
             """);
     assertThat(run.err())
         .isEqualTo(
-            "nodes that differ: 3 of 3; where it is rejected, correct what the reason says, in the"
-                + " value or in the settings of that node, and publish it again; where the file was"
-                + " edited, run: serf-handler config diff shop db --file, and to undo the edit:"
-                + " serf-handler config restore shop db\n");
+            "nodes that differ: 3 of 3; if a node rejects the value, correct the value or that node's settings, and publish it again; on nodes where the file was edited, run: serf-handler config diff shop db --file, and to revert the edit: serf-handler config restore shop db\n");
   }
 
   /** A file that lacks {@code _version} or is not valid JSON is also treated as edited. */
@@ -199,8 +196,7 @@ class StatusCommandTest {
     fleet.key("node10", key(12, ONE));
     assertThat(status("shop", "db").err())
         .isEqualTo(
-            "nodes that differ: 1 of 3; where the file was edited, run: serf-handler config diff"
-                + " shop db --file, and to undo the edit: serf-handler config restore shop db\n");
+            "nodes that differ: 1 of 3; on nodes where the file was edited, run: serf-handler config diff shop db --file, and to revert the edit: serf-handler config restore shop db\n");
   }
 
   @Test
@@ -218,13 +214,12 @@ class StatusCommandTest {
     assertThat(run.out()).contains("node2    12        1111111111111111   trying 13");
     assertThat(run.err())
         .isEqualTo(
-            "version 13 of shop/db is on its way in turns; wait, or end it: serf-handler config"
-                + " rollback shop db\n");
+            "rolling update to version 13 of shop/db is in progress; wait, or abort it: serf-handler config rollback shop db\n");
 
     unused = fleet.hasHeard("node2");
     assertThat(status("shop", "db").err())
         .startsWith(
-            "version 13 of shop/db is on its way in turns, but nobody leads it any more; publish");
+            "version 13 of shop/db is in progress, but has no coordinator; publish");
   }
 
   @Test
@@ -264,7 +259,7 @@ class StatusCommandTest {
             node10   13        1111111111111111   newest   -
             """);
     assertThat(run.err())
-        .isEqualTo("nodes that have not applied everything: 1 of 3; fix what the reasons say\n");
+        .isEqualTo("nodes that have not applied all changes: 1 of 3; correct the reported errors\n");
   }
 
   /** With {@code spread}, the nodes run the command one after the other. */
@@ -279,10 +274,10 @@ class StatusCommandTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err())
         .isEqualTo(
-            "nodes that have not applied everything: 2 of 3; wait, they go on without help\n");
+            "nodes that have not applied all changes: 2 of 3; no action is needed, they continue automatically\n");
     fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
     fleet.products("node2", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: " + reason));
-    assertThat(status("shop").err()).endsWith("; wait, they go on without help\n");
+    assertThat(status("shop").err()).endsWith("; no action is needed, they continue automatically\n");
     fleet.products("node10", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: a.cfg is rejected"));
     assertThat(status("shop").err()).contains(": 2 of 3; ");
   }
@@ -302,7 +297,7 @@ class StatusCommandTest {
             node10   shop      3      1111111111111111   0       in sync       -
             """);
     assertThat(run.err())
-        .isEqualTo("nodes that have not applied everything: 1 of 3; fix what the reasons say\n");
+        .isEqualTo("nodes that have not applied all changes: 1 of 3; correct the reported errors\n");
   }
 
   @Test
@@ -348,7 +343,7 @@ class StatusCommandTest {
     fleet.doesNotHold("node1").doesNotHold("node2");
     Run run = status("shop", "db");
     assertThat(run.status()).isEqualTo(1);
-    assertThat(run.err()).isEqualTo("no node that answers has shop/db; silent: node10\n");
+    assertThat(run.err()).isEqualTo("no responding node has shop/db; not responding: node10\n");
     fleet.doesNotHold("node10");
     assertThat(status("shop", "db").err()).isEqualTo("no node has shop/db\n");
   }
@@ -357,13 +352,13 @@ class StatusCommandTest {
   void reportsThatNoNodeRespondedOrExists() {
     Run silent = status("shop");
     assertThat(silent.status()).isEqualTo(1);
-    String summary = "silent nodes: 3 of 3; node1, node2, node10: no serf-handler answers there\n";
+    String summary = "nodes that do not respond: 3 of 3; node1, node2, node10: serf-handler does not respond on that node\n";
     assertThat(silent.err()).isEqualTo(summary);
     assertThat(status("shop", "db").err()).isEqualTo(summary);
     Run nobody = status("shpo");
     assertThat(nobody.status()).isEqualTo(1);
     assertThat(nobody.err())
-        .isEqualTo("no alive node belongs to shpo by its tags; see: serf-handler nodes\n");
+        .isEqualTo("no alive node has the product shpo according to its tags; see: serf-handler nodes\n");
   }
 
   @Test

@@ -38,7 +38,7 @@ public final class ExportCommand {
   public static Command command() {
     return new Command(
             "config export",
-            "prints all keys, for a backup or a move",
+            "prints all keys, for a backup or migration",
             invocation -> new ExportCommand(invocation).run())
         .settings("conf_dir config.history config.mode")
         .arguments("[PRODUCT]");

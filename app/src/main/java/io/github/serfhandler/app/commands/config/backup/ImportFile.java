@@ -74,7 +74,7 @@ final class ImportFile implements AutoCloseable {
   /** Fails unless the input is a complete export, and returns the number of its entries. */
   int verify() throws IOException {
     String invalid =
-        "nothing was imported: %s is not as config export or consul kv export writes it: %s; export it again";
+        "nothing was imported: %s is not in the format of config export or consul kv export: %s; export it again";
     int count = 0;
     try {
       JsonArrayReader reader = reader();
@@ -87,7 +87,7 @@ final class ImportFile implements AutoCloseable {
         }
         if (++count > BackupFormat.MAX_KEYS) {
           throw new FailedException(
-              "nothing was imported: %s has more than %d keys; export each product or folder separately"
+              "nothing was imported: %s has more than %d keys; export each product or key prefix separately"
                   .formatted(name, BackupFormat.MAX_KEYS));
         }
       }

@@ -46,7 +46,7 @@ final class Assignments {
     Integer earlierLine = lines.putIfAbsent(name, line);
     if (earlier != null && !earlier.equals(text)) {
       throw invalid(
-          line, "sets the same name as line " + earlierLine + " to another value; remove one");
+          line, "sets the same name as line " + earlierLine + " to a different value; remove one of the lines");
     }
   }
 

@@ -31,7 +31,7 @@ final class DotenvReader {
   private static final String NOT_EXPANDED =
       "has $ or `, which some tools expand and serf-handler does not; write the final value, in single quotes if the character is part of it";
   private static final String BACKSLASH =
-      "has a backslash that tools read differently; double it, or use single quotes";
+      "has a backslash, which tools interpret differently; double it, or use single quotes";
 
   private final List<String> lines;
   private final Assignments result = new Assignments();

@@ -98,7 +98,7 @@ final class PropertiesReader {
           line, "has a backslash that Java would drop or read as an escape; double it");
     }
     if (!hasSeparator) {
-      result.warn(line, "has no = or :, so its first word is the name and the rest is the value");
+      result.warn(line, "has no = or :, so its first word is read as the name and the rest as the value");
     }
     warnOfValue(line, value, result);
     Properties one = new Properties();
@@ -122,13 +122,13 @@ final class PropertiesReader {
       result.warn(line, "the quotes are part of the value, as in Java");
     }
     if ((value.endsWith(" ") && !value.endsWith("\\ ")) || value.endsWith("\t")) {
-      result.warn(line, "the white space at the end is part of the value, as in Java");
+      result.warn(line, "trailing white space is part of the value, as in Java");
     }
     if (value.contains(" #") || value.contains("\t#")) {
       result.warn(line, "# and what follows it are part of the value, as in Java");
     }
     if (value.contains("${")) {
-      result.warn(line, "${...} is published as it is, and is not expanded");
+      result.warn(line, "${...} is published literally, without expansion");
     }
   }
 

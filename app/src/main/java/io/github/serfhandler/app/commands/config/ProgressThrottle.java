@@ -1,0 +1,40 @@
+package io.github.serfhandler.app.commands.config;
+
+import io.github.serfhandler.cluster.rollout.Rollout.Wait;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a rolling update prints a progress line. Not thread-safe.
+ *
+ * <p>A new stage, such as the next batch, is printed at once. A new detail within a stage is
+ * printed at most every 4 seconds, because the output of a failing check may differ on every run.
+ * An unchanged state is repeated every 10 seconds.
+ */
+final class ProgressThrottle {
+  private static final long CHANGE_NANOS = Duration.ofSeconds(4).toNanos();
+  private static final long REPEAT_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private @Nullable Wait printed;
+  private long printedAt;
+  private long stageStartedAt;
+
+  /**
+   * Returns the line to print; empty if none is due.
+   *
+   * @param now the value of {@link System#nanoTime}
+   */
+  Optional<String> line(Wait wait, long now) {
+    if (printed == null || !printed.stage().equals(wait.stage())) {
+      stageStartedAt = now;
+    } else if (now - printedAt < (wait.equals(printed) ? REPEAT_NANOS : CHANGE_NANOS)) {
+      return Optional.empty();
+    }
+    printed = wait;
+    printedAt = now;
+    long seconds = Duration.ofNanos(now - stageStartedAt).toSeconds();
+    String elapsed = seconds == 0 ? "" : " (" + seconds + " s)";
+    return Optional.of(wait.stage() + elapsed + ": " + wait.detail());
+  }
+}

@@ -1,0 +1,33 @@
+package io.github.serfhandler.app.commands.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.cluster.rollout.Rollout.Wait;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests when a rolling update prints progress lines. */
+class ProgressThrottleTest {
+  private final ProgressThrottle throttle = new ProgressThrottle();
+
+  private Optional<String> at(int seconds, String stage, String detail) {
+    return throttle.line(new Wait(stage, detail), Duration.ofSeconds(seconds).toNanos());
+  }
+
+  @Test
+  void repeatsAnUnchangedStateEveryTenSeconds() {
+    assertThat(at(100, "batch 1", "waiting")).contains("batch 1: waiting");
+    assertThat(at(108, "batch 1", "waiting")).isEmpty();
+    assertThat(at(110, "batch 1", "waiting")).contains("batch 1 (10 s): waiting");
+    assertThat(at(118, "batch 1", "waiting")).isEmpty();
+  }
+
+  @Test
+  void printsANewStageAtOnceAndLimitsChangingDetails() {
+    assertThat(at(0, "batch 1", "a")).isPresent();
+    assertThat(at(2, "batch 1", "b")).isEmpty();
+    assertThat(at(4, "batch 1", "c")).contains("batch 1 (4 s): c");
+    assertThat(at(5, "batch 2", "c")).contains("batch 2: c");
+  }
+}
