@@ -177,7 +177,7 @@ class ConfigBatchTest {
             ConfigStore.DEFAULT_HISTORY,
             notices::add);
     List<UpdateResult> applied = small.applyAll(updates(1), "test");
-    assertThat(notices).singleElement().asString().contains("this node keeps 4 keys");
+    assertThat(notices).singleElement().asString().contains("this node stores 4 keys");
     assertThat(applied).filteredOn(UpdateResult::changed).hasSize(5);
     assertThat(applied).filteredOn(one -> one.result() == Result.REJECTED).hasSize(KEYS - 5);
   }

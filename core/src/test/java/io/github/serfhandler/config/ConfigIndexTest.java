@@ -211,7 +211,7 @@ class ConfigIndexTest {
             Updates.configFiles(folder), ConfigLock.TIMEOUT, 5, Updates.CLOCK, 1, notices::add);
     ConfigIndex index = new ConfigIndex(few, Clock.systemUTC());
     assertThat(index.refresh(List.of("product0", "product1")).changes()).hasSize(6);
-    assertThat(notices).singleElement().asString().startsWith("this node keeps 6 keys, and will");
+    assertThat(notices).singleElement().asString().startsWith("this node stores 6 keys and will");
     assertThat(few.apply(update("product0", "key0", 2, "b"), "test").changed()).isTrue();
   }
 }

@@ -474,7 +474,7 @@ class ConfigRecordTest {
     small.apply(update("product2", "b", 1, "x"), "test");
     assertThatThrownBy(() -> small.apply(update("product1", "c", 1, "x"), "test"))
         .isInstanceOf(RejectedException.class)
-        .hasMessageStartingWith("product1/c: this node has reached its limit of 2 keys");
+        .hasMessageStartingWith("cannot store product1/c: this node has reached its limit of 2 keys");
     assertThat(small.apply(update("product1", "a", 2, "x"), "test").changed()).isTrue();
     assertThat(folder.resolve("product1/c.json")).doesNotExist();
   }

@@ -144,7 +144,7 @@ class ConfigRendererTest {
   void rejectsValuesThatVariablesCannotHold() {
     assertThatThrownBy(() -> render(ConfigRenderer.Format.ENV, "\"pem\": \"a\\nLD_PRELOAD=b\""))
         .isInstanceOf(RenderException.class)
-        .hasMessageContaining("the value of pem in shop/db has a line break")
+        .hasMessageContaining("the value of pem in shop/db contains a line break")
         .hasMessageNotContaining("LD_PRELOAD");
     assertThatThrownBy(() -> render(ConfigRenderer.Format.ENV, "\"a-b\": 1, \"a_b\": 2"))
         .hasMessageContaining("two fields of shop/db map to the same name a_b; rename one");

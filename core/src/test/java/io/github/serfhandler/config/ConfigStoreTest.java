@@ -196,8 +196,8 @@ class ConfigStoreTest {
         "hunter2|not JSON: line 1, column 1:",
         "[]|not a JSON object",
         "{\"user\":\"hunter2\"}|_version is missing",
-        "{\"_version\":-1}|_version is invalid version ",
-        "{\"_version\":\"hunter2\"}|_version is invalid version ",
+        "{\"_version\":-1}|_version is not a valid version: ",
+        "{\"_version\":\"hunter2\"}|_version is not a valid version: ",
         "{\"_version\":9,\"_version\":9}|not JSON: line 1, column 15: ",
       })
   void treatsABrokenFileAsOldestAndReportsIt(String text, String reason) throws Exception {

@@ -8,6 +8,7 @@ import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
@@ -410,6 +411,18 @@ class NodeRolloutsTest {
   }
 
   @Test
+  void mentionsTheSourceOnlyForAKeyThatComesFromOne() throws Exception {
+    replica.apply(update(2), Entry.STORE + "etcd");
+    sendProgress(3, ALL, 1);
+    report(HealthStatus.PASSING);
+    clock.advance(Duration.ofMinutes(3));
+    node.step();
+    assertThat(node.problems())
+        .singleElement()
+        .returns("correct the value in its configuration source", Problem::remedy);
+  }
+
+  @Test
   void reportsThatARolloutHasNoCoordinatorAndThatItWasRolledBack() throws Exception {
     sendProgress(2, ALL, 1);
     report(HealthStatus.PASSING);
@@ -429,6 +442,9 @@ class NodeRolloutsTest {
         .singleElement()
         .returns(ProblemCode.ROLLOUT_ROLLED_BACK, Problem::code)
         .returns("shop/db version 2 was rolled back", Problem::text)
+        .returns(
+            "correct the value or the cause of the failure, and publish it again with --rolling",
+            Problem::remedy)
         .extracting(Problem::reason)
         .asString()
         .contains("2 minutes");

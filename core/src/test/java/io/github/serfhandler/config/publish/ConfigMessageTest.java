@@ -171,7 +171,7 @@ class ConfigMessageTest {
         .hasMessageContaining("deeper than 64 levels of arrays and objects");
     assertThatThrownBy(() -> update(open + "[".repeat(200)))
         .isInstanceOf(RejectedException.class)
-        .hasMessageContaining("at most 128 levels of arrays and objects");
+        .hasMessageContaining("at most 128 arrays and objects");
     assertThatThrownBy(() -> update(open + "\"" + "x".repeat(1024 * 1024) + "\"}}"))
         .isInstanceOf(RejectedException.class)
         .hasMessageStartingWith("not JSON: expected at most 65536 bytes of JSON");

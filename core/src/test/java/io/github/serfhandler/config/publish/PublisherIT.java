@@ -65,7 +65,7 @@ class PublisherIT {
       assertThatThrownBy(() -> publisher.send(ofSize(inQuery - QUIET + 1), NODE, false))
           .isInstanceOf(TooLongException.class)
           .hasMessageContaining("its message is " + (inQuery + 1) + " bytes")
-          .hasMessageContaining(inEvent + " in an event and " + inQuery + " in a query")
+          .hasMessageContaining(inEvent + " for an event and " + inQuery + " for a query")
           .hasMessageContaining("peer.listen");
     }
   }

@@ -105,7 +105,7 @@ class SupervisorIT {
         start(
             "printf '%s\\n' \"$a_b\" $_1st_0 $pool_max $HOME $SVC_SHOP__DB >out; exit 3",
             Optional.empty(), "app", "site");
-    awaitLog("sh waits: there is no shop/site");
+    awaitLog("waiting to start sh: key shop/site was not found");
     publish("site", 1, "{\"pool\":{\"max\":50}}");
 
     assertThat(run.get()).isEqualTo(3);

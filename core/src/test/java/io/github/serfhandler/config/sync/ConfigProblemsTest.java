@@ -121,7 +121,7 @@ class ConfigProblemsTest {
         .containsExactly(
             ProblemCode.KEY_OUTDATED,
             "shop/db",
-            "version 2: / needs host",
+            "the node rejects version 2: / needs host",
             "publish a value that the node accepts, or correct the node's settings; to see all nodes, run: serf-handler config status shop db");
   }
 

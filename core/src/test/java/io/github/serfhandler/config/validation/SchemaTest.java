@@ -386,7 +386,7 @@ class SchemaTest {
         new String[] {"http://127.0.0.1:1/x.json", "other.json", "file:///etc/hostname#/a"}) {
       assertThatThrownBy(() -> schema("{\"items\":{\"$ref\":\"" + target + "\"}}"))
           .isInstanceOf(SchemaException.class)
-          .hasMessageContaining("$ref names \"" + target)
+          .hasMessageContaining("$ref refers to \"" + target)
           .hasMessageContaining("never fetched; copy it into $defs");
     }
     // Inside an enum, $ref is data and not a reference.

@@ -720,7 +720,7 @@ class PublishCommandTest {
       value = {
         "{'a': 1,,}| db.json: not JSON: line 1, column",
         "[1]| db.json: contains an array; expected a JSON object",
-        "{'_version': 'x'}| _version is not a version",
+        "{'_version': 'x'}| _version is not a valid version",
         "' '| db.json: is empty",
         "{'a': 1} x| db.json: not JSON: line 1, column",
       },
