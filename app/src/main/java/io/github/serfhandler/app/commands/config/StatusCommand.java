@@ -154,8 +154,8 @@ final class StatusCommand {
               states.size(),
               silent == 0 ? "" : ", not responding: " + silent,
               nodes(NOT_APPLIED).isEmpty()
-                  ? "no action is needed, they continue automatically"
-                  : "correct the reported errors");
+                  ? "wait for them, no action is needed"
+                  : "fix the reported errors");
     }
     return "nodes that differ: %d of %d%s%s"
         .formatted(

@@ -55,7 +55,7 @@ class KeygenCommandTest {
   void neverOverwritesAKey() throws IOException {
     Path file = Files.writeString(folder.resolve("ops.key"), "mine");
     Run.of("config", "keygen", "ops", "--out=" + file)
-        .assertFailed(1, file + ": already exists", "--out");
+        .assertFailed(1, file + ": the file already exists", "--out");
     assertThat(file).hasContent("mine");
   }
 

@@ -87,8 +87,8 @@ class LocalCommandsTest {
         .isEqualTo(
             """
             PRODUCT   KEY    VERSION   BYTES   UPDATED                ORIGIN   STATE
-            blog      feed   2         0       2026-11-25T08:30:00Z   event    deleted
-            shop      db     13        25      2026-11-25T08:30:00Z   event    ok
+            blog      feed   2         0       2026-11-25T08:30:00Z   gossip   deleted
+            shop      db     13        25      2026-11-25T08:30:00Z   gossip   ok
             shop      mine   3         2       -                      -        unmanaged
             """);
     edit("{\"_version\": 13}");

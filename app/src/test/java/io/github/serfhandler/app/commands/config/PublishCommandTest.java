@@ -199,7 +199,7 @@ class PublishCommandTest {
     assertThat(run.err())
         .startsWith(
             "serf-handler: shop/db was not published: node2 requires rolling updates; run: serf-handler config publish shop db /")
-        .contains("db.json --rolling; or");
+        .contains("db.json --rolling; in an emergency");
     fleet.assertNothingSent();
     publish("--all-at-once").assertDone();
     assertThat(FakeFleet.message(fleet.event()).update().version().number()).isEqualTo(13);
@@ -875,7 +875,7 @@ class PublishCommandTest {
             fleet.option(),
             conf(),
             "--version=1")
-        .assertFailed(1, "this node does not belong to blog", "publish it on a node of blog");
+        .assertFailed(1, "this node, which does not belong to blog", "publish it on a node of blog");
     fleet.assertNothingSent();
   }
 
@@ -885,7 +885,7 @@ class PublishCommandTest {
     Run run = Run.of("config", "publish", "shpo", "db", file.toString(), fleet.option(), conf());
     assertThat(run.status()).isZero();
     assertThat(run.err()).contains("warning: no alive node has the product shpo");
-    assertThat(run.out()).startsWith("published shpo/db version 1 (event");
+    assertThat(run.out()).startsWith("published shpo/db version 1 (sent as a Serf event");
   }
 
   @Test

@@ -106,7 +106,7 @@ class StatusCommandTest {
             """);
     assertThat(run.err())
         .isEqualTo(
-            "nodes that differ: 1 of 3, silent: 1; see: serf-handler config status shop KEY\n");
+            "nodes that differ: 1 of 3, not responding: 1; see: serf-handler config status shop KEY\n");
   }
 
   @Test
@@ -214,12 +214,12 @@ class StatusCommandTest {
     assertThat(run.out()).contains("node2    12        1111111111111111   trying 13");
     assertThat(run.err())
         .isEqualTo(
-            "rolling update to version 13 of shop/db is in progress; wait, or abort it: serf-handler config rollback shop db\n");
+            "rolling update to version 13 of shop/db is in progress; wait for it, or abort it: serf-handler config rollback shop db\n");
 
     unused = fleet.hasHeard("node2");
     assertThat(status("shop", "db").err())
         .startsWith(
-            "version 13 of shop/db is in progress, but has no coordinator; publish");
+            "rolling update to version 13 of shop/db is in progress, but has no coordinator; publish");
   }
 
   @Test
@@ -259,7 +259,7 @@ class StatusCommandTest {
             node10   13        1111111111111111   newest   -
             """);
     assertThat(run.err())
-        .isEqualTo("nodes that have not applied all changes: 1 of 3; correct the reported errors\n");
+        .isEqualTo("nodes that have not applied all changes: 1 of 3; fix the reported errors\n");
   }
 
   /** With {@code spread}, the nodes run the command one after the other. */
@@ -274,10 +274,10 @@ class StatusCommandTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err())
         .isEqualTo(
-            "nodes that have not applied all changes: 2 of 3; no action is needed, they continue automatically\n");
+            "nodes that have not applied all changes: 2 of 3; wait for them, no action is needed\n");
     fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
     fleet.products("node2", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: " + reason));
-    assertThat(status("shop").err()).endsWith("; no action is needed, they continue automatically\n");
+    assertThat(status("shop").err()).endsWith("; wait for them, no action is needed\n");
     fleet.products("node10", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: a.cfg is rejected"));
     assertThat(status("shop").err()).contains(": 2 of 3; ");
   }
@@ -297,7 +297,7 @@ class StatusCommandTest {
             node10   shop      3      1111111111111111   0       in sync       -
             """);
     assertThat(run.err())
-        .isEqualTo("nodes that have not applied all changes: 1 of 3; correct the reported errors\n");
+        .isEqualTo("nodes that have not applied all changes: 1 of 3; fix the reported errors\n");
   }
 
   @Test
@@ -358,7 +358,7 @@ class StatusCommandTest {
     Run nobody = status("shpo");
     assertThat(nobody.status()).isEqualTo(1);
     assertThat(nobody.err())
-        .isEqualTo("no alive node has the product shpo according to its tags; see: serf-handler nodes\n");
+        .isEqualTo("no alive node belongs to shpo according to its tags; see: serf-handler nodes\n");
   }
 
   @Test

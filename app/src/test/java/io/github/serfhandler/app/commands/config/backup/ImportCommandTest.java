@@ -93,7 +93,7 @@ class ImportCommandTest {
     String pair = "{\"key\":\"a/b\",\"flags\":%s,\"value\":%s}";
     return List.of(
         Arguments.of(entry("a b", 1, "{}"), "shop/a b", "key"),
-        Arguments.of(entry("db", -1, "{}"), "shop/db", "invalid version"),
+        Arguments.of(entry("db", -1, "{}"), "shop/db", "not a valid version"),
         Arguments.of(entry("db", 1, "[]"), "shop/db", "expected an object"),
         Arguments.of(entry("db", 1, "{\"_version\":1}"), "shop/db", "_version"),
         Arguments.of(entry("db", 1, deep), "shop/db", "nested deeper"),

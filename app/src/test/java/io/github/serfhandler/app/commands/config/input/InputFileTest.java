@@ -98,7 +98,7 @@ class InputFileTest {
           a.properties § A="qXzJ" § "qXzJ" § quotes are part
           a.properties § ¦A=qXzJ ¦ § ¦qXzJ ¦ § white space
           a.properties § A=qXzJ # b § qXzJ # b § # and what follows
-          a.properties § A=${qXzJ} § ${qXzJ} § not expanded
+          a.properties § A=${qXzJ} § ${qXzJ} § without expansion
           a.properties § A={{ qXzJ }} § {{ qXzJ }} § unrendered template
           a.properties § #---¶A=qXzJ § qXzJ § separates documents
           a.properties § A qXzJ § qXzJ § has no = or :
