@@ -9,6 +9,7 @@ import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.FreePort;
@@ -113,13 +114,13 @@ class DashboardIT {
       String service = "shop/cache:" + cache.getLocalPort();
       nodes.get(1).setTag("svc", "shop/web:8080," + service);
       browser.awaitText(
-          "web1 reaches 1 of 1 shop/cache 1 of 1 in use web2", "web2 added " + service);
+          "web1 reaches 1 of 1 shop/cache 1 of 1 in rotation web2", "web2 added " + service);
       nodes.get(1).setTag("svc", "shop/web:8080");
       browser.awaitText("web2 removed " + service);
     }
 
     nodes.get(2).kill();
-    browser.awaitText("web3: node failed", "2 of 3 in use", "web3 failed");
+    browser.awaitText("web3: node failed", "2 of 3 in rotation", "web3 failed");
     Waiting.until(
         "the title",
         () -> assertThat(browser.eval("document.title")).isEqualTo("▲ 1 problem – shop-eu"));
@@ -128,7 +129,7 @@ class DashboardIT {
 
     nodes.get(2).restart();
     nodes.get(2).join(nodes.get(0));
-    browser.awaitText("All is well", "web3 came back");
+    browser.awaitText("All is well", "web3 rejoined");
   }
 
   @Test
@@ -138,18 +139,18 @@ class DashboardIT {
             List.of(
                 node("web1"), node("web2"), SerfOptions.named("db1").withTag("svc", "shop/db:1")));
     open(nodes.get(0).rpcAddr());
-    browser.awaitText("All is well", "shop/db 1 of 1 in use");
+    browser.awaitText("All is well", "shop/db 1 of 1 in rotation");
     nodes.get(2).kill();
     browser.awaitText("db1: no instance of shop/db is in service", "db1 failed");
     nodes.get(0).kill();
-    browser.awaitText("the Serf agent does not answer", "Nodes, as of", "web1 no answer");
+    browser.awaitText("the Serf agent does not answer", "Nodes, as of", "web1 no response");
     // Otherwise web2 could immediately tell the restarted Serf agent about the other members.
     nodes.get(1).pause();
     nodes.get(0).restart();
     browser.awaitText("web2 missing");
     nodes.get(1).resume();
     nodes.get(0).join(nodes.get(1));
-    browser.awaitText("web2 came back", "db1 failed", "db1 node failed", "shop/web 2 of 2 in use");
+    browser.awaitText("web2 rejoined", "db1 failed", "db1 node failed", "shop/web 2 of 2 in rotation");
   }
 
   @Test
@@ -178,8 +179,8 @@ class DashboardIT {
             "--rpc-addr=" + node.rpcAddr());
     browser.awaitText(
         "All is well",
-        "shop/zone version 1 is on its way 1 of 1 node, from web1",
-        "Being tried 1 web1");
+        "Rolling update of shop/zone to version 1 1 of 1 node, published from web1",
+        "Current batch 1 web1");
     Files.createFile(seen);
     browser.awaitText("shop/zone was added");
     for (String content : List.of("{\"rate\": 5}", "{\"rate\": 7}")) {
@@ -246,7 +247,7 @@ class DashboardIT {
             + " ? new AbortController().signal : AbortSignal.abort()");
     String compare = "document.querySelector('.details ol + button').click()";
     browser.eval(compare);
-    browser.awaitText("2 of 3 nodes have version 0", "no answer: web3", "2 nodes within");
+    browser.awaitText("2 of 3 nodes have version 0", "no response: web3", "2 nodes within");
 
     browser.eval("document.querySelector('.details .close').click()");
     config("delete", "shop", "limits", rpcAddr);
@@ -355,15 +356,15 @@ class DashboardIT {
   }
 
   @Test
-  void showsTheWayOfARequest() throws IOException {
+  void showsTheRequestPath() throws IOException {
     String hostile = "<img src=x>\\u202e";
     show(
         section("uses", use("web1", "", ""), use("lb1", "HAProxy", hostile, "web2")),
         section("problems", problem("note", "reach", "it reaches 2 of 3", "shop/web", "lb1")));
     browser.awaitText(
         "All is well",
-        "lb1 HAProxy reaches 2 of 3 web1 reaches 3 of 3 shop/web 3 of 3 in use"
-            + " web2 not reached by lb1: <img src=x>\\u{202e} web1 web3");
+        "lb1 HAProxy reaches 2 of 3 web1 reaches 3 of 3 shop/web 3 of 3 in rotation"
+            + " web2 unreachable from lb1: <img src=x>\\u{202e} web1 web3");
     assertThat(named(".critical, .warning, img")).as("a note has no colour").isEmpty();
 
     show(
@@ -372,10 +373,86 @@ class DashboardIT {
         section("keys0", "[\"shop\", \"web\", 1, \"2026-01-01T00:00:00Z\"]"));
     browser.awaitText(
         "shop/web version 1", // The key with the name of the service has no problem.
-        "lb1 HAProxy reaches 0 of 3 shop/web 3 of 3 in use web1 web2 web3 not reached by lb1: connection refused");
+        "lb1 HAProxy reaches 0 of 3 shop/web 3 of 3 in rotation web1 web2 web3 unreachable from lb1: connection refused");
     assertThat(named(".way :is(li, a).critical")).isEqualTo("lb1 shop/web web1 web2 web3");
     browser.eval("document.querySelector('.service').click()");
-    browser.awaitText("Used by lb1 HAProxy reaches 0 of 3 Instances web1 10.0.0.11:80 not reached");
+    browser.awaitText("Consumers lb1 HAProxy reaches 0 of 3 Instances web1 10.0.0.11:80 unreachable");
+  }
+
+  @Test
+  void countsProblemsAndNotes() throws IOException {
+    String note = problem("note", "node", "a note", "", "web1");
+    show(section("problems", problem("warning", "node", "a warning", "", "web2"), note));
+    assertThat(browser.eval("document.querySelector('h1').innerText"))
+        .isEqualTo("1 problem, 1 note");
+    assertThat(named(".summary .problems > li")).isEqualTo("web2: web1:");
+    show(section("problems", note));
+    browser.awaitText("All is well, 1 note");
+  }
+
+  @Test
+  void showsInstanceStatesAndWhichInstancesAConsumerChecks() throws IOException {
+    List<String> rows = new ArrayList<>(List.of(row("lb1", 1, "alive"), web(1, "alive")));
+    for (int i = 2; i <= 6; i++) {
+      String standby = i == 5 ? ", \"standby\": [\"shop/web:80\"]" : "";
+      rows.add(web(i, "alive").replace("\"down\": []", "\"down\": [\"shop/web:80\"]" + standby));
+    }
+    show(
+        section("nodes", rows.toArray(String[]::new)),
+        """
+        "uses": [{"node": "lb1", "program": "HAProxy", "service": "shop/web", "instances": 1,
+                  "reached": 1, "unreached": []}],
+        "reasons": {"web2": {"shop/web:80": "a"}, "web3": {"shop/web:80": "b"},
+                    "web4": {"shop/web:80": "c"}, "web5": {"shop/web:80": "d"}},
+        "reasonCodes": {"web2": {"shop/web:80": "CHECK_FAILED"}, "web3": {"shop/web:80": "DRAINED"},
+                        "web4": {"shop/web:80": "AWAITING_CHECK"}, "web5": {"shop/web:80": "CHECK_FAILED"}}
+        """);
+    browser.awaitText(
+        "lb1 HAProxy reaches the 1 in rotation shop/web 1 of 6 in rotation",
+        "web2 web unhealthy",
+        "web3 web drained",
+        "web4 web starting",
+        "web5 web standby",
+        "web6 web unknown");
+  }
+
+  @Test
+  void explainsAFailedNodeWhileAllIsWell() throws IOException {
+    String note =
+        problem("note", "node", "a note", "", "web2")
+            .replace("{", "{\"code\": \"" + ProblemCode.DRAINED_NODE_DOWN.word() + "\", ");
+    show(
+        section("nodes", row("lb1", 1, "alive"), web(2, "failed"), web(3, "failed")),
+        section("problems", note));
+    browser.awaitText(
+        "All is well",
+        "web2 is unavailable. This is not a problem, because the services there were drained first",
+        "web3 is unavailable. This is reported as a problem if it lasts");
+  }
+
+  @Test
+  void listsADrainAsADrain() {
+    SerfNode node = serf.start(node("web1"));
+    open(node.rpcAddr());
+    browser.awaitText("All is well", "web:8080");
+    PackagedProgram unused =
+        agents.start(
+            "drain",
+            "shop/web",
+            "--rpc-addr=" + node.rpcAddr(),
+            "--conf-dir=" + temp.resolve("conf" + port));
+    browser.awaitText("web1: shop/web:8080 was drained");
+    assertThat(browser.text()).doesNotContain("no longer healthy", "config.fleet");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', true, true", "'', false, false", "eu, true, false"})
+  void asksForAClusterNameOnlyIfConfigurationIsSigned(String name, boolean isSigned, boolean asks)
+      throws IOException {
+    show(
+        "\"process\": {\"self\": \"lb1\", \"fleet\": \"%s\", \"signed\": %s, \"started\": 1}"
+            .formatted(name, isSigned));
+    assertThat(browser.text().contains("Set config.fleet")).isEqualTo(asks);
   }
 
   @Test
@@ -397,7 +474,7 @@ class DashboardIT {
             "{\"text\": \"web2 failed\", \"about\": \"web2\", \"times\": 4, \"first\": 0, \"last\": 2700000}",
             "{\"text\": \"a, b joined\", \"first\": 0, \"last\": 240000}"));
     browser.awaitText(
-        "shop/web 1 of 2 in use",
+        "shop/web 1 of 2 in rotation",
         "renamed replaced",
         "web2 failed 4 times in 45 min",
         "a, b joined within 4 min");
@@ -434,12 +511,12 @@ class DashboardIT {
         "turns",
         "[[\"lb1\", 0, \"1\"], [\"web1\", 0, \"0c\"], [\"web2\", 1, \"0a\"], [\"web3\", 0, \"0b\"]]");
     browser.open(page.url());
-    browser.awaitText("shop/db version 13 is on its way", "Being tried 1 web2");
+    browser.awaitText("Rolling update of shop/db to version 13", "Current batch 1 web2");
     // The responses showed less progress than the publisher reports, so the page queries again.
     // Most responses are lost.
     page.answer("turns", "[[\"web3\", 2, \"0b\"]]");
     browser.awaitText(
-        "2 of 4 nodes, from lb1 Have it 1 web2 Being tried 1 web3 Next, in this order 2 web1 lb1");
+        "2 of 4 nodes, published from lb1 Updated 1 web2 Current batch 1 web3 Waiting, in order 2 web1 lb1");
 
     page.answer("state", state(section("rollouts", rollout.formatted(1, true))));
     page.answer(
@@ -447,7 +524,8 @@ class DashboardIT {
         "[[\"lb1\", 0, \"1\"], [\"web1\", 0, \"0c\"], [\"web2\", 1, \"0a\"], [\"web3\", -1, \"0b\"]]");
     browser.open(page.url());
     browser.awaitText(
-        "is being taken back", "Still have it 1 web2 Gave it back 1 web3 Never had it 2");
+        "Rollback of shop/db from version 13",
+        "Not rolled back yet 1 web2 Rolled back 1 web3 Never updated 2");
   }
 
   /** Serf ignores coordinate adjustments that would make the round-trip time negative. */
@@ -459,7 +537,7 @@ class DashboardIT {
           [["a", -1000000, 10, 0, 0]] | Round-trip times from a.
           [["a", -1000000, 10, 0, 0], ["b", -1000000, 10, 0, 0]] | nearest b: 0.02 ms
           [["a", -1000000, 75000, 0, 0], ["b", -1000000, 75000, 0, 0]] | nearest b: 150 ms
-          [] | Serf has no coordinates of the nodes
+          [] | Serf has no network coordinates for the nodes
           """)
   void showsTheNetwork(String coordinates, String text) throws IOException {
     show().answer("map", coordinates);
@@ -476,10 +554,10 @@ class DashboardIT {
     node.kill();
     browser.awaitText("the Serf agent does not answer", "web:8080");
     node.restart();
-    browser.awaitText("All is well", "the Serf agent does not answer – solved");
+    browser.awaitText("All is well", "the Serf agent does not answer – resolved");
 
     assertThat(agent.terminate()).isZero();
-    browser.awaitText("serf-handler does not answer", "All was well", "web:8080");
+    browser.awaitText("serf-handler does not respond", "All was well", "web:8080");
     startAgent(node.rpcAddr());
     browser.awaitText("All is well", "serf-handler started", "web1");
     assertThat(browser.log()).isNotEmpty(); // The log contains the failed requests.
@@ -533,14 +611,14 @@ class DashboardIT {
           "the focus is in the search again",
           () -> assertThat(browser.eval("document.activeElement.type")).isEqualTo("search"));
       pressEscape();
-      browser.awaitText("shop/web 1 of 1 in use");
+      browser.awaitText("shop/web 1 of 1 in rotation");
 
       browser.type("input", "failed");
       Waiting.until(
           "the service without an instance",
           () ->
               assertThat(browser.eval("document.querySelector('.services').innerText"))
-                  .contains("shop/db", "0 of 1 in use")
+                  .contains("shop/db", "0 of 1 in rotation")
                   .doesNotContain("shop/web"));
       browser.eval("(tile => { tile.focus(); tile.click() })(document.querySelector('.tile'))");
       browser.awaitText("Address");
@@ -608,17 +686,17 @@ class DashboardIT {
       PackagedProgram agent = open(fake.rpcAddr(), "--config=" + settings);
       browser.awaitText("web.cfg is out of date", "unknown keyword", "s0:80", "s3:80 +14 more");
       browser.awaitText(
-          "shop/api 2 of 2 in use b c drained, but still in use",
-          "shop/web 0 of 1 in use b drained");
+          "shop/api 2 of 2 in rotation b c drained, but still in rotation (fail open)",
+          "shop/web 0 of 1 in rotation b drained");
       assertThat(browser.text()).doesNotContain("[NOTICE]", "[ALERT]", "found in configuration");
       browser.eval("document.querySelector('.local summary').click()");
       browser.awaitText("[ALERT]", "found in configuration");
       browser.type("input", "s17");
       browser.awaitText("a s17:80 s0:80");
       browser.eval("location.hash = '#node/b'");
-      browser.awaitText("drained since noon Bring it back on b: serf-handler undrain shop/web");
+      browser.awaitText("drained since noon To undrain it, run on b: serf-handler undrain shop/web");
       assertThat(agent.terminate()).isZero();
-      browser.awaitText("serf-handler does not answer", "a: web.cfg is out of date");
+      browser.awaitText("serf-handler does not respond", "a: web.cfg is out of date");
     }
   }
 
@@ -626,7 +704,9 @@ class DashboardIT {
   void asksForTheTokenAlsoBehindProxies() throws IOException {
     try (FakeAgent fake = FakeAgent.start()) {
       PackagedProgram agent = open(fake.rpcAddr(), "--api-token=open sesame");
-      browser.awaitText("Token of the API");
+      browser.awaitText(
+          "serf-handler This dashboard requires the API token",
+          "settings: it is the value of api.token, or the content of the file named by api.token_file");
       browser.type("#token", "wrong\n");
       browser.awaitText("This token is not valid");
       browser.type("#token", "open sesame\n");
@@ -639,13 +719,13 @@ class DashboardIT {
 
       for (String page : DashboardProxies.start(agents, temp, port)) {
         browser.open(page + "#node/fake");
-        browser.awaitText("Token of the API");
+        browser.awaitText("API token");
         browser.type("#token", "open sesame\n");
         browser.awaitText("All is well", "Address");
         assertThat(browser.eval("location.pathname")).isEqualTo("/cluster/");
       }
       assertThat(agent.terminate()).isZero();
-      browser.awaitText("The proxy in front of serf-handler answers 503");
+      browser.awaitText("The proxy in front of serf-handler returned status 503");
     }
   }
 

@@ -35,12 +35,19 @@ public final class Dashboard implements AutoCloseable {
    * The settings of the dashboard. Immutable.
    *
    * @param fleet the name of the cluster; empty if it has none
+   * @param isSigned whether this node accepts only signed configuration
    * @param showsContents whether the page may show configuration values
    * @param plainFiles the files that are written without a check or a reload
    */
-  public record Options(String fleet, boolean showsContents, List<Path> plainFiles) {
+  public record Options(
+      String fleet, boolean isSigned, boolean showsContents, List<Path> plainFiles) {
     public Options {
       plainFiles = List.copyOf(plainFiles);
+    }
+
+    /** Creates the options of a node that accepts unsigned configuration. */
+    public Options(String fleet, boolean showsContents, List<Path> plainFiles) {
+      this(fleet, false, showsContents, plainFiles);
     }
   }
 
@@ -83,6 +90,7 @@ public final class Dashboard implements AutoCloseable {
     this.state =
         new PageState(
             options.fleet(),
+            options.isSigned(),
             StaticFiles.version(),
             new LocalSections(work, services, options.plainFiles()),
             problems,

@@ -12,6 +12,9 @@ import io.github.serfhandler.network.api.UserTags;
 import io.github.serfhandler.network.ui.Timeline.Kind;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.service.DownReasons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,6 +49,11 @@ final class NodeHistory {
       List<String> services = node.services().stream().map(ServiceRegistration::toString).toList();
       List<JsonValue> tags = new ArrayList<>();
       UserTags.of(node).forEach((key, value) -> tags.add(JsonValue.of(key + "=" + value)));
+      List<String> standby =
+          node.services().stream()
+              .filter(ServiceRegistration::isStandby)
+              .map(ServiceRegistration::toString)
+              .toList();
       return JsonObject.builder()
           .put("key", node.name())
           .put("address", node.addr() == null ? "" : Addresses.text(node.addr()))
@@ -56,6 +64,7 @@ final class NodeHistory {
           .put("products", JsonArray.ofTexts(node.products()))
           .put("services", JsonArray.ofTexts(services))
           .put("down", JsonArray.ofTexts(List.copyOf(down(node))))
+          .put("standby", JsonArray.ofTexts(standby))
           .put("tags", JsonArray.of(tags))
           .build();
     }
@@ -79,7 +88,12 @@ final class NodeHistory {
 
   private static final int MAX_VALUE_CHARS = 40;
 
+  private static final String NOT_HEALTHY = "is no longer healthy";
+
   private final Timeline timeline;
+
+  /** The instances that the timeline lists as no longer healthy without a reason, by node name. */
+  private final Map<String, Set<String>> unexplained = new HashMap<>();
 
   /** The times at which nodes failed or services went down, as saved by an earlier process. */
   private Map<String, Long> earlier = Map.of();
@@ -176,7 +190,7 @@ final class NodeHistory {
         continue;
       }
       if (!row.isMissing) {
-        timeline.add(Kind.LEFT, row.node.name(), "is no member any more", now);
+        timeline.add(Kind.LEFT, row.node.name(), "is no longer a member", now);
       }
       if ((row.isMissing ? now - agentReturned < MISSING_MILLIS : isOtherAgent) && room-- > 0) {
         long since = row.hasFailed() ? row.since : now;
@@ -190,11 +204,48 @@ final class NodeHistory {
     return next;
   }
 
+  /**
+   * Rewords the timeline entries of instances that turn out to be drained or on standby. The reason
+   * can arrive later than the change, because Serf tags do not carry it.
+   */
+  void explain(DownReasons reasons, long now) {
+    unexplained.forEach(
+        (name, services) -> {
+          Row row = rows.get(name);
+          services.retainAll(row == null ? Set.of() : down(row.node));
+          if (row != null) {
+            for (ServiceRegistration service : row.node.services()) {
+              if (services.contains(service.toString()) && explain(name, service, reasons, now)) {
+                services.remove(service.toString());
+              }
+            }
+          }
+        });
+    unexplained.values().removeIf(Set::isEmpty);
+  }
+
+  /** Rewords the entry of one instance if necessary, and returns whether its reason is known. */
+  private boolean explain(String node, ServiceRegistration service, DownReasons reasons, long now) {
+    Reason reason =
+        service.reason().isEmpty()
+            ? reasons.byNode().getOrDefault(node, Map.of()).get(DownReasons.key(service))
+            : LegacyReasons.readDown(service.reason());
+    boolean isDrained =
+        reason != null
+            && (reason.code() == Reason.Code.DRAINED || reason.code() == Reason.Code.SET_BY_HAND);
+    if (isDrained || service.isStandby()) {
+      String prefix = ": " + service + " ";
+      String precise = isDrained ? "was drained" : "is on standby";
+      timeline.refine(Kind.HEALTH, node, prefix + NOT_HEALTHY, prefix + precise, now);
+    }
+    return reason != null || service.isStandby();
+  }
+
   private void addState(@Nullable Row before, Node node, long now) {
     switch (node.status()) {
       case ALIVE -> {
         boolean returned = before != null && (before.hasFailed() || before.isMissing);
-        timeline.add(Kind.JOINED, node.name(), returned ? "came back" : "joined", now);
+        timeline.add(Kind.JOINED, node.name(), returned ? "rejoined" : "joined", now);
       }
       case FAILED -> timeline.add(Kind.FAILED, node.name(), "failed", now);
       case LEFT -> timeline.add(Kind.LEFT, node.name(), "left", now);
@@ -204,8 +255,12 @@ final class NodeHistory {
 
   private void addTags(Node before, Node node, long now) {
     if (!before.services().equals(node.services())) {
-      addHealth(down(node), down(before), node, "went down", now);
-      addHealth(down(before), down(node), node, "came back", now);
+      addHealth(down(node), down(before), node, NOT_HEALTHY, now);
+      addHealth(down(before), down(node), node, "is healthy again", now);
+      Set<String> lost = without(down(node), down(before));
+      if (!lost.isEmpty()) {
+        unexplained.computeIfAbsent(node.name(), name -> new TreeSet<>()).addAll(lost);
+      }
       addServices(without(services(node), services(before)), "added", node, now);
       addServices(without(services(before), services(node)), "removed", node, now);
     }
@@ -238,9 +293,9 @@ final class NodeHistory {
       String value = shortened(now.get(tag));
       String what =
           value.isEmpty()
-              ? "lost the tag " + tag + "=" + old
+              ? "removed the tag " + tag + "=" + old
               : old.isEmpty()
-                  ? "got the tag " + tag + "=" + value
+                  ? "added the tag " + tag + "=" + value
                   : "changed %s from %s to %s".formatted(tag, old, value);
       timeline.add(Kind.TAGS, node, what, time);
     }

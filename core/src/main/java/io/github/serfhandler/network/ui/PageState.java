@@ -49,6 +49,7 @@ final class PageState implements AutoCloseable {
   private static final long CLOSE_MILLIS = 1000;
 
   private final String name;
+  private final boolean isSigned;
   private final String page;
   private final ProblemList problems;
   private final ClusterMonitor fleet;
@@ -79,10 +80,12 @@ final class PageState implements AutoCloseable {
    * Creates a state that is empty until the first snapshot.
    *
    * @param name the name of the cluster; may be empty
+   * @param isSigned whether this node accepts only signed configuration
    * @param page a version string that changes with the page's scripts
    */
   PageState(
       String name,
+      boolean isSigned,
       String page,
       LocalSections local,
       ProblemList problems,
@@ -91,6 +94,7 @@ final class PageState implements AutoCloseable {
       Clock clock,
       System.Logger log) {
     this.name = name;
+    this.isSigned = isSigned;
     this.page = page;
     this.local = local;
     this.problems = problems;
@@ -114,7 +118,7 @@ final class PageState implements AutoCloseable {
       history.restore(saved.required("since"));
       timeline.add(Kind.AGENT, "serf-handler", "started", started);
     } catch (JsonException | IllegalArgumentException e) {
-      log.log(Level.DEBUG, "ignoring the history of the dashboard: " + e.getMessage());
+      log.log(Level.DEBUG, "ignoring the dashboard's saved history: " + e.getMessage());
     }
   }
 
@@ -193,6 +197,7 @@ final class PageState implements AutoCloseable {
             JsonObject.builder()
                 .put("self", snapshot == null ? "" : snapshot.self())
                 .put("fleet", name)
+                .put("signed", isSigned)
                 .put("started", started)
                 .put("page", page)
                 .build()));
@@ -203,6 +208,7 @@ final class PageState implements AutoCloseable {
     sections.putAll(local.collect(timeline, now));
     if (snapshot != null) {
       DownReasons why = fleet.reasons().reasons(snapshot.catalog());
+      history.explain(why, now);
       sections.put("reasons", new Section(why, out -> why.json(Reason::text).writeTo(out)));
       sections.put(
           "reasonCodes", new Section(why, out -> why.json(one -> one.code().name()).writeTo(out)));

@@ -198,7 +198,7 @@ final class Timeline {
 
   /**
    * Adds a change, for example the subject {@code web1} with the description {@code failed} or
-   * {@code : shop/web went down}.
+   * {@code : shop/web was drained}.
    */
   void add(Kind kind, String subject, String what, long now) {
     cachedJson = null;
@@ -226,6 +226,34 @@ final class Timeline {
   }
 
   /**
+   * Replaces the description of a subject's latest change with a more precise one. If that change
+   * was merged with others, its entry stays and a new one is added.
+   */
+  void refine(Kind kind, String subject, String what, String precise, long now) {
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      TimelineEntry entry = entries.get(i);
+      if (entry.kind == kind && entry.what.equals(what) && entry.names.contains(subject)) {
+        if (entry.isOnlyAbout(subject) && entry.times == 1) {
+          entries.remove(i);
+          boolean isLatest = i == entries.size();
+          if (isLatest) { // It can be merged with an earlier entry without breaking the order.
+            add(kind, subject, precise, entry.last);
+          } else {
+            TimelineEntry refined = new TimelineEntry(kind, precise, entry.last);
+            refined.add(subject);
+            refined.times = 1;
+            entries.add(i, refined);
+            cachedJson = null;
+          }
+          return;
+        }
+        break;
+      }
+    }
+    add(kind, subject, precise, now);
+  }
+
+  /**
    * Adds entries for this node's problems that have appeared or been resolved since the last call.
    * Problems of other nodes are omitted, because they are known only while a client is watching.
    */
@@ -240,7 +268,7 @@ final class Timeline {
     }
     for (String problem : problems) {
       if (!present.contains(problem)) {
-        add(Kind.SOLVED, problem, "– solved", now);
+        add(Kind.SOLVED, problem, "– resolved", now);
       }
     }
     problems = present;

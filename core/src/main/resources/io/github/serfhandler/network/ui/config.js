@@ -59,33 +59,33 @@ export function difference(before, after) {
   })
 }
 
-/** How a version spread: the share of the nodes that had it after a time. */
+/** The propagation of a version: the share of nodes that had received it over time. */
 function Spread({ times }) {
   const [width, height] = [360, 90]
   const delays = times.map(time => time - times[0]).filter(delay => delay < 60000)
-  const later = times.length - delays.length // They were away.
+  const later = times.length - delays.length // These nodes were unavailable.
   const longest = Math.max(delays.at(-1), 1)
   const path = delays.map((delay, i) => `H${(delay / longest) * width}V${height - ((i + 1) / delays.length) * height}`).join('')
   return html`<figure><svg viewBox="-2 -4 366 112" role="img" aria-label="Share of the nodes over time">
       <path class="axis" d="M0 ${height}H${width}"/><path class="curve" d="M0 ${height}${path}H${width}"/>
       <text x="0" y="8">all</text><text x="0" y="104">0 ms</text><text x=${width} y="104" text-anchor="end">${longest.toLocaleString('en')} ms</text></svg>
-    <figcaption>${plural(delays.length, 'node')} within ${longest.toLocaleString('en')} ms, by their clocks${later > 0 && `; ${later} later`}.</figcaption></figure>`
+    <figcaption>Reached ${plural(delays.length, 'node')} within ${longest.toLocaleString('en')} ms, according to their clocks${later > 0 && `; ${later} more received it later`}.</figcaption></figure>`
 }
 
-/** Which nodes have which version of a key; asks all of them each minute. */
+/** Which nodes have which version of a key; queries all nodes every minute. */
 function Comparison({ query, current }) {
   const { error, nodes, silent = [] } = useData(`config/nodes?${query}`, Math.floor(Date.now() / 60000))
-  if (!nodes) return html`<p class="quiet">${error ? safe(error) : 'Asking all nodes…'}</p>`
+  if (!nodes) return html`<p class="quiet">${error ? safe(error) : 'Querying all nodes…'}</p>`
   const groups = new Map()
   const add = (what, name) => groups.set(what, [...(groups.get(what) ?? []), name])
   for (const [name, version, drift] of nodes) {
     if (version !== current || drift) add(`${version < 0 ? 'no version' : `version ${version}`}${drift && `, ${drift}`}`, name)
   }
-  silent.forEach(name => add('no answer', name))
+  silent.forEach(name => add('no response', name))
   const times = nodes.filter(([, version, , time]) => version === current && time).map(row => row[3]).sort((a, b) => a - b)
   const same = nodes.filter(([, version, drift]) => version === current && !drift).length
   return html`<p>${same} of ${plural(nodes.length + silent.length, 'node')} have version ${current}.</p>
-    <ul>${[...groups].map(([what, names]) => html`<li><${Mark} of=${what === 'no answer' ? 'out' : 'warning'}/> ${what}: ${safe(list(names))}</li>`)}</ul>
+    <ul>${[...groups].map(([what, names]) => html`<li><${Mark} of=${what === 'no response' ? 'out' : 'warning'}/> ${what}: ${safe(list(names))}</li>`)}</ul>
     ${times[1] - times[0] < 60000 && html`<${Spread} times=${times}/>`}`
 }
 
@@ -109,8 +109,8 @@ export function ConfigDetails({ name }) {
       ${one.version === undefined ? `file on ${safe(state.process.self)}` : `${one.deleted ? 'deleted, ' : ''}version ${one.version}`}</button>
       ${one.version !== undefined && html` <span>${clock(one.time)}, ${safe(one.origin)}</span>`}</li>`)}</ol>
     ${compares ? html`<${Comparison} key=${newest} query=${query} current=${newest}/>` : html`<button onClick=${() => compare(true)}>Compare all nodes</button>`}
-    ${version < newest && !deleted && html`<p class="remedy">Go back to version ${version}: <${Command} text=${`serf-handler config rollback ${product} ${key} --to=${version}`}/></p>`}
-    ${data.showsContents === false && html`<p class="quiet">Contents are shown with <code>api.kv: on</code>.</p>`}
+    ${version < newest && !deleted && html`<p class="remedy">To roll back to version ${version}: <${Command} text=${`serf-handler config rollback ${product} ${key} --to=${version}`}/></p>`}
+    ${data.showsContents === false && html`<p class="quiet">To show values here, set <code>api.kv: on</code>.</p>`}
     ${content !== undefined && html`<h3>${before ? `Changes from version ${versions[selected + 1].version}` : 'Content'}</h3>
       <pre>${(before ? difference(before, content) : content.split('\n').map(line => [' ', line])).map(
         ([sign, line]) => html`<span class=${SIGNS[sign]}>${sign} ${safe(line)}${'\n'}</span>`)}</pre>`}`

@@ -20,7 +20,7 @@ function decode(text) {
   try {
     return decodeURIComponent(text)
   } catch {
-    return text // Somebody typed it.
+    return text // The URL was typed by hand.
   }
 }
 
@@ -52,17 +52,23 @@ function Details({ place }) {
 // ---- The page
 
 function Token() {
+  useEffect(() => {
+    document.title = 'Sign in – serf-handler'
+  }, [])
   const submit = event => {
     event.preventDefault()
     setToken(event.target.elements.token.value.trim())
     event.target.reset()
   }
-  return html`<form class="token" onSubmit=${submit}><label for="token">Token of the API (<code>api.token</code>)</label>
-    <input id="token" type="password" autocomplete="off" required autofocus/> <button>Show the cluster</button>
+  return html`<form class="token" onSubmit=${submit}><h1>serf-handler</h1>
+    <p>This dashboard requires the API token of the node that serves it. You can find the token in that node's settings:${' '}
+      it is the value of <code>api.token</code>, or the content of the file named by <code>api.token_file</code>.</p>
+    <label for="token">API token</label>
+    <input id="token" type="password" autocomplete="off" required autofocus/> <button>Sign in</button>
     ${state.needsToken === 'wrong' && html`<p class="bad" role="alert">This token is not valid.</p>`}</form>`
 }
 
-/** Returns what a search finds. */
+/** Returns the items that match all search words, by section. */
 function search(words) {
   const matches = text => words.every(word => text.includes(word))
   const broken = new Set(state.problems.map(({ about }) => about))
@@ -122,8 +128,9 @@ function Page({ place }) {
         ${found.nodes.length > 0 && html`<${Nodes} nodes=${found.nodes} words=${words}/>`}
         ${found.config.length > 0 && html`<${Configuration} shown=${found.config}/>`}
         ${!filter && html`<${MapSection}/>`}
-        ${!state.process.fleet && html`<p class="quiet">This cluster has no name yet. Give it one with <code>config.fleet</code>,
-          the same on all nodes; then publish each value once more.</p>`}</div>
+        ${state.process.signed && !state.process.fleet && html`<p class="quiet">Configuration is signed, but the cluster name is not set,${' '}
+          so a new node could accept an update for another cluster that trusts the same key.${' '}
+          Set <code>config.fleet</code> to the same name on all nodes and wherever you publish, then publish each value again.</p>`}</div>
       <div class="side"><${Changes} shown=${found.changes}/><${ThisNode} found=${found}/></div>
     </main>
     <${Details} place=${place}/>`
@@ -134,15 +141,15 @@ function draw() {
     ? html`<${Token}/>`
     : state.ready
       ? html`<${Page} place=${location.hash}/>`
-      : html`<div class="loading"><p>${state.lost ? `${safe(state.lost.reason)}. Trying again.` : 'Waiting for the first answer of the Serf agent'}</p>
+      : html`<div class="loading"><p>${state.lost ? `${safe(state.lost.reason)}. Retrying.` : 'Waiting for the first response from the Serf agent'}</p>
         ${state.problems.length > 0 && html`<${Problems} shown=${state.problems}/>`}</div>`
   preact.render(content, document.getElementById('page'))
 }
 
-/** A page that cannot draw must not go on showing an old state. */
+/** Replaces the page after a rendering error, so that it does not keep showing stale data. */
 function fail({ error, reason }) {
-  document.title = '× This page has failed'
-  document.body.textContent = `This page has failed, and loads again soon: ${error ?? reason}`
+  document.title = '× Dashboard error'
+  document.body.textContent = `The dashboard failed and will reload shortly: ${error ?? reason}`
   setTimeout(() => location.reload(), 20000)
 }
 
@@ -150,5 +157,5 @@ addEventListener('error', fail)
 addEventListener('unhandledrejection', fail)
 document.getElementById('page').replaceChildren()
 addEventListener('hashchange', draw)
-setInterval(draw, 20000) // The ages.
+setInterval(draw, 20000) // Refreshes the relative times.
 follow(draw)

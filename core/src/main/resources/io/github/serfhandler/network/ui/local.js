@@ -1,4 +1,4 @@
-// What only this node knows: its files, its checks and the stores that it follows.
+// Data that only this node has: its files, its checks and the configuration sources that it watches.
 
 import { html } from './html.js'
 import { safe } from './model.js'
@@ -8,7 +8,7 @@ import { clock, explanation, First, Mark, plural } from './text.js'
 
 const FEW = 8
 
-/** The name of a file, with its folders if another one has the same name. */
+/** The name of a file, or its full path if another file has the same name. */
 function shortName(path) {
   const name = path.slice(path.lastIndexOf('/') + 1)
   return state.files.filter(file => file.path.endsWith('/' + name)).length > 1 ? path : name
@@ -23,31 +23,31 @@ const FILE_STATES = {
   waiting: ['warning', 'waiting'],
   rejected: ['critical', 'rejected'],
   failed: ['critical', 'failed'],
-  unread: ['critical', 'reload fails'],
+  unread: ['critical', 'reload failed'],
 }
 
-/** A file, and why it is not current. If a program said more than that, the whole text opens with a click. */
+/** A file, and why it is not current. A program's full output can be expanded. */
 const File = ({ path, state, reason, output }) => html`<li><${State} of=${FILE_STATES[state]}/>
   <span title=${safe(path)}>${safe(shortName(path))}</span>
   ${reason && html`<p>${explanation(reason)}</p>`}
-  ${output !== reason && html`<details><summary>Whole output</summary><p>${safe(output)}</p></details>`}</li>`
+  ${output !== reason && html`<details><summary>Full output</summary><p>${safe(output)}</p></details>`}</li>`
 
-const CHECK_STATES = { passing: ['fine', 'passing'], warning: ['warning', 'warning'], pending: ['out', 'no result yet'] }
+const CHECK_STATES = { passing: ['fine', 'passing'], warning: ['warning', 'warning'], pending: ['out', 'pending'] }
 
-/** A check that fails is as bad as the loss of its instance. */
-const failing = service => [state.nodes.get(state.process.self)?.instances.find(({ text }) => text === service)?.level || 'out', 'failing']
+/** A critical check has the same level as its instance. */
+const failing = service => [state.nodes.get(state.process.self)?.instances.find(({ text }) => text === service)?.level || 'out', 'critical']
 
 const Check = ({ service, check, status, output, since }) => html`<${State} of=${CHECK_STATES[status] ?? failing(service)}/>
   ${safe(check)}<p title=${`${status} since ${clock(since)}`}>${explanation(output)}</p>`
 
-/** The checks of a service with their last answers. Only this node's own are known. */
+/** The checks of a service with their latest output. Only the checks of this node are known. */
 export const Checks = ({ node, service }) =>
   node.key === state.process.self && html`<ul class="local checks">${state.checks.filter(one => one.service === service)
     .map(one => html`<li><${Check} ...${one}/></li>`)}</ul>`
 
 const Store = ({ name, fails, keys, lastSuccess, commit }) => html`<li>
-  <${State} of=${fails ? ['critical', 'cannot be read'] : ['fine', 'followed']}/>
-  ${safe(name)}<p>${plural(keys, 'key')}, ${commit && `${safe(commit)}, `}${lastSuccess ? `last read ${clock(lastSuccess)}` : 'never read'}</p></li>`
+  <${State} of=${fails ? ['critical', 'cannot be read'] : ['fine', 'watched']}/>
+  ${safe(name)}<p>${plural(keys, 'key')}, ${commit && `${safe(commit)}, `}${lastSuccess ? `last synced ${clock(lastSuccess)}` : 'never synced'}</p></li>`
 
 const RANKS = ['critical', 'warning', 'pending', 'passing']
 
@@ -57,7 +57,7 @@ export function ThisNode({ found }) {
   const lists = [
     [`Files on ${self}`, found.files, File],
     [`Checks on ${self}`, checks, one => html`<li><${Check} ...${one} check=${`${one.service} ${one.check}`}/></li>`],
-    ['Followed stores', found.stores, Store],
+    ['Configuration sources', found.stores, Store],
   ]
   return html`<section class="local">${lists.map(([title, items, element]) =>
     items.length > 0 && html`<h2>${safe(title)}${state.lost && html`<${AsOf}/>`}</h2><ul><${First} of=${items} count=${FEW} as=${element}/></ul>`)}</section>`

@@ -1,16 +1,16 @@
-// What follows from the data of the server: nodes, services and instances, and how bad things are with each.
+// Derives the nodes, services and instances, and the severity of each, from the server's data.
 //
-// Colour has one meaning on the whole page, that of the problems: red for critical (something does not work), amber for
-// warning (it works, but not as it should). Everything that is shown has one of these levels, or 'note', or '' for none.
+// Colour has one meaning on the whole page, the severity of a problem: red for critical (an outage), amber for
+// warning (degraded). Every item on the page has one of these levels, or 'note', or '' for none.
 
 const LEVELS = ['critical', 'warning', 'note', '']
 
 const UNSAFE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 
-/** The reason codes of services that are out of rotation on purpose, or that return without help. */
-const PLANNED = ['DRAINED', 'SET_BY_HAND', 'AWAITING_CHECK', 'RETURNING']
+/** The instance states for the reason codes that are not failures. */
+const PLANNED = { DRAINED: 'drained', SET_BY_HAND: 'drained', AWAITING_CHECK: 'starting', RETURNING: 'starting' }
 
-/** The own address of an instance, as in shop/db:10.0.0.3:5432 or shop/db:[::1]:5432. */
+/** Matches the address of an instance that does not use its node's address, as in shop/db:10.0.0.3:5432 or shop/db:[::1]:5432. */
 export const OWN_ADDRESS = /:(\[.+\]|\d+\.[\d.]+)/
 
 /** Shows characters that are invisible or change the order of others as escapes, as the log does. */
@@ -27,10 +27,10 @@ export const isOfService = ({ kind }) => kind === 'service' || kind === 'reach'
 /** Returns the level of the worst of these problems. */
 export const levelOf = problems => worst(problems.map(({ severity }) => severity))
 
-/** For sorting things that have a level. */
+/** Compares items by level, the most severe first. */
 export const worstFirst = (a, b) => rank(a.level) - rank(b.level)
 
-/** Returns the items by each of their keys. */
+/** Groups items by key; an item can have several keys. */
 export function grouped(items, keys) {
   const groups = new Map()
   for (const item of items) {
@@ -48,7 +48,7 @@ export function grouped(items, keys) {
  * A node's `state` is that of Serf, or 'missing', or 'replaced' if it has failed and another name has its address now.
  */
 export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
-  // A failure is a problem only after some seconds. Until then, nothing looks worse than the list says.
+  // A failure becomes a problem only after a few seconds, so levels are capped at that of the worst listed problem.
   const limit = levelOf(problems.filter(({ severity }) => isProblem(severity)))
   const listed = level => (rank(level) < rank(limit) ? limit : level)
   const problemsOn = grouped(problems, problem => problem.nodes)
@@ -79,7 +79,7 @@ export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
   return { nodes: new Map(nodes.map(node => [node.key, node])), services: services.sort((a, b) => (a.name < b.name ? -1 : 1)) }
 }
 
-/** An instance as its own node tells it: `word` says in short why it is out of service, `why` in full. */
+/** Returns an instance as its node reports it: `word` is its state (empty if it is healthy), and `why` is the full reason. */
 function instance(node, text, isKept, reasons, codes) {
   const isAlive = node.state === 'alive'
   const isDown = isAlive && node.down.includes(text)
@@ -87,25 +87,28 @@ function instance(node, text, isKept, reasons, codes) {
   const [why, code] = [reasons, codes].map(lookUp)
   const isDrained = code === 'DRAINED'
   const works = isAlive && !isDown && node.services.includes(text)
-  const word = works ? '' : !isAlive ? `node ${node.state}` : isDrained ? 'drained' : isDown ? 'out of service' : 'not announced'
-  const isBroken = node.isAway || (why !== '' && !PLANNED.includes(code))
+  const downState = PLANNED[code] ?? (node.standby?.includes(text) ? 'standby' : why ? 'unhealthy' : 'unknown')
+  const word = works ? '' : isDown ? downState : isKept ? 'retained' : `node ${node.state}`
+  const isBroken = node.isAway || word === 'unhealthy'
   return { node, text, service: text.split(':', 1)[0], works, isInUse: works || isKept, isDrained, isBroken, word, why, level: '', unreached: [] }
 }
 
-/** A service; adds to its instances how bad their state is for it, and who does not reach them. */
+/** Returns a service, and adds to each of its instances a level and the consumers that cannot reach it. */
 function service(name, instances, uses, problems, listed) {
   const onAlive = instances.filter(one => !one.node.isAway)
   const stays = onAlive.length > 0 && onAlive.every(one => one.isDrained && one.isInUse)
   const isOut = !instances.some(one => one.works)
   const loss = listed(isOut && !stays ? 'critical' : 'warning')
   const reach = problems.filter(({ kind }) => kind === 'reach')
+  const inUse = instances.filter(one => one.isInUse).length
   const users = uses.map(use => ({
     ...use,
+    skipsSome: use.instances === inUse && inUse < instances.length, // Consumers check only the instances in rotation.
     level: use.reached < use.instances ? levelOf(reach.filter(({ nodes }) => nodes.includes(use.node))) || 'note' : '',
   }))
   const on = grouped(instances, one => one.node.key)
   for (const user of users) {
-    const reasons = new Map(user.unreached) // An answer has no room for the names of many.
+    const reasons = new Map(user.unreached) // A response has room for only a few names.
     const missed = user.level && user.reached === 0 ? instances : [...reasons.keys()].flatMap(node => on.get(node) ?? [])
     for (const one of missed) if (one.works) one.unreached.push({ user, why: reasons.get(one.node.key) ?? '' })
   }
@@ -120,7 +123,7 @@ function service(name, instances, uses, problems, listed) {
     service: short,
     instances,
     users: users.sort((a, b) => !a.program - !b.program || worstFirst(a, b)),
-    inUse: instances.filter(one => one.isInUse).length,
+    inUse,
     level: worst([levelOf(problems), isOut && loss, ...instances.map(one => one.level)]),
   }
 }
@@ -128,7 +131,7 @@ function service(name, instances, uses, problems, listed) {
 function searchText(node) {
   const words = [node.name, node.address, node.state, node.level, ...node.products, ...node.services, ...node.tags]
   if (node.isAway || node.instances.some(one => !one.works && !one.isDrained && !node.isGone)) words.push('down')
-  if (node.instances.some(one => one.isDrained)) words.push('drained')
+  words.push(...new Set(node.instances.map(one => one.word)))
   if (node.invalid) words.push('invalid tags')
   if (isProblem(node.level)) words.push('problem')
   return [...words, ...new Set(node.uses.map(use => use.program))].join(' ').toLowerCase()

@@ -16,7 +16,7 @@ function roundTrip([, adjustment, height, ...point], [, otherAdjustment, otherHe
   return Math.max(1, adjusted > 0 ? adjusted : distance) / 1000
 }
 
-/** Returns the two directions in which the points differ most, by repeated multiplication. */
+/** Returns the two directions in which the points differ most, by power iteration. */
 function directions(rows) {
   const size = rows[0].length - 3
   const mean = Array.from({ length: size }, (_, i) => rows.reduce((sum, row) => sum + row[i + 3], 0) / rows.length)
@@ -50,7 +50,7 @@ function NetworkMap() {
   const [at, setAt] = useState('')
   const axes = useMemo(() => (rows.length > 1 ? directions(rows) : []), [rows])
   if (rows.error) return html`<p class="bad">${safe(rows.error)}</p>`
-  if (!rows.length) return html`<p class="quiet">${Array.isArray(rows) ? 'Serf has no coordinates of the nodes.' : 'Reading the coordinates…'}</p>`
+  if (!rows.length) return html`<p class="quiet">${Array.isArray(rows) ? 'Serf has no network coordinates for the nodes.' : 'Reading the coordinates…'}</p>`
   const middle = rows.find(([name]) => name === center) ?? rows[0]
   const distances = rows.filter(row => row !== middle).map(row => [row, roundTrip(middle, row)]).sort((a, b) => a[1] - b[1])
   const longest = Math.max(distances.at(-1)?.[1] ?? 0, 0.2)
@@ -63,7 +63,7 @@ function NetworkMap() {
   }
   const label = ([row, millis]) => `${safe(row[0])}: ${Number(millis.toPrecision(2))} ms`
   return html`<p>Round-trip times from <b>${safe(middle[0])}</b>${distances.length > 0 && html`: nearest ${label(distances[0])},
-      farthest ${label(distances.at(-1))}`}. A click on a node measures from there. <output>${at}</output></p>
+      farthest ${label(distances.at(-1))}`}. Click a node to measure from it. <output>${at}</output></p>
     <svg class="map" viewBox="-200 -190 400 380" role="img" aria-label="Nodes by round-trip time">
       ${RINGS.filter(ring => ring > shortest && ring <= longest).slice(-5).map(ring => html`<g><circle class="ring" r=${radius(ring)}/>
         <text y=${-radius(ring) - 2}>${ring} ms</text></g>`)}
@@ -81,6 +81,6 @@ function NetworkMap() {
 export function MapSection() {
   const [open, setOpen] = useState(false)
   return html`<section class="network"><h2>Network</h2>
-    ${open ? html`<${NetworkMap}/>` : html`<button onClick=${() => setOpen(true)}>Show the round-trip times</button>`}</section>`
+    ${open ? html`<${NetworkMap}/>` : html`<button onClick=${() => setOpen(true)}>Show round-trip times</button>`}</section>`
 }
 

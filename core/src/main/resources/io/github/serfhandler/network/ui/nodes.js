@@ -9,7 +9,7 @@ import { First, link, list, Mark, number, plural, Since } from './text.js'
 
 const { useLayoutEffect, useMemo, useRef, useState } = preactHooks
 
-const MAX_DETAILED = 30 // In larger clusters only those tiles have more than a name that have something to say.
+const MAX_DETAILED = 30 // In larger clusters the tiles of healthy nodes show only a name.
 export const MAX_TILES = 150 // In larger clusters nodes are small squares.
 const SQUARE = 14 // Its size in pixels, with the gap.
 const MAX_FAILED = 40
@@ -39,7 +39,7 @@ function OtherProducts({ product, nodes }) {
   return texts.length > 0 && html`<span class="count">, ${list(texts)}</span>`
 }
 
-/** What a node runs: first what is wrong or searched for, then the services of its product, without its name. */
+/** A node's instances: first those with problems or that match the search, then those of its product, without the product prefix. */
 function ServiceList({ node, product, words }) {
   const isOwn = ({ text }) => text.startsWith(product + '/')
   const has = one => node.state === 'alive' && isRemarkable(one)
@@ -51,17 +51,17 @@ function ServiceList({ node, product, words }) {
   const programs = new Set(node.uses.map(use => use.program).filter(Boolean))
   return html`<div>${programs.size > 0 && html`<span>${safe(list([...programs]))}</span> `}${sorted.map(one => {
     const name = isOwn(one) ? one.text.slice(product.length + 1) : one.text
-    return has(one) ? html`<span class=${'state ' + one.level}>${name.split(':', 1)[0]} ${one.word || 'not reached'}</span> ` : html`<span>${name}</span> `
+    return has(one) ? html`<span class=${'state ' + one.level}>${name.split(':', 1)[0]} ${one.word || 'unreachable'}</span> ` : html`<span>${name}</span> `
   })}${rest.length > 0 && html`<span>+${number(rest.length)} more</span> `}
     ${node.state === 'alive' && node.problems.length > 0 && !sorted.some(one => one.level === node.level) &&
       html`<span class=${'state ' + node.level}>${count}</span>`}</div>`
 }
 
 const markOf = node => (isUnknown(node) ? 'critical' : node.level || (node.state === 'alive' ? 'fine' : 'out'))
-const wordOf = node => (isUnknown(node) ? 'no answer' : node.state)
+const wordOf = node => (isUnknown(node) ? 'no response' : node.state)
 
-const line = ({ name, state, services, down }) =>
-  `${name} ${state} ${services.join(' ')}${down.length ? `, out of service: ${down.join(' ')}` : ''}`
+const line = ({ name, state, instances }) =>
+  `${name} ${state} ${instances.map(({ text, word }) => (word && state === 'alive' ? `${text} (${word})` : text)).join(' ')}`
 
 function Tile({ node, product, words, first, brief }) {
   const mark = markOf(node)
@@ -83,7 +83,7 @@ const OUTLINES = {
   critical: 'm5.5-1l6.5 6.5-6.5 6.5-6.5-6.5z',
 }
 
-/** The nodes of a large group as one picture, whose size hardly matters for the browser. */
+/** The nodes of a large group as one SVG image, which renders quickly at any cluster size. */
 function Squares({ nodes }) {
   const picture = useRef()
   const [columns, setColumns] = useState(0)
@@ -110,7 +110,7 @@ function Squares({ nodes }) {
     if (nodes[at + step]) setAt(at + step)
   }
   return html`<output>${nodes[at] && line(nodes[at])}</output>
-    <svg class="squares" ref=${picture} tabindex="0" role="img" aria-label="Nodes; the arrow keys show one after the other"
+    <svg class="squares" ref=${picture} tabindex="0" role="img" aria-label="Nodes; use the arrow keys to select one"
       height=${columns && Math.ceil(nodes.length / columns) * SQUARE}
       onMouseMove=${point} onMouseLeave=${() => setAt(-1)} onClick=${open} onKeyDown=${keys}>
       ${columns > 0 && paths.map(([state, path]) => html`<path class=${state} d=${path}/>`)}
@@ -153,7 +153,7 @@ function moveFocus(event) {
 
 export function Nodes({ nodes, words }) {
   const groups = useMemo(() => byProduct(nodes, words), [nodes, words])
-  // For screen readers and the search of the browser's menu.
+  // For screen readers and the browser's find function.
   const all = useMemo(
     () => (state.nodes.size > MAX_TILES ? [...state.nodes.values()].map(line).join(', ') : ''),
     [state.nodes],
@@ -176,9 +176,9 @@ export function NodeDetails({ name }) {
   return html`<h2>${node.name}</h2><p class="quiet">${wordOf(node)} <${Since} time=${node.since}/></p>
     <${ProblemsOf} name=${name}/>
     <dl><dt>Address</dt><dd>${node.address}</dd><dt>Products</dt><dd>${node.products.join(', ') || 'none'}</dd></dl>
-    ${instances.length > 0 && html`<h3>Runs</h3><ul class="instances"><${First} of=${instances} count=${MAX_ROWS} as=${one =>
+    ${instances.length > 0 && html`<h3>Instances</h3><ul class="instances"><${First} of=${instances} count=${MAX_ROWS} as=${one =>
       html`<${InstanceDetails} instance=${one}><a href=${link('service', one.service)}>${one.service}</a></>`}/></ul>`}
-    ${uses.length > 0 && html`<h3>Uses</h3><ul class="instances"><${First} of=${uses} count=${MAX_ROWS} as=${use =>
+    ${uses.length > 0 && html`<h3>Consumed services</h3><ul class="instances"><${First} of=${uses} count=${MAX_ROWS} as=${use =>
       html`<${UseDetails} use=${use}><a href=${link('service', use.service)}>${use.service}</a></>`}/></ul>`}
     <${Texts} title="Registered by applications" of=${data.registered}/>
     <${Texts} title="Tags" of=${data.tags}/>

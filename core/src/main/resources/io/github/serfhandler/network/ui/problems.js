@@ -1,14 +1,14 @@
-// What is wrong, as serf-handler lists it, and the last changes.
+// The problems that serf-handler reports, and the recent changes.
 
 import { html } from './html.js'
-import { levelOf, safe } from './model.js'
+import { grouped, levelOf, safe } from './model.js'
 import { state } from './state.js'
-import { clock, day, duration, explanation, First, link, Mark, plural, Remedy, Since, TIME } from './text.js'
+import { clock, day, duration, explanation, First, link, list, Mark, plural, Remedy, Since, TIME } from './text.js'
 
 const FEW = 8
 const FEW_PROBLEMS = 4
 
-/** What the details of a problem or a change are about, by its kind. */
+/** The details panel that a problem or a change links to, by its kind. */
 const TARGETS = {
   service: 'service', reach: 'service', node: 'node', joined: 'node', failed: 'node', left: 'node', tags: 'node', health: 'node', config: 'config',
 }
@@ -16,7 +16,7 @@ const TARGETS = {
 const Linked = ({ text, kind, about }) =>
   about && TARGETS[kind] ? html`<a href=${link(TARGETS[kind], about)}>${safe(text)}</a>` : html`<span>${safe(text)}</span>`
 
-/** Where a problem is. */
+/** The nodes that a problem affects. */
 const Nodes = ({ names }) => {
   const named = names.slice(0, names.length > 4 ? 3 : 4)
   const others = names.length - named.length
@@ -24,7 +24,7 @@ const Nodes = ({ names }) => {
     ${others > 0 && ` and ${others} more`}: `
 }
 
-/** One problem or note. All of the same severity look alike. */
+/** One problem or note. Its style depends only on its severity. */
 function Listed(one) {
   const { severity, nodes, problem, reason, remedy, since } = one
   return html`<li class=${severity}><${Mark} of=${severity}/>
@@ -33,46 +33,60 @@ function Listed(one) {
     ${reason && html`<p class="reason">${explanation(reason)}</p>`} <${Remedy} text=${remedy}/></li>`
 }
 
-/** What is wrong with the node, service or key of the details. */
+/** The problems of the node, service or key in the details panel. */
 export const ProblemsOf = ({ name, where = () => true }) =>
   html`<ul class="problems">${state.problems.filter(where).filter(({ about, nodes }) => about === name || nodes.includes(name)).map(Listed)}</ul>`
 
-/** Since when the Serf agent is away, once that is a problem: a restart takes some seconds. */
+/** Returns when the Serf agent became unavailable; 0 until that is reported as a problem, which allows for a restart. */
 const agentLost = () => (state.problems.some(({ kind }) => kind === 'agent') ? state.agentLost : 0)
 
-/** When the shown state was current; 0 if it is. */
+/** Returns when the displayed state became stale; 0 if it is current. */
 export const oldSince = () => state.lost?.since || agentLost()
 
 export const AsOf = () => oldSince() > 0 && html`<span class="quiet">, as of ${clock(oldSince())}</span>`
 
-/** Whether the local Serf agent does not answer, so that nobody knows the state of this node. */
+/** Returns whether this is the local node and its Serf agent does not respond, so that its state is unknown. */
 export const isUnknown = node => node.key === state.process.self && agentLost() > 0
 
-/** The answer to "is all well?", as [its mark, its words]. Notes do not count. */
+/** Returns the overall status as [mark, text]. Notes do not affect it. */
 export function verdict() {
   const problems = state.problems.filter(({ severity }) => severity !== 'note')
-  if (state.lost) return ['critical', 'No answer']
+  if (state.lost) return ['critical', 'No response']
   return problems.length > 0 ? [levelOf(problems), plural(problems.length, 'problem')] : ['well', 'All is well']
 }
 
-/** The verdict at the top, and the problems below it. */
+const wasDrained = node => node.problems.some(({ code }) => code === 'drained_node_down')
+
+/** Returns why a failed or missing node does not count as a problem. */
+function excuse(node) {
+  if (wasDrained(node)) return 'This is not a problem, because the services there were drained first, as for a reboot.'
+  return node.problems.length > 0 ? 'This is only a note; see below.' : 'This is reported as a problem if it lasts more than a few seconds.'
+}
+
+/** Explains the failed and missing nodes while the overall status is "All is well". */
+const Unavailable = () => [...grouped([...state.nodes.values()].filter(node => node.isAway), excuse)].map(([why, nodes]) =>
+  html`<p class="unavailable quiet">${list(nodes.map(node => node.name))} ${nodes.length > 1 ? 'are' : 'is'} unavailable. ${why}</p>`)
+
+/** The overall status, and the list of problems and notes below it. */
 export function Summary() {
   const { lost } = state
   const lostProblem = lost && { severity: 'critical', kind: 'agent', problem: lost.reason, nodes: [], reason: '', remedy: '', since: lost.since }
   const problems = lost ? [lostProblem, ...state.problems] : state.problems
   const [mark, words] = verdict()
   const products = new Set(state.services.map(({ product }) => product)).size
+  const notes = lost ? 0 : problems.filter(({ severity }) => severity === 'note').length
   const wasWell = lost && state.problems.every(({ severity }) => severity === 'note')
   return html`<section class="summary">
-    <div class="headline"><h1 aria-live="polite"><${Mark} of=${mark}/>${words}</h1>${' '}
+    <div class="headline"><h1 aria-live="polite"><${Mark} of=${mark}/>${words}${notes > 0 && `, ${plural(notes, 'note')}`}</h1>${' '}
       <p class="quiet">${plural(state.nodes.size, 'node')}, ${plural(state.services.length, 'service')} in ${plural(products, 'product')},${' '}
         seen by ${safe(state.process.self)}</p></div>
+    ${mark === 'well' && html`<${Unavailable}/>`}
     ${problems.length > 0 && html`<ul class="problems card"><${First} of=${problems} count=${FEW_PROBLEMS} as=${Listed}/></ul>`}
-    ${oldSince() > 0 && html`<p class="stale">${wasWell && 'All was well before. '}Below is the last known state. Trying again.</p>`}
+    ${oldSince() > 0 && html`<p class="stale">${wasWell && 'All was well at the last update. '}The last known state is shown below. Retrying.</p>`}
   </section>`
 }
 
-/** How often one thing has changed in the same way, or how long it took for several. */
+/** Returns how often a change was repeated, or the period over which it affected several subjects. */
 function extent({ about, times, first, last }) {
   const length = last - first >= 60000 ? duration(last - first) : ''
   if (times > 1) return length ? `${times} times in ${length}` : `${times} times`
@@ -88,11 +102,11 @@ function Change(change, i, all) {
       ${extent(change) && html` <span class="age">${extent(change)}</span>`}</span></li>`
 }
 
-/** The problems that a search finds. */
+/** The problems that match a search. */
 export const Problems = ({ shown }) =>
   html`<section><h2>Problems</h2><ul class="problems card"><${First} of=${shown} count=${FEW} as=${Listed}/></ul></section>`
 
-export const Changes = ({ shown }) => html`<section class="changes"><h2>Last changes</h2>
-    ${state.changes.length === 0 && html`<p class="quiet">None since ${clock(state.process.started)}, when serf-handler started.</p>`}
+export const Changes = ({ shown }) => html`<section class="changes"><h2>Recent changes</h2>
+    ${state.changes.length === 0 && html`<p class="quiet">No changes since serf-handler started (${clock(state.process.started)}).</p>`}
     <ol><${First} of=${shown} count=${FEW} as=${Change}/></ol>
   </section>`

@@ -1,4 +1,4 @@
-// Changes in turns, as they happen: which nodes have the version, where it is being tried, and which are next.
+// Rolling updates in progress: the nodes that are updated, those in the current batch, and those that are waiting.
 
 import { html } from './html.js'
 import { grouped, safe } from './model.js'
@@ -11,14 +11,14 @@ const FEW = 7
 const AGAIN_MILLIS = 1000
 
 /**
- * Returns [name, turn, position] of the nodes in their order; the turn is 0 before it, and -1 after the node gave the version back.
- * Asks the nodes when a turn begins, and again as long as their answers do not add up to what the publisher says.
+ * Returns [name, batch, position] for each node in update order; the batch is 0 while the node waits, and -1 after it has rolled back.
+ * Queries the nodes when a batch starts, and repeats the query until their responses match the progress that the publisher reports.
  */
 function useTurns({ about, having, nodes, isReturn }) {
   const [product, key] = about.split('/')
   const [round, setRound] = useState(0)
   const data = useData(`turns?product=${encodeURIComponent(product)}&name=${encodeURIComponent(key)}`, `${having} ${isReturn} ${round}`)
-  const known = useRef(new Map()).current // An answer can get lost; then the last one counts.
+  const known = useRef(new Map()).current // If a response is lost, the previous one applies.
   if (Array.isArray(data)) data.forEach(row => known.set(row[0], row))
   const turns = [...known.values()].sort(([, , a], [, , b]) => (a < b ? -1 : 1))
   useEffect(() => {
@@ -33,7 +33,7 @@ function useTurns({ about, having, nodes, isReturn }) {
 const Lane = ([title, mark, names]) => html`<div key=${title}><h3>${title} <span class="count">${number(names.length)}</span></h3>
   <ul><${First} of=${names} count=${FEW} as=${name => html`<li><${NodeLink} name=${name} mark=${mark}/></li>`}/></ul></div>`
 
-/** The rollout of a product; several of its keys can go together. */
+/** The rolling update of a product, which can include several keys. */
 function Rollout({ keys }) {
   const { having, nodes, from } = keys[0]
   const turns = useTurns(keys[0])
@@ -42,15 +42,14 @@ function Rollout({ keys }) {
   const [returned, waiting, tried] = [names(turn => turn < 0), names(turn => turn === 0), names(turn => turn === current)]
   const isReturn = keys[0].isReturn || returned.length > 0
   const lanes = isReturn
-    ? [['Still have it', 'tried', names(turn => turn > 0)], ['Gave it back', 'out', returned], ['Never had it', 'out', waiting]]
-    : [['Have it', 'done', names(turn => turn > 0 && turn < current)], ['Being tried', 'tried', tried], ['Next, in this order', 'out', waiting]]
+    ? [['Not rolled back yet', 'tried', names(turn => turn > 0)], ['Rolled back', 'out', returned], ['Never updated', 'out', waiting]]
+    : [['Updated', 'done', names(turn => turn > 0 && turn < current)], ['Current batch', 'tried', tried], ['Waiting, in order', 'out', waiting]]
   const count = turns.length >= nodes ? names(turn => turn > 0).length : having
   const trying = isReturn ? 0 : Math.min(tried.length, count)
   const parts = { done: count - trying, tried: trying, waiting: nodes - count }
   return html`<section class="rollout card">
-    <div class="headline"><h2>${keys.map(({ about, version }, i) => html`${i > 0 && ', '}<a href=${link('config', about)}>${about}</a> version ${version}`)}
-      ${keys.length > 1 ? ' are ' : ' is '}${isReturn ? 'being taken back' : keys.length > 1 ? 'on their way' : 'on its way'}</h2>${' '}
-      <span class="quiet">${number(count)} of ${plural(nodes, 'node')}, from ${safe(from)}</span></div>
+    <div class="headline"><h2>${isReturn ? 'Rollback' : 'Rolling update'} of ${keys.map(({ about, version }, i) => html`${i > 0 && ', '}<a href=${link('config', about)}>${about}</a> ${isReturn ? 'from' : 'to'} version ${version}`)}</h2>${' '}
+      <span class="quiet">${number(count)} of ${plural(nodes, 'node')}, published from ${safe(from)}</span></div>
     <div class="bar" aria-hidden="true">${Object.entries(parts).map(([part, flexGrow]) => flexGrow > 0 && html`<span class=${part} style=${{ flexGrow }}/>`)}</div>
     ${turns.length > 0 && html`<div class="lanes">${lanes.map(Lane)}</div>`}
   </section>`

@@ -1,4 +1,4 @@
-// The way of a request: who uses a service, the service, and its instances, with what each of them sees.
+// The request path of each service: its consumers, the service and its instances, with the status of each.
 
 import { html } from './html.js'
 import { Checks } from './local.js'
@@ -13,16 +13,23 @@ const MAX_FINDINGS = 3
 const MAX_NAMES = 8
 const MAX_ROWS = 100
 
-const inUse = service => `${number(service.inUse)} of ${number(service.instances.length)} in use`
-const reaches = user => (user.instances > 0 ? `reaches ${number(user.reached)} of ${number(user.instances)}` : 'has none to reach')
+const inUse = service => `${number(service.inUse)} of ${number(service.instances.length)} in rotation`
+/** Returns how many instances a consumer reaches, and which ones are counted if some are out of rotation. */
+function reaches({ reached, instances, skipsSome }) {
+  if (instances === 0) return 'no instance to check'
+  if (!skipsSome) return `reaches ${number(reached)} of ${number(instances)}`
+  const share = reached < instances ? `${number(reached)} of the` : instances > 1 ? 'all' : 'the'
+  return `reaches ${share} ${number(instances)} in rotation`
+}
 
 const markOf = instance => instance.level || (instance.works ? 'fine' : 'out')
 
-/** What the node of an instance says about it, and what its users see; empty if there is nothing to say. */
+/** Returns an instance's state and the consumers that cannot reach it; empty if it is healthy and reachable. */
 function finding({ works, isInUse, isBroken, word, why, unreached }) {
-  const own = works ? [] : [(isBroken && why ? explanation(why) : word) + (isInUse ? ', but still in use' : '')]
+  const kept = !isInUse ? '' : word === 'retained' ? ' in rotation by the mass-loss guard' : ', but still in rotation (fail open)'
+  const own = works ? [] : [(isBroken && why ? `${word}: ${explanation(why)}` : word) + kept]
   const seen = [...grouped(unreached, one => one.why)].map(([reason, all]) =>
-    `not reached by ${safe(list([...new Set(all.map(({ user }) => user.node))]))}${reason && `: ${explanation(reason)}`}`)
+    `unreachable from ${safe(list([...new Set(all.map(({ user }) => user.node))]))}${reason && `: ${explanation(reason)}`}`)
   return [...own, ...seen].join('; ')
 }
 
@@ -30,15 +37,15 @@ const User = user => html`<li class=${user.level}><a href=${link('node', user.no
   <span class="name">${user.level && html`<${Mark} of=${user.level}/>`}<b>${safe(user.node)}</b> <span class="quiet">${safe(user.program)}</span></span>${' '}
   <span class="sees">${reaches(user)}</span></a></li>`
 
-/** The load balancers, and those that miss something. Many others are one line. */
+/** The consumers of a service. If there are many, only load balancers and those with failing checks get their own line. */
 function Users({ service: { name, users } }) {
   const shown = users.length > MAX_USERS ? users.filter(user => user.program || user.level).sort(worstFirst).slice(0, MAX_USERS) : users
   const others = users.filter(user => !shown.includes(user))
   const missing = others.filter(user => user.level).length
-  return html`<ul class="users" aria-label="Used by">${shown.map(User)}
+  return html`<ul class="users" aria-label="Consumers">${shown.map(User)}
     ${others.length > 0 && html`<li><a href=${link('service', name)}>
       <span class="name">${plural(others.length, shown.length ? 'other node' : 'node')}</span>${' '}
-      <span class="sees">${missing ? `${number(missing)} with fewer` : others.length === 1 ? reaches(others[0]) : others[0].instances > 0 ? 'reach all' : 'have none to reach'}</span></a></li>`}</ul>`
+      <span class="sees">${missing ? `${number(missing)} cannot reach all` : others.length === 1 ? reaches(others[0]) : others[0].instances > 0 ? 'reach all in rotation' : 'no instance to check'}</span></a></li>`}</ul>`
 }
 
 /** A line for each finding, with the instances that it is about; then the others. */
@@ -54,7 +61,7 @@ function Instances({ service: { name, instances } }) {
       ${text && html` <span class="finding">${text}</span>`}</li>`
   }
   return html`<ul class="targets" aria-label="Instances">${findings.slice(0, MAX_FINDINGS).map(Line)}
-    ${hidden > 0 && html`<li>${more(`+${number(hidden)} more with other findings`)}</li>`}
+    ${hidden > 0 && html`<li>${more(`+${number(hidden)} more in other states`)}</li>`}
     ${lines.filter(([text]) => !text).map(Line)}</ul>`
 }
 
@@ -67,12 +74,12 @@ const Way = service => html`<li class="way" key=${service.name}>
 
 const hasBalancer = service => service.users.some(user => user.program)
 
-/** First what is wrong, then what customers use. */
+/** The services: first those with problems, then those behind a load balancer. */
 export function Services({ shown }) {
   const sorted = [...shown].sort((a, b) => worstFirst(a, b) || hasBalancer(b) - hasBalancer(a) || !a.users.length - !b.users.length)
   const isUsed = shown.some(service => service.users.length > 0)
   return html`<section class=${isUsed ? 'services' : 'services unused'}><h2>Services<${AsOf}/></h2>
-    <div class="card"><div class="way heads" aria-hidden="true">${isUsed && html`<span>Used by</span>`}<span>Service</span><span>Instances</span></div>
+    <div class="card"><div class="way heads" aria-hidden="true">${isUsed && html`<span>Consumers</span>`}<span>Service</span><span>Instances</span></div>
       <ul><${First} of=${sorted} count=${FEW} as=${Way}/></ul></div>
   </section>`
 }
@@ -86,17 +93,17 @@ function endpoint({ node, text, service }) {
   return (OWN_ADDRESS.exec(text)?.[1] ?? address) + port
 }
 
-/** All that is known of an instance, and the command that brings a drained one back. */
+/** The details of an instance, with the undrain command if it is drained. */
 export function InstanceDetails({ instance, children }) {
-  const { node, text, service, why, word, isDrained } = instance
-  const found = finding({ ...instance, word: explanation(why) || word })
+  const { node, text, service, why, word, isDrained, isBroken } = instance
+  const found = finding(isBroken || !why ? instance : { ...instance, word: isDrained ? explanation(why) : `${word}: ${explanation(why)}` })
   return html`<li><${Mark} of=${markOf(instance)}/> ${children} <span class="address">${endpoint(instance)}</span>
     ${found && html`<p>${found}</p>`}
-    ${isDrained && html`<p class="remedy">Bring it back on ${node.name}: <${Command} text=${`serf-handler undrain ${service}`}/></p>`}
+    ${isDrained && html`<p class="remedy">To undrain it, run on ${node.name}: <${Command} text=${`serf-handler undrain ${service}`}/></p>`}
     <${Checks} node=${node} service=${text}/></li>`
 }
 
-/** What a node sees of a service. */
+/** A consumer's reachability results for a service. */
 export const UseDetails = ({ use, children }) => html`<li><${Mark} of=${use.level || (use.instances > 0 ? 'fine' : 'out')}/> ${children}${' '}
   <span class="quiet">${safe(use.program)}</span> <span class="address">${reaches(use)}</span></li>`
 
@@ -105,7 +112,7 @@ export function ServiceDetails({ name }) {
   if (!service) return html`<h2>${safe(name)}</h2><${ProblemsOf} name=${name} where=${isOfService}/><p>No node announces this service.</p>`
   const instances = [...service.instances].sort((a, b) => worstFirst(a, b) || a.works - b.works)
   return html`<h2>${name}</h2><p class="quiet">${inUse(service)}</p><${ProblemsOf} name=${name} where=${isOfService}/>
-    ${service.users.length > 0 && html`<h3>Used by</h3><ul class="instances"><${First} of=${[...service.users].sort(worstFirst)} count=${FEW} as=${use =>
+    ${service.users.length > 0 && html`<h3>Consumers</h3><ul class="instances"><${First} of=${[...service.users].sort(worstFirst)} count=${FEW} as=${use =>
       html`<${UseDetails} use=${use}><a href=${link('node', use.node)}>${safe(use.node)}</a></>`}/></ul>`}
     <h3>Instances</h3><ul class="instances"><${First} of=${instances} count=${MAX_ROWS} as=${one =>
       html`<${InstanceDetails} instance=${one}><a href=${link('node', one.node.key)}>${one.node.name}</a></>`}/></ul>`

@@ -1,9 +1,9 @@
-// The state of the cluster in the browser. Follows the API with requests that wait for changes.
+// The state of the cluster in the browser. Watches the API with blocking queries.
 
 import { derive } from './model.js'
 
 const WAIT_SECONDS = 7
-const TIMEOUT_SECONDS = 10 // So soon the page knows that its state is old.
+const TIMEOUT_SECONDS = 10 // The page detects stale data within this time.
 const MAX_TIMEOUT_SECONDS = 60 // The first state of a large cluster takes longer.
 
 export const state = {
@@ -11,20 +11,20 @@ export const state = {
   revision: 0, // Changes with everything from the server.
   nodes: new Map(), // by name, in natural order
   services: [], // { name, product, service, instances, users, inUse, level }
-  uses: [], // What nodes see of services: { node, program, service, instances, reached, unreached }
-  kept: [], // Instances that are in use although they are out of service or gone: [node, service]
+  uses: [], // The reachability reports of consumers: { node, program, service, instances, reached, unreached }
+  kept: [], // Instances in rotation because their service fails open, or because they are retained: [node, service]
   problems: [],
   changes: [],
   keys: [], // of the configuration: { name, product, key, version, time, pairName }
   files: [],
   checks: [], // Those of this node.
-  stores: [], // Followed by this node.
-  rollouts: [], // Versions that go from node to node: { about, version, having, nodes, from, isReturn }
-  reasons: {}, // Why services are down, by the name of the node.
+  stores: [], // The configuration sources that this node watches.
+  rollouts: [], // Rolling updates in progress: { about, version, having, nodes, from, isReturn }
+  reasons: {}, // Why instances are not healthy, by node name.
   reasonCodes: {}, // The codes of these reasons, with the same keys.
-  agentLost: 0, // Since when the local Serf agent does not answer.
+  agentLost: 0, // When the local Serf agent stopped responding.
   process: {},
-  lost: null, // { since, reason } while serf-handler does not answer
+  lost: null, // { since, reason } while serf-handler does not respond
   needsToken: '', // 'missing' or 'wrong' if the API needs one
 }
 
@@ -43,7 +43,7 @@ async function proof(text) {
   return Array.from(mac, byte => byte.toString(16).padStart(2, '0')).join('')
 }
 
-/** Sends a request. Where the browser can prove that it knows the token, it does not send it, and the answer needs a proof, too. */
+/** Sends a request. Where the browser can prove that it knows the token, it does not send it, and the response needs a proof, too. */
 async function request(url, signal) {
   if (!token) return fetch(url, { signal })
   if (!globalThis.crypto?.subtle) return fetch(url, { headers: { 'X-Consul-Token': token }, signal }) // Neither https nor this machine.
@@ -52,13 +52,13 @@ async function request(url, signal) {
   // The Referer tells the server under which path a proxy shows it.
   const response = await fetch(url, { headers: { 'X-Serf-Handler-Proof': sent }, referrerPolicy: 'same-origin', signal })
   if (response.ok && response.headers.get('X-Serf-Handler-Proof') !== expected) {
-    throw Object.assign(new Error('Another program answers at this address, or the API has no token any more; then load the page again'), { status: 502 })
+    throw Object.assign(new Error('Another program responds at this address, or the API token was removed; in that case, reload the page'), { status: 502 })
   }
   return response
 }
 
 /**
- * Requests data; throws an error with the server's reason. If one node does not answer, a Serf query to all of them
+ * Requests data; throws an error with the server's reason. If one node does not respond, a Serf query to all of them
  * takes 16 s and more.
  */
 export async function get(path, timeoutSeconds = MAX_TIMEOUT_SECONDS) {
@@ -74,10 +74,10 @@ export async function get(path, timeoutSeconds = MAX_TIMEOUT_SECONDS) {
   if (response.ok) return response.json()
   const { status } = response
   if (token && asked() && asked() !== used) {
-    throw Object.assign(new Error('Several nodes answer at this address; let the proxy use only one'), { status })
+    throw Object.assign(new Error('Several nodes respond at this address; configure the proxy to use only one'), { status })
   }
   const isText = response.headers.get('Content-Type')?.startsWith('text/plain')
-  const reason = isText ? (await response.text()).trim() : `The proxy in front of serf-handler answers ${status}`
+  const reason = isText ? (await response.text()).trim() : `The proxy in front of serf-handler returned status ${status}`
   throw Object.assign(new Error(reason), { status, needsToken: Boolean(asked()) })
 }
 
@@ -104,7 +104,7 @@ export async function follow(changed) {
         continue
       }
       state.lost ??= { since: Date.now() }
-      state.lost.reason = error.status ? error.message : 'serf-handler does not answer'
+      state.lost.reason = error.status ? error.message : 'serf-handler does not respond'
       changed()
       await new Promise(resolve => setTimeout(resolve, Math.min(250 * 2 ** failures++, 3000)))
     }
@@ -128,7 +128,7 @@ const keySections = new Map()
 
 let rows = [] // The nodes as the server sends them.
 
-/** Brings an answer into the state; returns whether something has changed. */
+/** Merges a response into the state; returns whether something has changed. */
 function update({ index, nodes, ...sections }) {
   if (state.process.page && sections.process && sections.process.page !== state.process.page) loadAgain()
   for (const [name, rows] of Object.entries(sections)) {

@@ -1,4 +1,4 @@
-// How the page writes times, names and what programs print, and small elements that all sections use.
+// Formatting of times, names and program output, and small components that all sections use.
 
 import { html } from './html.js'
 import { safe } from './model.js'
@@ -9,14 +9,14 @@ const { useState } = preactHooks
 export const number = count => count.toLocaleString('en')
 export const plural = (count, word) => `${number(count)} ${word}${count === 1 ? '' : 's'}`
 export const list = names => (names.length > 4 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', '))
-export const link = (kind, name) => `#${kind}/${encodeURIComponent(name.replace(/\p{Cs}/gu, '?'))}` // It throws at half a character.
+export const link = (kind, name) => `#${kind}/${encodeURIComponent(name.replace(/\p{Cs}/gu, '?'))}` // Encoding throws on a lone surrogate.
 
 // ---- Times
 
 const DAY = new Intl.DateTimeFormat('en', { weekday: 'short', day: 'numeric', month: 'short' })
 export const TIME = new Intl.DateTimeFormat('en', { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
 
-/** The day of a time, with the year if that is another one. */
+/** Formats a date, with the year unless it is the current one. */
 export function day(time) {
   const date = new Date(time)
   return DAY.format(date) + (date.getFullYear() === new Date().getFullYear() ? '' : `, ${date.getFullYear()}`)
@@ -34,11 +34,11 @@ export function duration(millis) {
   return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / 1440)} days`
 }
 
-/** Shows a text of a node, whose times are in UTC, with those of this browser. */
+/** Escapes a message from a node, and converts its UTC timestamps to the browser's time zone. */
 export const explanation = text =>
   safe(text).replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, time => (Date.parse(time) ? clock(time) : time))
 
-/** When something began; without a time that was before serf-handler started. */
+/** Shows when something began. A missing time means that it began before serf-handler started. */
 export function Since({ time }) {
   const known = time && new Date(time).getTime() // Another node can send one that is out of range.
   const at = new Date(known || state.process.started)
@@ -51,19 +51,19 @@ export function Since({ time }) {
 
 const circle = radius => `M8 ${8 - radius}a${radius} ${radius} 0 1 0 0 ${2 * radius}a${radius} ${radius} 0 1 0 0-${2 * radius}z`
 
-/** Each meaning has its own shape, for those who do not see the colour: [its name, its outline in a square of 16]. */
+/** Each meaning has its own shape, for colour-blind users: [accessible name, SVG path in a 16 x 16 box]. */
 const MARKS = {
   critical: ['critical', 'M5 1h6l4 4v6l-4 4H5l-4-4V5zM5.7 4.5 4.5 5.7 6.8 8l-2.3 2.3 1.2 1.2L8 9.2l2.3 2.3 1.2-1.2L9.2 8l2.3-2.3-1.2-1.2L8 6.8z'],
   warning: ['warning', 'M7.3 1h1.4l7 12.3-.7 1.2H1l-.7-1.2zM7.2 5.4V10h1.6V5.4zM7.2 11.2v1.6h1.6v-1.6z'],
   note: ['note', `${circle(7)}${circle(5.7)}M7.3 7.1v4.4h1.4V7.1zM7.3 4.5V6h1.4V4.5z`],
   well: ['', `${circle(7)}M4.3 8.3 7 11l4.8-4.8-1.1-1.1L7 8.8 5.4 7.2z`],
-  fine: ['works', circle(4)],
+  fine: ['healthy', circle(4)],
   out: ['', circle(4.5) + circle(3.2)],
   done: ['', 'M2.5 8.5 6.4 12.4 13.7 5.1 12.4 3.8 6.4 9.8 3.8 7.2z'],
   tried: ['', `${circle(6)}M8 3.4a4.6 4.6 0 0 1 0 9.2z`],
 }
 
-/** The sign of a level, or of a state that is no problem. Those without a name stand beside words that say the same. */
+/** The icon of a level or a state. Icons without an accessible name appear beside equivalent text. */
 export function Mark({ of: kind }) {
   const [name, outline] = MARKS[kind]
   return html`<svg class=${'mark ' + kind} viewBox="0 0 16 16" ...${name ? { role: 'img', 'aria-label': name } : { 'aria-hidden': true }}>

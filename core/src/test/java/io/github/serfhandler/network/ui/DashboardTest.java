@@ -111,7 +111,7 @@ class DashboardTest {
     problems.own("test", () -> found);
     dashboard =
         new Dashboard(
-            new Dashboard.Options("shop-eu", true, List.of(Path.of("/etc/plain.json"))),
+            new Dashboard.Options("shop-eu", true, true, List.of(Path.of("/etc/plain.json"))),
             store,
             api,
             problems,
@@ -259,6 +259,7 @@ class DashboardTest {
     JsonValue state = first();
     assertThat(texts(state, "nodes", "state")).containsExactly("alive", "alive", "alive");
     assertThat(state.required("process").required("fleet").asText()).isEqualTo("shop-eu");
+    assertThat(state.required("process").required("signed")).isEqualTo(JsonValue.of(true));
 
     show(member("a", ALIVE), member("b", FAILED, WEB));
     state = after(state, "changes");
@@ -266,7 +267,7 @@ class DashboardTest {
     assertThat(texts(state, "nodes", "state")).containsExactly("alive", "failed");
     assertThat(state.member("process")).isEmpty();
     assertThat(texts(state, "changes", "text"))
-        .containsExactly("c is no member any more", "b failed");
+        .containsExactly("c is no longer a member", "b failed");
 
     assertThat(state(1).asObject().members()).containsKeys("nodes", "process");
   }
@@ -306,7 +307,7 @@ class DashboardTest {
     state = after(state, "problems");
     assertThat(texts(state, "problems", "problem")).isEmpty();
     assertThat(texts(state, "changes", "text"))
-        .containsExactly("shop/limits was edited – solved", "shop/limits was edited");
+        .containsExactly("shop/limits was edited – resolved", "shop/limits was edited");
   }
 
   @Test
@@ -459,7 +460,7 @@ class DashboardTest {
     state = first();
     assertThat(times(state)).isEqualTo(times);
     assertThat(texts(state, "changes", "text"))
-        .containsExactly("serf-handler started", "c: shop/api:1 went down", "b failed");
+        .containsExactly("serf-handler started", "c: shop/api:1 is no longer healthy", "b failed");
   }
 
   private static List<Long> times(JsonValue state) {
