@@ -126,16 +126,16 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
                         && one.service().equals(service.service())
                         && one.product().equals(service.product()));
     return isRetained
-        ? service + " stays in use: the mass-loss guard keeps it, as its node is out of sight"
+        ? service + " stays in rotation: its node has disappeared, and the mass-loss guard retains it"
         : service.down()
             ? LegacyReasons.write(Reason.of(Reason.Code.FAIL_OPEN, service.toString(), ""))
-            : service + " is still in use";
+            : service + " is still in rotation";
   }
 
   private static String unused(ServiceRegistration service, Node node) {
     return node.status() == MemberStatus.ALIVE
-        ? " is not in use yet" + (service.down() ? ": its node still says that it is down" : "")
-        : " is not in use: its Serf agent says that %s has %s; check the network between them"
+        ? " is not in rotation yet" + (service.down() ? ": its node does not report it as healthy yet" : "")
+        : " is not in rotation: its Serf agent reports that %s has %s; check the network between them"
             .formatted(node.name(), node.status().word());
   }
 }

@@ -40,7 +40,7 @@ class DrainAckQueryTest {
   @Test
   void waitsUntilNobodyUsesTheService() {
     assertThat(ask(false, "shop/web:80", "shop", "", "", ""))
-        .isEqualTo("shop/web:80 is still in use");
+        .isEqualTo("shop/web:80 is still in rotation");
     assertThat(ask(false, "shop/web:80", "shop", "shop/web:80", "", "")).isEqualTo("ok");
     assertThat(ask(false, "shop/web:80", "shop", "shop/web", "", "updating haproxy.cfg"))
         .isEqualTo("updating haproxy.cfg");
@@ -49,14 +49,14 @@ class DrainAckQueryTest {
                 ask(false, "shop/web:80", "shop", "shop/web", "shop/web", "")))
         .isEqualTo(Reason.of(Reason.Code.FAIL_OPEN, "shop/web:80", ""));
     assertThat(ask(false, "", "shop", "shop/web", "", ""))
-        .isEqualTo("shop/db:5432 is still in use");
+        .isEqualTo("shop/db:5432 is still in rotation");
     assertThat(ask(false, "", "shop", "shop/web,shop/db", "", "")).isEqualTo("ok");
   }
 
   @Test
   void waitsUntilAllUseTheServiceAgain() {
     assertThat(ask(true, "shop/web:80", "shop", "shop/web", "", ""))
-        .isEqualTo("shop/web:80 is not in use yet: its node still says that it is down");
+        .isEqualTo("shop/web:80 is not in rotation yet: its node does not report it as healthy yet");
     assertThat(ask(true, "", "shop", "", "", "")).isEqualTo("ok");
     assertThat(ask(true, "shop/new:90", "shop", "", "", ""))
         .isEqualTo("shop/new:90 is not known yet");
@@ -71,7 +71,7 @@ class DrainAckQueryTest {
     DrainAckQuery known = new DrainAckQuery("web1", List.of("shop/web:80"), true);
     assertThat(ResponseToken.NOT_YET.read(known.answer(snapshot, () -> "")))
         .hasValue(
-            "shop/web:80 is not in use: its Serf agent says that web1 has failed; check the network"
+            "shop/web:80 is not in rotation: its Serf agent reports that web1 has failed; check the network"
                 + " between them");
     DrainAckQuery unknown = new DrainAckQuery("web9", List.of("shop/web:80"), true);
     assertThat(ResponseToken.NOT_YET.read(unknown.answer(snapshot, () -> "")))

@@ -79,7 +79,7 @@ final class AnonymousAccessPolicy {
     if (services.drainer().isNodeDrained()
         || !services.drainer().mayChange(LocalServices.ALL, by)) {
       throw forbidden(
-          "requests cannot drain this node or bring it back, since not all of its services have registered over the API as this user",
+          "requests cannot drain or undrain this node, because not all of its services were registered through the API by this user",
           ", or run serf-handler drain or undrain");
     }
   }

@@ -46,10 +46,10 @@ final class CatalogData {
   private static final Weights EVEN = new Weights(1, 1);
 
   /** The check output for an instance whose node has given no reason. */
-  private static final String DOWN = "out of service: a check on its node fails, or it is drained";
+  private static final String DOWN = "unhealthy or drained: a check on its node fails, or it was taken out of rotation on purpose";
 
   private static final String ALL_DOWN =
-      "all instances of this service are out of service, so none is left out";
+      "no instance of this service is healthy, so the service fails open and this instance stays in rotation";
 
   /**
    * The cache key of a response. Requests with equal keys get the same response.
@@ -176,7 +176,7 @@ final class CatalogData {
   }
 
   private static String note(RetainedInstance retained) {
-    return retained.cause().reason() + "; the mass-loss guard keeps it until " + retained.until();
+    return retained.cause().reason() + "; the mass-loss guard retains it until " + retained.until();
   }
 
   private List<ServiceEntry> entries(

@@ -82,7 +82,7 @@ final class CatalogQuery {
     String value = request.parameter(parameter).orElse("0");
     if (!YES.contains(value) && !NO.contains(value)) {
       throw new HttpException(
-          400, "Invalid value for ?%s; write true or false".formatted(parameter));
+          400, "Invalid value for ?%s; use true or false".formatted(parameter));
     }
     return YES.contains(value);
   }

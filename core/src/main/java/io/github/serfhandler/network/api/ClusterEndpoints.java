@@ -114,7 +114,7 @@ public final class ClusterEndpoints implements AutoCloseable {
           },
           commands);
     } catch (RejectedExecutionException e) {
-      throw new HttpException(503, "too many commands wait for the Serf agent; try again later");
+      throw new HttpException(503, "too many requests are waiting for the Serf agent; try again later");
     }
   }
 
@@ -139,7 +139,7 @@ public final class ClusterEndpoints implements AutoCloseable {
     for (String filter : List.of("node", "service", "tag")) {
       if (!request.parameter(filter).orElse("").isEmpty()) {
         throw new HttpException(
-            501, "events of Serf reach all nodes; leave out " + filter + ", or send a query");
+            501, "Serf events go to all nodes and cannot be filtered; omit " + filter + ", or send a query");
       }
     }
     String name = rest(request, "/v1/event/fire/");
@@ -162,7 +162,7 @@ public final class ClusterEndpoints implements AutoCloseable {
   private static HttpException notReceived(String name) {
     return new HttpException(
         500,
-        "the event %s was sent, but this node has not received it; are events set to off?"
+        "the event %s was sent, but this node has not received it; check that the setting events is not off"
             .formatted(SafeText.quote(name)));
   }
 
@@ -170,7 +170,7 @@ public final class ClusterEndpoints implements AutoCloseable {
     if (!request.sender().trusted()) {
       throw new HttpException(
           403,
-          "events can have secrets in their payload, so this needs the token of the API; set api.token_file, and send the token in the header X-Consul-Token");
+          "this request requires the API token, because event payloads can contain secrets; set api.token_file, and send the token in the header X-Consul-Token");
     }
     return events
         .await(request.parameter("name").orElse(""), BlockingQuery.of(request))
@@ -196,7 +196,7 @@ public final class ClusterEndpoints implements AutoCloseable {
 
   private CompletionStage<ServerResponse> join(ServerRequest request) {
     if (CatalogQuery.isTrue(request, "wan")) {
-      throw new HttpException(501, "Serf has one cluster and no WAN; join it without ?wan");
+      throw new HttpException(501, "Serf has no WAN pool; join without ?wan");
     }
     String address = rest(request, "/v1/agent/join/");
     return run(
@@ -213,7 +213,7 @@ public final class ClusterEndpoints implements AutoCloseable {
   private static String rest(ServerRequest request, String folder) {
     String rest = request.path().substring(folder.length());
     if (rest.isEmpty()) {
-      throw new HttpException(400, "a name is missing behind " + folder);
+      throw new HttpException(400, "missing name after " + folder);
     }
     return rest;
   }
@@ -282,7 +282,7 @@ public final class ClusterEndpoints implements AutoCloseable {
             version -> {
               Map<String, Coordinate> found = only(List.of(name), version.data());
               if (found.isEmpty()) {
-                throw new HttpException(404, "Serf knows no coordinate of " + SafeText.quote(name));
+                throw new HttpException(404, "Serf has no network coordinate for " + SafeText.quote(name));
               }
               return json(version.index(), out -> entries(out, found));
             });

@@ -115,7 +115,7 @@ final class HostNames implements AutoCloseable {
       }
       throw new HttpException(
           400,
-          "cannot resolve the Address %s, which is no host name; register a name or an IP address, and the port in Port"
+          "cannot resolve the Address %s, which is not a valid host name; register a name or an IP address, and the port in Port"
               .formatted(SafeText.quote(host)));
     }
   }
@@ -202,7 +202,7 @@ final class HostNames implements AutoCloseable {
         refused.put(moved.id(), address);
       }
       LOG.log(
-          Level.WARNING, moved + " does not get the address of its host name: " + e.getMessage());
+          Level.WARNING, "cannot update " + moved + " to the address of its host name: " + e.getMessage());
       return false;
     }
   }

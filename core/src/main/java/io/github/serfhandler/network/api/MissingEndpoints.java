@@ -15,12 +15,12 @@ final class MissingEndpoints {
 
   private static final String MESH =
       "there is no service mesh; use TLS in the services or in the load balancer";
-  private static final String ACL = "there are no access lists; one token (api.token) protects all";
+  private static final String ACL = "there are no ACLs; a single token (api.token) protects the whole API";
   private static final String NODES =
-      "only a node itself can register its services; use /v1/agent/service/register there";
-  private static final String EDITION = "there are no namespaces and partitions; use products (dc)";
+      "services can be registered only on their own node; use /v1/agent/service/register on that node";
+  private static final String EDITION = "there are no namespaces or partitions; use products (dc)";
   private static final String CONFIG =
-      "there is no configuration of Consul's servers; see /v1/kv for that of the fleet";
+      "there are no Consul servers to configure; see /v1/kv for the cluster's configuration";
   private static final String QUERY =
       "there are no prepared queries; use /v1/health/service/NAME?near=_agent";
 
@@ -38,14 +38,14 @@ final class MissingEndpoints {
     put(EDITION, "/v1/namespace", "/v1/namespace/", "/v1/namespaces");
     put(EDITION, "/v1/partition", "/v1/partition/", "/v1/partitions");
     put(QUERY, "/v1/query", "/v1/query/");
-    put("there are no sessions and locks, which need a quorum; use etcd for them", "/v1/session/");
-    put("there are no transactions; change one key after the other", "/v1/txn");
+    put("there are no sessions or locks, because they require a quorum; use etcd for them", "/v1/session/");
+    put("there are no transactions; change one key at a time", "/v1/txn");
     put("there are no snapshots; see: serf-handler config --help", "/v1/snapshot");
     put("Serf measures the coordinates itself", "/v1/coordinate/update");
     put("the metrics are at /metrics", "/v1/agent/metrics");
-    put("the log is not readable here; run: journalctl -u serf-handler", "/v1/agent/monitor");
-    put("to read the settings again, run: systemctl reload serf-handler", "/v1/agent/reload");
-    put("use the metrics of the machine instead", "/v1/agent/host");
+    put("the log is not available through the API; run: journalctl -u serf-handler", "/v1/agent/monitor");
+    put("to reload the settings, run: systemctl reload serf-handler", "/v1/agent/reload");
+    put("use a host metrics exporter instead", "/v1/agent/host");
   }
 
   private MissingEndpoints() {}
@@ -64,7 +64,7 @@ final class MissingEndpoints {
                 method,
                 path,
                 request -> {
-                  throw new HttpException(501, "serf-handler does not have this: " + answer);
+                  throw new HttpException(501, "serf-handler does not support this endpoint: " + answer);
                 });
           }
         });

@@ -162,7 +162,7 @@ public final class RegistrationApi implements AutoCloseable {
     if (!request.client().isLoopbackAddress()) {
       throw new HttpException(
           403,
-          "only programs of this machine can register; use its loopback address or api.socket");
+          "only programs on this machine can register; use the loopback address or api.socket");
     }
   }
 
@@ -286,14 +286,14 @@ public final class RegistrationApi implements AutoCloseable {
       services.registrar().register(service, owner(sender));
       if (service.details().isUnresolved()) {
         warnOnce(
-            "%s is announced when its Address %s can be resolved"
+            "%s will not be announced until its Address %s can be resolved"
                 .formatted(
                     SafeText.quote(service.registeredName()),
                     SafeText.quote(service.details().address())));
       }
       if (!service.registeredName().equals(service.name())) {
         warnOnce(
-            "%s has the name %s in files, tags and commands, which need 1 to 63 of A-Z a-z 0-9 . _ -"
+            "%s is named %s in files, tags and commands, where a name must have 1 to 63 characters from A-Z a-z 0-9 . _ -"
                 .formatted(SafeText.quote(service.registeredName()), service.name()));
       }
     }
@@ -326,7 +326,7 @@ public final class RegistrationApi implements AutoCloseable {
     if (!unknown.isEmpty()) {
       String found =
           SafeText.quote(RegistrationBody.of(request.body()).text("Name"))
-              + " has unknown members, which have no effect: "
+              + " has unknown fields, which are ignored: "
               + SafeText.shorten(SafeText.escape(String.join(", ", unknown)), MAX_REPORT);
       warnOnce(found);
     }

@@ -205,7 +205,7 @@ public final class DnsServer implements AutoCloseable {
         length = in.readUnsignedShort();
       }
     } catch (IOException e) { // The client has disconnected or has been idle for too long.
-      log.log(Level.DEBUG, "a DNS connection has ended: " + e);
+      log.log(Level.DEBUG, "a DNS connection was closed: " + e);
     } catch (RuntimeException | Error e) {
       log.log(Level.WARNING, "internal error in the DNS server; continuing: " + e);
     } finally {

@@ -135,20 +135,20 @@ public final class Metrics implements SnapshotListener {
     ProcessMetrics.write(started, usual, out);
     out.gauge(
         "serf_handler_agent_up",
-        "Whether the local Serf agent answers (1) or not (0).",
+        "Whether the local Serf agent responds (1) or not (0).",
         reachable ? 1 : 0);
     out.counter(
-        "serf_handler_agent_losses_total", "Times the Serf agent stopped answering.", losses.get());
+        "serf_handler_agent_losses_total", "Number of times that the Serf agent stopped responding.", losses.get());
     if (now != null) {
       out.gauge(
           "serf_handler_snapshot_timestamp_seconds",
-          "Time when the Serf agent last confirmed the state of the cluster, since 1970.",
+          "Time when the Serf agent last confirmed the state of the cluster, in seconds since the Unix epoch.",
           seconds(now.time()));
       cluster(now.result().snapshot(), out);
     }
     out.counter(
         "serf_handler_guard_held_total",
-        "Failed instances that the mass-loss guard kept in the files.",
+        "Failed instances that the mass-loss guard retained in rotation.",
         retained.get());
     sources.values().forEach(source -> source.accept(out));
     return out.bytes();

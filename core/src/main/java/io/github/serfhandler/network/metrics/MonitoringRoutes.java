@@ -45,7 +45,7 @@ public final class MonitoringRoutes {
         sink ->
             sink.counter(
                 "serf_handler_http_requests_total",
-                "Requests to the API, with rejected ones.",
+                "HTTP API requests, including rejected ones.",
                 server.requests()));
   }
 
@@ -57,6 +57,6 @@ public final class MonitoringRoutes {
     return metrics
         .snapshot()
         .orElseThrow(
-            () -> new HttpException(503, "waiting for the first answer of the Serf agent"));
+            () -> new HttpException(503, "waiting for the first response from the Serf agent"));
   }
 }

@@ -35,23 +35,23 @@ final class ProcessMetrics {
     for (String prefix : usual ? List.of(OWN, STANDARD) : List.of(OWN)) {
       out.gauge(
           prefix + "start_time_seconds",
-          "Start time of serf-handler since 1970.",
+          "Start time of serf-handler, in seconds since the Unix epoch.",
           started.toEpochMilli() / 1000.0);
       Optional<Duration> processor = ProcessHandle.current().info().totalCpuDuration();
       if (processor.isPresent()) {
         out.total(
             prefix + "cpu_seconds_total",
-            "Processor time of serf-handler.",
+            "CPU time used by serf-handler, in seconds.",
             processor.get().toMillis() / 1000.0);
       }
-      number("status", "VmRSS", 1024, prefix + "resident_memory_bytes", "Used memory.", out);
+      number("status", "VmRSS", 1024, prefix + "resident_memory_bytes", "Resident memory size in bytes.", out);
     }
     if (usual) {
       number(
-          "status", "VmSize", 1024, STANDARD + "virtual_memory_bytes", "Reserved addresses.", out);
-      number("limits", "Max open files", 1, STANDARD + "max_fds", "Maximum of open files.", out);
+          "status", "VmSize", 1024, STANDARD + "virtual_memory_bytes", "Virtual memory size in bytes.", out);
+      number("limits", "Max open files", 1, STANDARD + "max_fds", "Maximum number of open file descriptors.", out);
       try (Stream<Path> open = Files.list(PROC.resolve("fd"))) {
-        out.gauge(STANDARD + "open_fds", "Open files and connections.", (double) open.count());
+        out.gauge(STANDARD + "open_fds", "Number of open file descriptors.", (double) open.count());
       } catch (IOException | UncheckedIOException e) {
         return; // There is no /proc in some containers.
       }

@@ -152,7 +152,7 @@ public final class Dashboard implements AutoCloseable {
   private Snapshot snapshot() {
     Snapshot latest = state.snapshot();
     if (latest == null) {
-      throw new HttpException(503, "waiting for the first answer of the Serf agent");
+      throw new HttpException(503, "waiting for the first response from the Serf agent");
     }
     return latest;
   }

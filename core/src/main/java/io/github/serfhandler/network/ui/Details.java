@@ -83,7 +83,7 @@ final class Details {
     String product = parameter(request, "product");
     String name = parameter(request, "name");
     if (!NameRules.isLegal(product) || !NameRules.isLegal(name)) {
-      throw new HttpException(400, "not a legal name of a key");
+      throw new HttpException(400, "invalid product or key name");
     }
     return new Key(product, name);
   }
@@ -123,7 +123,7 @@ final class Details {
       throw new HttpException(500, "cannot read " + key + "; see: serf-handler doctor");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new HttpException(503, "serf-handler stops");
+      throw new HttpException(503, "serf-handler is shutting down");
     }
     return response(answer.put("versions", JsonArray.of(versions)).build());
   }

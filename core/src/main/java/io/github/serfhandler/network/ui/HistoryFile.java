@@ -63,7 +63,7 @@ final class HistoryFile {
     } catch (IOException | JsonException e) {
       log.log(
           Level.INFO,
-          "the dashboard begins a new history: cannot read " + path + ": " + e.getMessage());
+          "starting a new dashboard history: cannot read " + path + ": " + e.getMessage());
       return Optional.empty();
     }
   }
@@ -89,7 +89,7 @@ final class HistoryFile {
           isQuoted = true;
         } else if (c == '{' || c == '[') {
           if (++depth > MAX_DEPTH) {
-            throw new IOException("it is not a history");
+            throw new IOException("its JSON is nested too deeply");
           }
           commas[depth] = 0;
         } else if (c == '}' || c == ']') {
@@ -108,7 +108,7 @@ final class HistoryFile {
         }
       }
       if (out.size() > MAX_READ_BYTES) {
-        throw new IOException("it is too long");
+        throw new IOException("the file is too large");
       }
     }
     return out.toByteArray();

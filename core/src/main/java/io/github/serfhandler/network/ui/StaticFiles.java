@@ -109,7 +109,7 @@ final class StaticFiles {
   private static ServerResponse load(String name, String type) {
     try (InputStream file = StaticFiles.class.getResourceAsStream(name)) {
       if (file == null) {
-        throw new IOException(name + " is missing in the program");
+        throw new IOException(name + " is missing from the JAR file");
       }
       byte[] content = file.readAllBytes();
       CRC32 checksum = new CRC32();

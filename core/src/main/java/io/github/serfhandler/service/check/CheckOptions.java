@@ -64,7 +64,7 @@ public record CheckOptions(
      */
     public Request {
       if (!method.matches("[A-Z]{1,20}")) {
-        throw new IllegalArgumentException("the method of a check is a word as GET or POST");
+        throw new IllegalArgumentException("the method of a check must be an upper-case word such as GET or POST");
       }
       SortedMap<String, List<String>> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
       int length = body.length();
@@ -72,14 +72,14 @@ public record CheckOptions(
         if (!one.getKey().matches("[A-Za-z0-9!#$%&'*+.^_`|~-]+")
             || one.getValue().stream().anyMatch(value -> !value.matches("[\\t\\x20-\\x7e]*"))) {
           throw new IllegalArgumentException(
-              "a header of a check has a name, and values without line breaks and umlauts");
+              "a check header must have a valid name, and values without line breaks or non-ASCII characters");
         }
         copy.put(one.getKey(), List.copyOf(one.getValue()));
         length += one.getKey().length() + String.join("", one.getValue()).length();
       }
       if (length > CheckSpec.MAX_REQUEST || header.size() > MAX_HEADERS) {
         throw new IllegalArgumentException(
-            "the headers and the body of a check have at most %d characters together"
+            "the headers and the body of a check must have at most %d characters in total"
                 .formatted(CheckSpec.MAX_REQUEST));
       }
       header = Collections.unmodifiableSortedMap(copy);

@@ -184,7 +184,7 @@ public final class CheckRunner implements Closeable {
     try {
       programThreads.execute(() -> run(spec, done));
     } catch (OutOfMemoryError e) { // No thread could be created.
-      done.accept(CheckResult.problem(e.getMessage() + "; raise the limits of serf-handler"));
+      done.accept(CheckResult.problem(e.getMessage() + "; raise serf-handler's resource limits"));
     }
   }
 
@@ -216,7 +216,7 @@ public final class CheckRunner implements Closeable {
 
   private static CheckResult fault(CheckSpec spec, Throwable fault) {
     if (fault instanceof OutOfMemoryError) {
-      return CheckResult.problem(fault.getMessage() + "; raise the limits of serf-handler");
+      return CheckResult.problem(fault.getMessage() + "; raise serf-handler's resource limits");
     }
     LOG.log(Level.ERROR, "internal error in the check " + spec.id(), fault);
     return CheckResult.problem(CheckSecrets.hide(spec, fault.toString()));
@@ -286,7 +286,7 @@ public final class CheckRunner implements Closeable {
   }
 
   private static String refusal(InetSocketAddress advertised) {
-    return "it works at %s alone, but others look for it at %s, which refuses connections; let it listen on 0.0.0.0"
+    return "the service listens only on %s, and its advertised address %s refuses connections; make it listen on 0.0.0.0"
         .formatted(
             HostPort.LOCALHOST,
             Addresses.text(advertised.getAddress()) + ":" + advertised.getPort());
@@ -356,7 +356,7 @@ public final class CheckRunner implements Closeable {
       if (found.isEmpty()) {
         end(
             CheckResult.problem(
-                "cannot resolve the name of %s; write an IP address, or repair the resolver"
+                "cannot resolve the host name in %s; use an IP address, or fix name resolution"
                     .formatted(CheckSecrets.withoutSecrets(spec.target().get(0)))));
         return;
       }
@@ -386,7 +386,7 @@ public final class CheckRunner implements Closeable {
             CheckResult.problem(
                 "cannot open a connection: "
                     + e.getMessage()
-                    + "; raise the limits of serf-handler"));
+                    + "; raise serf-handler's resource limits"));
         return;
       }
       link = opened;
@@ -577,7 +577,7 @@ public final class CheckRunner implements Closeable {
     }
     try {
       if (!programThreads.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.log(Level.DEBUG, "a check still runs");
+        LOG.log(Level.DEBUG, "a check is still running");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -73,7 +73,7 @@ public record CheckSpec(
     name = FreeText.truncate(FreeText.firstLine(name), LocalService.MAX_ID);
     if (target.size() > MAX_ARGUMENTS || String.join("", target).length() > MAX_TEXT) {
       throw new IllegalArgumentException(
-          "a check has at most %d arguments of together %d characters; run a script instead"
+          "a check must have at most %d arguments and %d characters in total; run a script instead"
               .formatted(MAX_ARGUMENTS, MAX_TEXT));
     }
     if (kind == CheckKind.RUN
@@ -89,10 +89,10 @@ public record CheckSpec(
         "interval", interval, kind == CheckKind.TTL ? GoDuration.FOR_EVER : MAX_INTERVAL);
     requireDuration("timeout", timeout, MAX_INTERVAL);
     if (rise < 1 || fall < 1) {
-      throw new IllegalArgumentException("rise and fall are at least 1");
+      throw new IllegalArgumentException("rise and fall must be at least 1");
     }
     if (deregisterAfter.isNegative()) {
-      throw new IllegalArgumentException("the time until a service is deregistered is negative");
+      throw new IllegalArgumentException("the time until a service is deregistered must not be negative");
     }
   }
 
@@ -172,7 +172,7 @@ public record CheckSpec(
   private static void requireDuration(String name, Duration value, Duration max) {
     if (value.isNegative() || value.isZero() || value.compareTo(max) > 0) {
       throw new IllegalArgumentException(
-          "the " + name + " of a check is over 0s and at most 24h, not " + value);
+          "the " + name + " of a check must be more than 0s and at most 24h, not " + value);
     }
   }
 

@@ -163,7 +163,7 @@ public final class CheckTracker {
       reportedAt = now;
     } else if (next != status) {
       throw new NotAllowedException(
-          "another user reports for the check %s over api.socket; report there as this user, or add yours to api.allow"
+          "another user updates the check %s through api.socket; send the update to the socket as that user, or add your user to api.allow"
               .formatted(SafeText.quote(spec.id())));
     }
   }

@@ -53,7 +53,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
     String service = slash < 0 ? "" : target.substring(slash + 1);
     if (service.length() > MAX_SERVICE || !SafeText.isSafe(service)) {
       throw new IllegalArgumentException(
-          "the service of a grpc check has at most " + MAX_SERVICE + " visible characters");
+          "the service name of a gRPC check must have at most " + MAX_SERVICE + " printable characters");
     }
     return new GrpcCheck(
         HostPort.parse(slash < 0 ? target : target.substring(0, slash)), service, tls);
@@ -183,7 +183,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
       }
       start = payload + length;
     }
-    return isOver ? failed(start == 0 ? "the answer is not HTTP/2" : "the call failed") : null;
+    return isOver ? failed(start == 0 ? "the response is not HTTP/2" : "the call failed") : null;
   }
 
   private static Verdict status(byte[] answer, int start, int end) {
@@ -192,13 +192,13 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
     return switch (status) {
       case 1 -> new Verdict(HealthStatus.PASSING, "SERVING");
       case 2 -> new Verdict(HealthStatus.CRITICAL, "NOT_SERVING");
-      default -> failed("it answers with no status");
+      default -> failed("the response has no status");
     };
   }
 
   private static Verdict failed(String reason) {
     return new Verdict(
         HealthStatus.CRITICAL,
-        reason + "; the server needs the service grpc.health.v1.Health, which knows this service");
+        reason + "; the server must implement grpc.health.v1.Health for this service");
   }
 }

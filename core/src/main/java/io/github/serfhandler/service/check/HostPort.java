@@ -34,7 +34,7 @@ final class HostPort {
     }
     throw new IllegalArgumentException(
         SafeText.quote(CheckSecrets.withoutSecrets(target))
-            + " is not HOST:PORT; write for example 127.0.0.1:5432");
+            + " is not HOST:PORT; use a value such as 127.0.0.1:5432");
   }
 
   /**

@@ -152,7 +152,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     if (CheckSecrets.hasUserInfo(url)) {
       throw new IllegalArgumentException(
           SafeText.quote(CheckSecrets.withoutSecrets(url))
-              + ": the URL of a check has no user and password; send the header Authorization with"
+              + ": a check URL must not contain a user name or password; send the header Authorization with"
               + " the value Basic and the base64 of USER:PASSWORD");
     }
     try {
@@ -166,7 +166,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     }
     throw new IllegalArgumentException(
         SafeText.quote(CheckSecrets.withoutSecrets(url))
-            + " is not a URL; write for example http://127.0.0.1:8080/health");
+            + " is not a URL; use a value such as http://127.0.0.1:8080/health");
   }
 
   /**
@@ -282,7 +282,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     Response answer = Response.of(text);
     String first = answer.head.lines().findFirst().orElse("");
     if (answer.status() == 0) {
-      return "the answer is not HTTP: " + first;
+      return "the response is not HTTP: " + first;
     }
     String line = first.substring("HTTP/1.1 ".length());
     String content = new String(answer.content().getBytes(ISO_8859_1), UTF_8);

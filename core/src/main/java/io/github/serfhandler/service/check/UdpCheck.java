@@ -32,7 +32,7 @@ record UdpCheck(InetSocketAddress place) implements Probe {
 
   @Override
   public Verdict silence(Duration timeout) {
-    return new Verdict(HealthStatus.PASSING, "no answer, and no refusal");
+    return new Verdict(HealthStatus.PASSING, "no response, but the port was not reported as unreachable");
   }
 
   @Override

@@ -24,7 +24,7 @@ public final class WarningNotice {
       check.hasLoggedWarning = true;
       log.log(
           Level.WARNING,
-          "check %s of %s warns, and a warning leaves the instance in rotation; to take it out of rotation, %s"
+          "check %s of %s has the status warning, which leaves the instance in rotation; to take it out of rotation, %s"
               .formatted(check.spec.id(), service, remedy(service, check.spec.kind())));
     }
   }
@@ -38,8 +38,8 @@ public final class WarningNotice {
       return "add \"warning: fails\" to the check";
     }
     return switch (kind) {
-      case RUN -> "let the program exit with status 2 instead of 1";
-      case HTTP -> "let the service respond with status 503 instead of 429";
+      case RUN -> "make the program exit with status 2 instead of 1";
+      case HTTP -> "make the service respond with status 503 instead of 429";
       default -> "report the status critical instead of warning";
     };
   }

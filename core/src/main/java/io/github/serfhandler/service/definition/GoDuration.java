@@ -55,7 +55,7 @@ public final class GoDuration {
     }
     if (end < text.length()) {
       throw new IllegalArgumentException(
-          "invalid duration " + SafeText.quote(text) + "; write for example 10s or 1m30s");
+          "invalid duration " + SafeText.quote(text) + "; use a value such as 10s or 1m30s");
     }
     return Duration.ofNanos(nanos.min(BigDecimal.valueOf(FOR_EVER.toNanos())).longValue());
   }

@@ -79,7 +79,7 @@ public record LocalService(
     }
     String ignored = NameRules.requireLegal("service", name);
     if (port < 0 || port > Addresses.MAX_PORT) {
-      throw new IllegalArgumentException("the port of " + name + " is not from 1 to 65535");
+      throw new IllegalArgumentException("the port of " + name + " must be between 1 and 65535");
     }
     if (addr != null && !Addresses.isUsable(addr)) {
       throw new IllegalArgumentException(
@@ -105,7 +105,7 @@ public record LocalService(
     }
     if (new ServiceMetadata(tags, meta).isTooLong()) {
       throw new IllegalArgumentException(
-          "the tags and metadata of %s have more than %d characters together; remove some"
+          "the tags and metadata of %s have more than %d characters in total; remove some"
               .formatted(name, ServiceMetadata.MAX_CHARACTERS));
     }
   }
@@ -190,12 +190,7 @@ public record LocalService(
   public static void requireText(String what, String text, int min) {
     if (text.length() < min || text.length() > MAX_ID || !SafeText.isSafe(text)) {
       throw new IllegalArgumentException(
-          what
-              + " has "
-              + min
-              + " to "
-              + MAX_ID
-              + " visible characters, unlike "
+          what + " must have " + min + " to " + MAX_ID + " printable characters, found "
               + SafeText.quote(text));
     }
   }

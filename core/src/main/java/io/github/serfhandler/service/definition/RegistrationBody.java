@@ -93,14 +93,14 @@ public final class RegistrationBody {
     }
     if (isSet("AliasNode")) {
       throw new IllegalArgumentException(
-          "AliasNode is not supported, as a check follows its own node; leave it out, and name a"
+          "AliasNode is not supported, because an alias check can refer only to its own node; omit it, and specify a"
               + " service of this node in AliasService");
     }
   }
 
   private static String remedy(String unsupported) {
     return switch (unsupported) {
-      case "Connect", "Kind", "Proxy" -> "serf-handler has no service mesh; leave it out";
+      case "Connect", "Kind", "Proxy" -> "serf-handler has no service mesh; omit this field";
       case "Ports" -> "register a service for each port";
       default -> "use a check with " + probing() + " or TTL";
     };
@@ -208,7 +208,7 @@ public final class RegistrationBody {
     LocalService.requireText("the name of the service", name, 1);
     if (LocalService.isNode(id)) {
       throw new IllegalArgumentException(
-          "the ID " + id + " stands for the node; choose another one");
+          "the ID " + id + " is reserved for the node; choose another one");
     }
     try {
       return new LocalService(
@@ -239,7 +239,7 @@ public final class RegistrationBody {
             });
     if (addresses.size() > MAX_ADDRESSES) {
       throw new IllegalArgumentException(
-          "a service has at most " + MAX_ADDRESSES + " TaggedAddresses");
+          "a service can have at most " + MAX_ADDRESSES + " TaggedAddresses");
     }
     RegistrationBody weights = part("Weights");
     int passing = weights.number("Passing");
@@ -248,7 +248,7 @@ public final class RegistrationBody {
         || passing > Addresses.MAX_PORT
         || warning < 0
         || warning > Addresses.MAX_PORT) {
-      throw new IllegalArgumentException("Invalid Weights: they are from 0 to 65535");
+      throw new IllegalArgumentException("Invalid Weights: they must be between 0 and 65535");
     }
     JsonObject.Builder unused = JsonObject.builder();
     if (isSet("EnableTagOverride")) {
@@ -275,7 +275,7 @@ public final class RegistrationBody {
   private int port() {
     int port = number("Port");
     if (port < 0 || port > Addresses.MAX_PORT) {
-      throw new IllegalArgumentException("the port of a tagged address is not from 1 to 65535");
+      throw new IllegalArgumentException("the port of a tagged address must be between 1 and 65535");
     }
     return port;
   }
@@ -434,6 +434,6 @@ public final class RegistrationBody {
       }
     }
     throw new IllegalArgumentException(
-        "Invalid check status: Status is one of passing, warning, critical");
+        "Invalid check status: Status must be one of passing, warning, critical");
   }
 }

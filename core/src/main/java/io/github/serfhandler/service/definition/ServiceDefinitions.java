@@ -177,7 +177,7 @@ public final class ServiceDefinitions {
   private static Map<String, JsonValue> parse(String file, String text) {
     if (file.endsWith(".hcl") || !text.stripLeading().startsWith("{")) {
       if (HCL.matcher(text).find()) {
-        throw new IllegalArgumentException("is HCL, which only Consul reads" + REMEDY);
+        throw new IllegalArgumentException("is in HCL format, which is not supported" + REMEDY);
       } else if (file.endsWith(".hcl") || text.isBlank()) {
         return Map.of(); // The file contains only Consul settings.
       }
@@ -188,7 +188,7 @@ public final class ServiceDefinitions {
         .members()
         .forEach((name, value) -> members.put(name.toLowerCase(Locale.ROOT), value));
     if (members.containsKey("name")) {
-      throw new IllegalArgumentException("has a name, but no service" + REMEDY);
+      throw new IllegalArgumentException("has a field \"name\", but no \"service\" object" + REMEDY);
     }
     return members;
   }
@@ -287,12 +287,12 @@ public final class ServiceDefinitions {
     LocalService service = body.service("", address(body)).asConfigured();
     if (services.containsKey(service.id())) {
       throw new IllegalArgumentException(
-          "there is another service with the ID %s; give one of them another id"
+          "there is another service with the ID %s; give one of them a different id"
               .formatted(SafeText.quote(service.id())));
     }
     if (inSettings.contains(service.toString())) {
       throw new IllegalArgumentException(
-          service + " is also in the setting services; remove it there or here");
+          service + " is also defined in the setting services; remove one of the definitions");
     }
     services.put(service.id(), service);
   }
@@ -302,7 +302,7 @@ public final class ServiceDefinitions {
     InetAddress address = Addresses.parse(text);
     if (address == null && !text.isEmpty() && !text.equals("localhost")) {
       throw new IllegalArgumentException(
-          "the address %s is a host name; write an IP address".formatted(SafeText.quote(text)));
+          "the address %s is a host name; use an IP address".formatted(SafeText.quote(text)));
     }
     return address == null || address.isLoopbackAddress() ? null : address;
   }
@@ -314,7 +314,7 @@ public final class ServiceDefinitions {
     LocalService owner = services.get(id.isEmpty() ? LocalService.CONFIGURED_NODE : id);
     if (owner == null && !id.isEmpty()) {
       throw new IllegalArgumentException(
-          "there is no service with the ID %s; correct service_id, or that service"
+          "there is no service with the ID %s; correct service_id, or the definition of that service"
               .formatted(SafeText.quote(id)));
     }
     List<CheckSpec> checks = new ArrayList<>(owner == null ? List.of() : owner.checks());
@@ -324,7 +324,7 @@ public final class ServiceDefinitions {
     services.put(next.id(), next);
     if (id.isEmpty() && isBesideServices) {
       warnings.add(
-          "%s: while the check %s fails, all services of this node are out of use; if it belongs to one service, write it inside that, or add its service_id"
+          "%s: while the check %s fails, all services of this node are unhealthy; if it applies to only one service, move it into that service's definition, or add service_id"
               .formatted(SafeText.escape(file), SafeText.quote(name)));
     }
   }

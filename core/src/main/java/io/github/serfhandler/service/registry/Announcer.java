@@ -249,7 +249,7 @@ public final class Announcer {
       registrations.checks.adopt(
           one,
           hasFailed
-              ? CheckResult.of(HealthStatus.CRITICAL, "failed before the start of serf-handler")
+              ? CheckResult.of(HealthStatus.CRITICAL, "failed before serf-handler started")
               : CheckResult.of(HealthStatus.PASSING, ""));
     }
   }

@@ -237,7 +237,7 @@ final class CheckScheduler {
         if (check.status() == HealthStatus.CRITICAL) {
           String output = check.state().output();
           return new HealthGate.Result(
-              hasPassed, service + " is critical" + (output.isEmpty() ? "" : ": " + output));
+              hasPassed, service + " is unhealthy" + (output.isEmpty() ? "" : ": " + output));
         } else if (!hasPassed && check.state().problem().isEmpty()) {
           return new HealthGate.Result(
               false, "the check %s of %s has not passed yet".formatted(check.spec.id(), service));
@@ -245,7 +245,7 @@ final class CheckScheduler {
       }
     }
     return service.checks.isDelayed()
-        ? new HealthGate.Result(false, service + " is still announced as down")
+        ? new HealthGate.Result(false, service + " is still announced as unhealthy")
         : HealthGate.Result.HEALTHY;
   }
 
@@ -262,7 +262,7 @@ final class CheckScheduler {
       return false;
     } else if (!check.isTtl()) {
       throw new IllegalArgumentException(
-          "CheckID %s does not have associated TTL, so it takes no reports"
+          "CheckID %s does not have associated TTL, so its status cannot be updated"
               .formatted(SafeText.quote(checkId)));
     }
     long now = nanoTime.getAsLong();
@@ -351,7 +351,7 @@ final class CheckScheduler {
         other.checks.isStartingAfterDrain()
                 && other.checks.status(nanoTime.getAsLong()) == HealthStatus.PENDING
             ? CheckResult.of(HealthStatus.PENDING, "")
-            : CheckResult.of(HealthStatus.PASSING, id + " works");
+            : CheckResult.of(HealthStatus.PASSING, id + " is healthy");
     for (CheckTracker check : seen.add(id) ? other.checks.all() : List.<CheckTracker>of()) {
       CheckResult next =
           check.spec.kind() == CheckKind.ALIAS
@@ -413,7 +413,7 @@ final class CheckScheduler {
       check.loggedProblem = result.problem();
       LOG.log(
           Level.WARNING,
-          "%s, cannot run and counts as %s: %s"
+          "%s, cannot run and is treated as %s: %s"
               .formatted(name, check.status().word(), result.problem()));
     } else if (before != now) {
       String output = result.output().isEmpty() ? "" : ", " + result.output();

@@ -121,7 +121,7 @@ final class DrainFile {
       return Instant.parse(text);
     } catch (DateTimeException e) {
       // Keep the drain even though its start time is invalid.
-      LOG.log(Level.WARNING, "%s: the time of %s is wrong".formatted(NAME, entry));
+      LOG.log(Level.WARNING, "%s: the timestamp of %s is invalid".formatted(NAME, entry));
       return Instant.EPOCH;
     }
   }
@@ -144,7 +144,7 @@ final class DrainFile {
     try (FileLock held =
         FileLock.acquire(
                 Directories.open(lock, "rw-------", Set.of(StandardOpenOption.WRITE)), LOCK_TIMEOUT)
-            .orElseThrow(() -> new IOException("another process keeps it locked; try again"))) {
+            .orElseThrow(() -> new IOException("another process holds the lock; try again"))) {
       DrainedServices present = changed().orElse(known);
       DrainedServices next = change.apply(present);
       Map<String, String> times = new TreeMap<>();

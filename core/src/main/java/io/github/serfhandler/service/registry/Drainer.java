@@ -238,7 +238,7 @@ public final class Drainer {
   private void requireMayChange(String entry, Owner by) {
     if (!entry.equals(LocalServices.APPLICATIONS) && !mayChange(entry, by)) {
       throw new NotAllowedException(
-          "without api.token, requests cannot drain %s or bring it back, since not all of it has registered over the API as this user; set api.token, and send it in the header X-Consul-Token, or run serf-handler drain or undrain"
+          "without api.token, requests cannot drain or undrain %s, because not all of its instances were registered through the API by this user; set api.token, and send it in the header X-Consul-Token, or run serf-handler drain or undrain"
               .formatted(entry));
     }
   }

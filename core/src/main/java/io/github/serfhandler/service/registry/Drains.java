@@ -86,7 +86,7 @@ final class Drains {
         }
       }
       if (!drained.equals(found)) {
-        overwrite(next, "drained services may return after a restart: ", Level.WARNING);
+        overwrite(next, "drained services may return to rotation after a restart: ", Level.WARNING);
       }
     }
     file = next;
@@ -244,7 +244,7 @@ final class Drains {
    */
   boolean refresh() {
     if (file == null
-        || (file.isLost() && !overwrite(file, "drained services are not saved: ", Level.DEBUG))) {
+        || (file.isLost() && !overwrite(file, "cannot save the list of drained services: ", Level.DEBUG))) {
       return false;
     }
     Optional<DrainedServices> found = file.changed();
@@ -333,7 +333,7 @@ final class Drains {
               if (filter.test(entry) && isKnown && !by.mayChange(drain.owner())) {
                 String name = named(entry).map(Registration::endpoint).orElse(entry);
                 throw new NotAllowedException(
-                    "somebody else has drained %s; as root, run: serf-handler undrain %s"
+                    "another user has drained %s; as root, run: serf-handler undrain %s"
                         .formatted(name, name.startsWith(LocalServices.ALL) ? "" : name)
                         .strip());
               }

@@ -366,7 +366,7 @@ public final class LocalServices {
     for (Registration one : registrations.checked()) {
       isChanged |= checks.start(one, drained, due);
       if (checks.removalIn(one) == 0) {
-        LOG.log(Level.INFO, one + " failed for too long and was deregistered");
+        LOG.log(Level.INFO, one + " was unhealthy for too long and was deregistered");
         boolean unused = registrar.remove(one.id());
       }
     }

@@ -104,7 +104,7 @@ final class RecordAdmission {
                   "some services of this node are announced without tags and metadata")
               : Problem.warning(
                   ProblemCode.CHECK_REASONS_OMITTED,
-                  "other nodes do not see why the checks of this node fail");
+                  "other nodes cannot see why this node's checks fail");
       found.add(
           problem
               .because("its services need more than " + RecordLimits.MAX_BYTES + " bytes")

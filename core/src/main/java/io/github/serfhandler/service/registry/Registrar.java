@@ -103,7 +103,7 @@ public final class Registrar {
       if (tags.isShadowed(added) && !service.checks().isEmpty()) {
         LOG.log(
             Level.WARNING,
-            "the checks of %s do not count: it registered without a token, and the configuration of the Serf agent announces it already; remove it from the tag svc there, add it to services in the settings, or set api.token"
+            "the checks of %s are ignored: it was registered without a token, and the Serf agent's configuration already announces it; remove it from the tag svc there, add it to services in the settings, or set api.token"
                 .formatted(added));
       }
       old.ifPresent(before -> drains.move(before.endpoint(), added));
@@ -139,10 +139,10 @@ public final class Registrar {
     String reason;
     if (failed.isPresent()) {
       reason =
-          "it has failed for the longest time: since "
+          "it has been unhealthy the longest, since "
               + ServiceStatusFile.time(failed.get().since());
     } else if (newest.isPresent()) {
-      reason = "nobody has registered more services";
+      reason = "its owner has registered the most services";
     } else {
       return;
     }
@@ -157,7 +157,7 @@ public final class Registrar {
   private void evictForSize(LocalService added, Owner by) {
     Optional<Registration> leaving = registrations.evictionCandidate(added, by);
     while (leaving.isPresent()) {
-      evict(leaving.get().id(), added, "nobody has registered more text");
+      evict(leaving.get().id(), added, "its owner's registrations are the largest");
       leaving = registrations.evictionCandidate(added, by);
     }
   }
@@ -168,7 +168,7 @@ public final class Registrar {
         Incident.loss(
             ProblemCode.SERVICE_EVICTED,
             "a service was deregistered to make room for another one",
-            "%s is deregistered, as there is no space for %s, and %s"
+            "%s was deregistered to make room for %s, because %s"
                 .formatted(registrations.find(id), added, reason)));
     boolean unused = remove(id);
   }
@@ -197,7 +197,7 @@ public final class Registrar {
             Incident.loss(
                 ProblemCode.SERVICE_NOT_ALLOWED,
                 "a service was deregistered because this node is not in its product",
-                "%s is removed: it registered without a token, and this node does not belong to %s; set api.token, or add the product to the tag products"
+                "%s was deregistered: it was registered without a token, and this node does not belong to %s; set api.token, or add the product to the tag products"
                     .formatted(one, product)));
         boolean unused = remove(one.id());
       }
@@ -266,8 +266,8 @@ public final class Registrar {
       LOG.log(
           Level.INFO,
           old.isUnresolved()
-              ? "%s has the address of its host name now".formatted(moved)
-              : "%s moves to %s, as its host name does".formatted(old, moved));
+              ? "resolved the host name of %s".formatted(moved)
+              : "%s moved to %s, because its host name resolves to a new address".formatted(old, moved));
       drains.move(old.endpoint(), moved);
       services.changed();
     }

@@ -189,7 +189,7 @@ final class Registrations {
     if (isNew && !elsewhere.isEmpty()) {
       LOG.log(
           Level.WARNING,
-          "%s is the first product of this node now; %s registered before and stays where it is. New services without a product belong to %s: name the product of each service, or put the old one first"
+          "%s is now the first product of this node: existing registrations (%s) keep their product, but new services without a product belong to %s; specify the product of each service, or list the previous product first"
               .formatted(names.get(0), String.join(", ", elsewhere), names.get(0)));
     }
   }
@@ -369,7 +369,7 @@ final class Registrations {
   static void requireMayChange(Registration service, String id, Owner by) {
     if (!service.service.configured() && !by.mayChange(service.owner())) {
       throw new NotAllowedException(
-          "another user has registered %s over api.socket; send the request there as this user, or add yours to api.allow"
+          "another user has registered %s through api.socket; send the request to the socket as that user, or add your user to api.allow"
               .formatted(SafeText.quote(id)));
     }
   }
@@ -502,7 +502,7 @@ final class Registrations {
     if (replaced.isEmpty() && services.size() == NEARLY_FULL) {
       LOG.log(
           Level.WARNING,
-          "this node has %d services, and can have %d; deregister those that have ended, or let applications register with DeregisterCriticalServiceAfter"
+          "this node has %d services, and the limit is %d; deregister those that no longer run, or make applications register with DeregisterCriticalServiceAfter"
               .formatted(NEARLY_FULL, MAX_SERVICES));
     }
     return added;
@@ -642,7 +642,7 @@ final class Registrations {
     Registration old = services.get(id);
     if (old != null && old.service.configured()) {
       throw new IllegalArgumentException(
-          "the service %s comes from the settings; %s it there"
+          "the service %s is defined in the settings; %s it there"
               .formatted(SafeText.quote(id), verb));
     }
   }

@@ -306,13 +306,13 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       found.add(
           Problem.critical(
                   ProblemCode.SERVICE_NOT_ANNOUNCED,
-                  "other nodes do not see all services of this one")
+                  "some services of this node are not visible to other nodes")
               .because(missing));
     }
     if (!failure.isEmpty() && isAgentAvailable) {
       found.add(
           Problem.critical(
-                  ProblemCode.ANNOUNCE_FAILED, "the states of services cannot be announced")
+                  ProblemCode.ANNOUNCE_FAILED, "cannot announce the health of this node's services")
               .because(failure));
     }
     found.addAll(services.recordProblems());
@@ -329,9 +329,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       found.add(
           Problem.warning(
                   ProblemCode.CHECKS_OVERRIDDEN_BY_TAG,
-                  "the checks of " + Names.of(shadowed) + " do not count")
+                  "the checks of " + Names.of(shadowed) + " are ignored")
               .because(
-                  "registered without a token, and announced by the configuration of the Serf agent")
+                  "registered without a token, and also announced by the Serf agent's configuration")
               .fix("remove it from the tag svc there, or set api.token"));
     }
     List<String> unchecked = services.withIgnoredChecks();
@@ -339,9 +339,9 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       found.add(
           Problem.warning(
                   ProblemCode.CHECKS_OVERRIDDEN_BY_SETTINGS,
-                  "the checks of " + Names.of(unchecked) + " do not count")
-              .because("registered by the application; the settings name it without checks")
-              .fix("add the checks to the settings, or remove the service there"));
+                  "the checks of " + Names.of(unchecked) + " are ignored")
+              .because("the application registered them, but the settings define the service without checks")
+              .fix("add the checks to the settings, or remove the service from the settings"));
     }
     List<String> unresolved = services.unresolved();
     if (!unresolved.isEmpty()) {
@@ -369,7 +369,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                             ? "the check " + checks.get(0) + " cannot run"
                             : checks.size() + " checks cannot run")
                     .because((checks.size() == 1 ? "" : Names.of(checks) + ": ") + reason)
-                    .fix("see which services nobody checks: serf-handler checks")));
+                    .fix("list the affected services: serf-handler checks")));
     return found;
   }
 
@@ -391,7 +391,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     }
     sink.gauge(
         "serf_handler_checks_unrunnable",
-        "Checks that cannot run, so that their status is old.",
+        "Checks that cannot run, so their status is stale.",
         problems);
   }
 

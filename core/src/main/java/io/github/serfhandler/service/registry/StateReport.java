@@ -106,7 +106,7 @@ record StateReport(
           /* drained= */ false);
     }
     String reason =
-        checks.isDelayed() ? "announced as down for some more time, as it failed often" : "";
+        checks.isDelayed() ? "announced as unhealthy for a while longer, because it is flapping" : "";
     Instant since = checks.added;
     for (CheckState check : checks.states()) {
       if (check.status() == status) {

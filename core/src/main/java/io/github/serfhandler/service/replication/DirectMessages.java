@@ -282,7 +282,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         : List.of(
             Problem.warning(
                     ProblemCode.DIRECT_MESSAGES_FAILING,
-                    "changes of services take longer: direct messages do not work")
+                    "service changes propagate slowly because direct messages fail")
                 .because(reason + "; nodes may know only the services that fit in the Serf tags")
                 .fix(
                     "allow TCP and UDP from this machine to its own Serf port, and check: serf keys -list"));
@@ -608,7 +608,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     if (isAvailable.getAndSet(now) == now) {
       return false;
     }
-    log.log(Level.DEBUG, "direct messages " + (now ? "work" : "are suspended"));
+    log.log(Level.DEBUG, "direct messages " + (now ? "are available" : "are suspended"));
     listeners.forEach(Runnable::run);
     return true;
   }

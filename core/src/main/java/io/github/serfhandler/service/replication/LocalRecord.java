@@ -164,7 +164,7 @@ final class LocalRecord {
     if (isTooLong && !wasTooLong) {
       LOG.log(
           Level.WARNING,
-          "the services of this node have %d bytes with their tags and metadata, and other nodes take %d: they do not get the longest ones; use shorter ones"
+          "the services of this node need %d bytes with their tags and metadata, but the limit is %d, so the longest tags and metadata are not sent to other nodes; shorten them"
               .formatted(size, NodeRecord.MAX_SIZE));
     }
     if (isTooLong) {

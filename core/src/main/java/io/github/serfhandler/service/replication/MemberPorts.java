@@ -143,7 +143,7 @@ final class MemberPorts implements AutoCloseable {
   void stream(InetSocketAddress to, byte[] bytes, Supplier<Optional<byte[]>> key) {
     long begin = System.nanoTime();
     if (!queueCapacity.tryAcquire(bytes.length)) {
-      log.log(Level.DEBUG, "too many long messages wait; one to " + to + " is dropped");
+      log.log(Level.DEBUG, "too many large messages are queued; dropping a message to " + to);
       return;
     }
     connections.execute(

@@ -160,7 +160,7 @@ final class NodeRecord {
               if (place.length() > MAX_SERVICE_KEY
                   || place.indexOf(',') >= 0
                   || place.indexOf('/') != place.lastIndexOf('/')) {
-                throw new IllegalArgumentException("a record with a service of no single place");
+                throw new IllegalArgumentException("an entry of the record does not describe exactly one instance");
               }
               services.put(place, new String(service.asObject().canonical(), UTF_8));
             });
@@ -168,7 +168,7 @@ final class NodeRecord {
         new NodeRecord(json.required("node").asText(), json.required("next").asText(), services);
     if (services.size() > MAX_SERVICES || record.size > MAX_SIZE) {
       throw new IllegalArgumentException(
-          "a record with %d services and %d bytes is larger than %d and %d"
+          "a record with %d services and %d bytes exceeds the limit of %d services or %d bytes"
               .formatted(services.size(), record.size, MAX_SERVICES, MAX_SIZE));
     }
     return record;
@@ -221,7 +221,7 @@ final class NodeRecord {
     NodeRecord later = read(change, all, change.required("set"));
     if (!later.hash.equals(change.required("hash").asText())) {
       throw new IllegalArgumentException(
-          "a change of the record of " + node + " leads to another record");
+          "hash mismatch after applying a change to the record of " + node);
     }
     return later;
   }

@@ -288,7 +288,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       log()
           .log(
               Level.WARNING,
-              "no memory for %s with %d bytes, so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
+              "not enough memory for %s (%d bytes), so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
                   .formatted(largest, largest.size()));
       drop(largest.node());
       refusals.put(

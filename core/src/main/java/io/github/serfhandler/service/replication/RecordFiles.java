@@ -92,7 +92,7 @@ class RecordFiles {
     } catch (NoSuchFileException e) {
       // No node has a record yet.
     } catch (IOException e) {
-      log.log(Level.DEBUG, "cannot read the copies of records: " + e);
+      log.log(Level.DEBUG, "cannot read the cached service records: " + e);
     }
   }
 
@@ -110,7 +110,7 @@ class RecordFiles {
         into.restore(record, modified);
       }
     } catch (IOException | StoreException | JsonException | IllegalArgumentException e) {
-      log.log(Level.DEBUG, "cannot read " + file + ", so its node is asked again: " + e);
+      log.log(Level.DEBUG, "cannot read " + file + ", so the record is requested again: " + e);
     }
   }
 
@@ -142,7 +142,7 @@ class RecordFiles {
         records.remove(node);
       }
     } catch (IOException | StoreException e) {
-      log.log(Level.DEBUG, "cannot write the copies of records: " + e);
+      log.log(Level.DEBUG, "cannot write the cached service records: " + e);
     }
   }
 

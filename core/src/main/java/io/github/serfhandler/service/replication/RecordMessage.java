@@ -54,12 +54,12 @@ final class RecordMessage {
         if (inflater.finished()) {
           return Arrays.copyOf(text, length);
         } else if (read == 0) {
-          throw new IllegalArgumentException("a message that ends too early");
+          throw new IllegalArgumentException("the message is truncated");
         }
       }
       return text;
     } catch (DataFormatException e) {
-      throw new IllegalArgumentException("a message that is not compressed: " + e.getMessage());
+      throw new IllegalArgumentException("cannot decompress the message: " + e.getMessage());
     } finally {
       inflater.end();
     }
@@ -73,7 +73,7 @@ final class RecordMessage {
    */
   static JsonObject read(byte[] text) {
     if (text.length == MAX_BYTES) {
-      throw new IllegalArgumentException("a message of " + MAX_BYTES + " bytes or more");
+      throw new IllegalArgumentException("the message is too large: " + MAX_BYTES + " bytes or more");
     }
     return JsonValue.parse(text).asObject();
   }

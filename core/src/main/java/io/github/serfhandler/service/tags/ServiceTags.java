@@ -61,7 +61,7 @@ public record ServiceTags(Map<String, String> all) {
     if (alone.services().size() != 1) {
       String reason = alone.problems().isEmpty() ? "no service" : alone.problems().get(0).reason();
       throw new IllegalArgumentException(
-          SafeText.quote(entry) + ": " + reason + "; write for example shop/web:8080");
+          SafeText.quote(entry) + ": " + reason + "; use a value such as shop/web:8080");
     }
     return alone.services().get(0);
   }
@@ -139,7 +139,7 @@ public record ServiceTags(Map<String, String> all) {
     List<ServiceRegistration> longForm = new ArrayList<>(node().services());
     longForm.removeAll(inShortForm());
     return longForm.isEmpty()
-        ? "remove tags that nobody needs, or use shorter names"
+        ? "remove unused tags, or use shorter names"
         : "replace the tags %s... by svc=%s"
             .formatted(
                 longTag(longForm.get(0)),

@@ -329,7 +329,7 @@ public record TagPlan(ServiceTags tags, ManagedTags own, Set<String> missing, St
       // Subtract the two bytes of overhead that every map has.
       sizes.add(SafeText.escape(tag.getKey()) + " " + (Node.encodedSize(Map.ofEntries(tag)) - 2));
     }
-    return "cannot announce %s: the tags of this node would take %d bytes, and Serf allows %d (%s); %s"
+    return "cannot announce %s: the tags of this node would need %d bytes, but Serf allows %d (%s); %s"
         .formatted(
             Names.of(missing, ", ", MAX_LISTED),
             Node.encodedSize(tags.all()),

@@ -81,7 +81,7 @@ class AnonymousAccessPolicyTest {
         assertThatThrownBy(() -> known.registrar().register(service("same place", 80), stranger))
             .hasMessageContaining("api.allow");
         assertThatThrownBy(() -> known.drainer().drain("shop/web", "", stranger))
-            .hasMessageContaining("as this user");
+            .hasMessageContaining("by this user");
         assertThat(known.drainer().mayChange(LocalServices.ALL, stranger)).isFalse();
         assertThat(known.drainer().mayChange("shop/web:81", stranger)).isTrue();
       }

@@ -185,6 +185,6 @@ class ClusterEndpointsTest {
       assertThat(send(parts[0], path, "").join().statusCode()).as(route).isEqualTo(403);
     }
     assertThat(send("GET", "/v1/event/list", "").join().body())
-        .startsWith("events can have secrets");
+        .startsWith("this request requires the API token");
   }
 }

@@ -667,7 +667,7 @@ class ConsulApiTest {
     assertThat(texts(json("/v1/health/checks/web"), "Output"))
         .containsExactly(
             "Agent alive and reachable",
-            "out of service: a check on its node fails, or it is drained");
+            "unhealthy or drained: a check on its node fails, or it was taken out of rotation on purpose");
     assertThat(texts(json("/v1/health/state/critical"), "CheckID"))
         .containsExactly("service:test2:web:8080");
     assertThat(json("/v1/health/service/web?passing").asArray().size()).isEqualTo(1);
@@ -681,7 +681,7 @@ class ConsulApiTest {
             down,
             TEST3));
     assertThat(waiting.join().statusCode()).isEqualTo(200);
-    String kept = "all instances of this service are out of service, so none is left out";
+    String kept = "no instance of this service is healthy, so the service fails open and this instance stays in rotation";
     assertThat(texts(json("/v1/health/checks/web"), "Output"))
         .containsExactly(kept, kept, "failed");
     assertThat(json("/v1/health/service/web?passing").asArray().size()).isEqualTo(2);
@@ -693,7 +693,7 @@ class ConsulApiTest {
     Member down =
         member("test2", "10.0.0.2", ALIVE, "svc=shop/web:8080,shop/db:1", "down=shop/web");
     show(snapshot(TEST1, down));
-    assertThat(outputAfter("out of service: ")).isEqualTo("check failed: [2J 503");
+    assertThat(outputAfter("unhealthy or drained: ")).isEqualTo("check failed: [2J 503");
     show(snapshot(TEST1, down, TEST3));
     assertThat(texts(json("/v1/health/state/critical"), "Output"))
         .contains("check failed: [2J 503");
@@ -709,7 +709,7 @@ class ConsulApiTest {
                 ALIVE,
                 "svc=shop/web:8080,shop/db:1",
                 "down=shop/web,shop/db")));
-    assertThat(outputAfter("out of service: ")).isEqualTo("drained");
+    assertThat(outputAfter("unhealthy or drained: ")).isEqualTo("drained");
     assertThat(agent.requests("query")).hasSize(2);
   }
 

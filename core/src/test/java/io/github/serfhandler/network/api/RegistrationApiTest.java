@@ -293,7 +293,7 @@ class RegistrationApiTest {
     HttpResponse<String> response =
         send("PUT", "/v1/agent/service/register", "{'Name':'web','Tags':[" + tags + "]}");
     assertThat(response.statusCode()).isEqualTo(400);
-    assertThat(response.body()).contains("web have more than 8192 characters together");
+    assertThat(response.body()).contains("web have more than 8192 characters in total");
     assertThat(services.services()).isEmpty();
   }
 
@@ -396,9 +396,9 @@ class RegistrationApiTest {
     put("service/register", "{'Name':'db','Port':80,'Prot':81}");
     assertThat(log.lines())
         .containsExactly(
-            "WARNING the registration of \"web\" has unknown members, which have no effect: Prot",
-            "WARNING the registration of \"web\" has unknown members, which have no effect: Notse",
-            "WARNING the registration of \"db\" has unknown members, which have no effect: Prot");
+            "WARNING the registration of \"web\" has unknown fields, which are ignored: Prot",
+            "WARNING the registration of \"web\" has unknown fields, which are ignored: Notse",
+            "WARNING the registration of \"db\" has unknown fields, which are ignored: Prot");
   }
 
   /** PHP and Lua write an empty object as an array, and templates produce empty strings. */
@@ -697,10 +697,10 @@ class RegistrationApiTest {
         "service/register?dc=bank | {'Name':'web','Port':80} | products (shop), not of",
         "service/maintenance/app?enable=true | | ",
         "service/maintenance/app?enable=false | | ",
-        "service/maintenance/shop%2Fdb:5432?enable=true | | cannot drain shop/db:5432",
+        "service/maintenance/shop%2Fdb:5432?enable=true | | cannot drain or undrain shop/db:5432",
         "service/maintenance/shop%2Fdb:5432?enable=false | | run serf-handler drain or undrain",
-        "maintenance?enable=true | | cannot drain this node",
-        "maintenance?enable=false | | cannot drain this node",
+        "maintenance?enable=true | | cannot drain or undrain this node",
+        "maintenance?enable=false | | cannot drain or undrain this node",
         "check/register | {'Name':'a','TTL':'10s','ServiceID':'app'} | ",
         "service/deregister/app | | ",
       })
@@ -762,14 +762,14 @@ class RegistrationApiTest {
         "service/register | {} | 400 | Name is missing",
         "service/register | {'service': {'name': 'web'}} | 400 | only what is inside \"service\"",
         "service/register | {'Name': 'a', 'Ports': [{'Port': 80}]} | 400 | Ports is not supported",
-        "service/register | {'Name':'a\\tb','ID':'a'} | 400 | visible characters",
+        "service/register | {'Name':'a\\tb','ID':'a'} | 400 | printable characters",
         "service/register | {'Name':'a','SocketPath':'/run/a.sock','Tags':[null]} | 200 | ",
         "service/register | {'Name':'a','Check':{'TTL':'1s','SuccessBeforePassing':-1}} | 200 | ",
         "service/deregister/ | | 400 | Missing service ID",
         "check/pass/ | | 400 | Missing check ID",
         "maintenance?enable=yes | | 400 | true or false",
         "check/fail/none | | 404 | CheckID \"none\" does not have associated TTL",
-        "service/register | {'Name':'web','ID':'a\\nb'} | 400 | visible characters",
+        "service/register | {'Name':'web','ID':'a\\nb'} | 400 | printable characters",
         "service/register | {'Name':5} | 400 | Name: ",
         "service/register | {'Name':'web','Port':99999999999} | 400 | port",
         "service/register | {'Name':'web','Port':'80'} | 400 | Port: ",
@@ -801,8 +801,8 @@ class RegistrationApiTest {
         "check/register | {'Name':'a','TTL':'10s'} | 200 | ",
         "check/register | {'Name':'a','TTL':'10s','ServiceID':'none'} | 400 | does not exist",
         "service/register?replace-existing-checks=maybe | {'Name':'web'} | 400 | true or false",
-        "service/register | {'Name':'web','ID':'_node'} | 400 | stands for the node",
-        "service/register | {'Name':'web','Weights':{'Passing':-1}} | 400 | from 0 to 65535",
+        "service/register | {'Name':'web','ID':'_node'} | 400 | is reserved for the node",
+        "service/register | {'Name':'web','Weights':{'Passing':-1}} | 400 | between 0 and 65535",
         "service/register | {'Name':'web','TaggedAddresses':{'lan':5}} | 400 | Tags or Meta",
       })
   void explainsWhatIsWrong(String path, String body, int status, String reason) throws Exception {

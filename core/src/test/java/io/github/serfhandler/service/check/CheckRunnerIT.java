@@ -161,7 +161,7 @@ class CheckRunnerIT {
       CheckResult result = run(CheckKind.HTTP, "http://" + server.place());
       assertThat(result)
           .isEqualTo(
-              CheckResult.of(HealthStatus.CRITICAL, "the answer is not HTTP: 220 smtp [31m"));
+              CheckResult.of(HealthStatus.CRITICAL, "the response is not HTTP: 220 smtp [31m"));
     }
   }
 
@@ -215,9 +215,9 @@ class CheckRunnerIT {
                 .isEqualTo(
                     CheckResult.of(
                         HealthStatus.CRITICAL,
-                        "it works at localhost alone, but others look for it at 127.0.0.2:"
+                        "the service listens only on localhost, and its advertised address 127.0.0.2:"
                             + port
-                            + ", which refuses connections; let it listen on 0.0.0.0"));
+                            + " refuses connections; make it listen on 0.0.0.0"));
           }
         }
         // The check passes if the announced address belongs to another machine, as behind NAT, or
@@ -243,7 +243,7 @@ class CheckRunnerIT {
     try (RawServer server = new RawServer(answer)) {
       assertThat(run(CheckKind.GRPC, server.place()).output()).isEqualTo("SERVING");
       announced = new InetSocketAddress("127.0.0.2", HostPort.parse(server.place()).getPort());
-      assertThat(run(CheckKind.GRPC, server.place()).output()).startsWith("it works at localhost");
+      assertThat(run(CheckKind.GRPC, server.place()).output()).startsWith("the service listens only on localhost");
     } finally {
       end.countDown();
     }
@@ -264,12 +264,12 @@ class CheckRunnerIT {
         assertThat(await(result)).isEqualTo(CheckResult.of(HealthStatus.PASSING, "answered"));
       }
       assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place))
-          .isEqualTo(CheckResult.of(HealthStatus.PASSING, "no answer, and no refusal"));
+          .isEqualTo(CheckResult.of(HealthStatus.PASSING, "no response, but the port was not reported as unreachable"));
       assertThat(run(CheckKind.UDP, "127.0.0.2:" + port))
           .isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "port unreachable"));
       announced = new InetSocketAddress("127.0.0.2", port);
       assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place).output())
-          .startsWith("it works at localhost alone");
+          .startsWith("the service listens only on localhost");
       // The service does not listen for TCP on that port.
       announced = new InetSocketAddress(local, port);
       assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place).status())
@@ -352,7 +352,7 @@ class CheckRunnerIT {
     assertThat(run(CheckKind.RUN, "/missing/program").problem())
         .startsWith("cannot start /missing/program: ");
     assertThat(run(CheckKind.HTTP, "http://no-such-host.invalid/").problem())
-        .startsWith("cannot resolve the name of http://no-such-host.invalid/");
+        .startsWith("cannot resolve the host name in http://no-such-host.invalid/");
   }
 
   /**
@@ -405,7 +405,7 @@ class CheckRunnerIT {
       assertThat(run(CheckKind.HTTP, "http://other" + port).status())
           .isEqualTo(HealthStatus.PASSING);
       assertThat(run(Duration.ofMillis(1), CheckKind.HTTP, "http://slow" + port).problem())
-          .startsWith("cannot resolve the name of http://slow" + port);
+          .startsWith("cannot resolve the host name in http://slow" + port);
       assertThat(first).isNotDone();
       assertThat(slow).hasValue(1);
       isBack.countDown();

@@ -403,7 +403,7 @@ class FailOpenPolicyTest {
     HealthGate gate = services.newHealthGate();
     gate.begin();
     become(CRITICAL);
-    assertThat(gate.result().reason()).contains(PLACE + " is critical");
+    assertThat(gate.result().reason()).contains(PLACE + " is unhealthy");
     peer(HEALTHY);
     assertThat(gate.result().reason()).isEmpty();
   }

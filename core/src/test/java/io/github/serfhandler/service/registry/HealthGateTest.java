@@ -56,7 +56,7 @@ class HealthGateTest {
         .isEqualTo("the check http of shop/web:8080 has not passed yet");
     assertThat(run(0, FAILS)).isEqualTo(1);
     assertThat(proof.result())
-        .isEqualTo(new HealthGate.Result(false, "shop/web:8080 is critical: 500"));
+        .isEqualTo(new HealthGate.Result(false, "shop/web:8080 is unhealthy: 500"));
     run(1, PASSES);
     assertThat(proof.result().reason()).isEmpty();
   }
@@ -82,7 +82,7 @@ class HealthGateTest {
     assertThat(proof.result().reason()).isEmpty();
     HealthGate all = services.newHealthGate(Set.of());
     all.begin();
-    assertThat(all.result().reason()).contains("is critical");
+    assertThat(all.result().reason()).contains("is unhealthy");
     services.drainer().drain("shop/web");
     assertThat(all.result().reason()).isEmpty();
   }

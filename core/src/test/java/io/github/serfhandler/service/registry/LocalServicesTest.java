@@ -300,7 +300,7 @@ class LocalServicesTest {
   void keepsServicesOfTheSettingsFromTheApi() {
     services.configure(List.of(service("a", "shop", 8080, true)));
     assertThatThrownBy(() -> services.registrar().register(service("a", "shop", 8080, false)))
-        .hasMessageContaining("comes from the settings");
+        .hasMessageContaining("is defined in the settings");
     assertThatThrownBy(() -> services.registrar().deregister("a"))
         .hasMessageContaining("remove it there");
     services.configure(List.of());

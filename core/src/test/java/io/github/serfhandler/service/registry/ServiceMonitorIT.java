@@ -324,7 +324,7 @@ class ServiceMonitorIT {
     assertThat(monitor.problems()).as("these checks run").isEmpty();
     assertThat(services.checks())
         .extracting(CheckState::output)
-        .doesNotContain("failed before the start of serf-handler")
+        .doesNotContain("failed before serf-handler started")
         .contains("timed out after 2000 ms")
         .anyMatch(output -> output.startsWith("timed out: y; y;"));
   }

@@ -238,7 +238,7 @@ class NodeRecordsTest {
     assertThat(record.isFollowedBy(record.changeTo(next, "guess"))).isFalse();
     assertThat(next.isFollowedBy(change)).isFalse();
     JsonObject forged = change.with("remove", JsonValue.parse("[\"shop/web:81\"]"));
-    assertThatThrownBy(() -> record.after(forged)).hasMessageContaining("another record");
+    assertThatThrownBy(() -> record.after(forged)).hasMessageContaining("hash mismatch");
   }
 
   @Test
@@ -248,7 +248,7 @@ class NodeRecordsTest {
     assertThatThrownBy(() -> RecordMessage.text(new byte[] {1, 2, 3}))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> RecordMessage.text(new byte[0]))
-        .hasMessageContaining("ends too early");
+        .hasMessageContaining("is truncated");
     byte[] bomb = RecordMessage.write(JsonObject.builder().put("a", "x".repeat(2 << 20)).build());
     assertThat(bomb).hasSizeLessThan(10_000);
     assertThatThrownBy(() -> RecordMessage.read(RecordMessage.text(bomb)))

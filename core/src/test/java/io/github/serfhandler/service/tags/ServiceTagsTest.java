@@ -64,7 +64,7 @@ class ServiceTagsTest {
     assertThatThrownBy(() -> services("shop/web:80").add(entry))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("\"" + entry + "\": ")
-        .hasMessageEndingWith("; write for example shop/web:8080");
+        .hasMessageEndingWith("; use a value such as shop/web:8080");
   }
 
   @ParameterizedTest

@@ -229,9 +229,9 @@ class TagPlanTest {
         .containsEntry("svc", "shop/web:80")
         .containsEntry("down", "shop/web:80");
     assertThat(agent.problem)
-        .startsWith("cannot announce shop/new-service:8081: the tags of this node would take ")
-        .contains(" 523 bytes, and Serf allows 512 (large 450, svc 40, down 17, products 14)")
-        .endsWith("remove tags that nobody needs, or use shorter names");
+        .startsWith("cannot announce shop/new-service:8081: the tags of this node would need ")
+        .contains(" 523 bytes, but Serf allows 512 (large 450, svc 40, down 17, products 14)")
+        .endsWith("remove unused tags, or use shorter names");
     agent.update(
         wanted("shop/new-a:1 shop/new-b:2 shop/new-c:3 shop/new-d:4 shop/new-e:5 shop/new-f:6"),
         NOTHING);

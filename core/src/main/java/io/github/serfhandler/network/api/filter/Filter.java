@@ -86,7 +86,7 @@ public final class Filter<T> {
     if (text.length() > MAX_LENGTH) {
       throw new HttpException(
           400,
-          "invalid filter: it has %d characters, at most %d are possible"
+          "invalid filter: it has %d characters, but the limit is %d"
               .formatted(text.length(), MAX_LENGTH));
     }
     Filter<T> parser = new Filter<>(text, fields, datacenter);
@@ -134,7 +134,7 @@ public final class Filter<T> {
 
   private Predicate<T> not() {
     if (++depth > MAX_DEPTH) {
-      throw error(next, "it has more than " + MAX_DEPTH + " brackets or \"not\" in each other");
+      throw error(next, "parentheses or \"not\" are nested more than " + MAX_DEPTH + " levels deep");
     }
     Predicate<T> inner;
     if (skip("not")) {
@@ -173,7 +173,7 @@ public final class Filter<T> {
       return test(left, Operator.MATCHES, negated, value());
     }
     if (left.path().isEmpty() && peek() == END && !negated) {
-      throw error(left.start(), "expected a comparison; leave out quotes around the whole filter");
+      throw error(left.start(), "expected a comparison; remove the quotes around the whole filter");
     }
     throw expected(
         negated
@@ -183,7 +183,7 @@ public final class Filter<T> {
 
   private Predicate<T> test(Operand field, Operator operator, boolean negated, String value) {
     if (field.path().isEmpty()) {
-      throw error(field.start(), "expected the name of a field, as " + fields.names());
+      throw error(field.start(), "expected a field name, such as " + fields.names());
     }
     try {
       return fields.test(field.path(), new Comparison(operator, negated, value, steps, datacenter));
@@ -216,7 +216,7 @@ public final class Filter<T> {
       next++;
     }
     if (at(next) != END && !isSpace(at(next)) && ")=!".indexOf(at(next)) < 0) {
-      throw error(next, "put a value with the character %s in quotes".formatted(found()));
+      throw error(next, "a value that contains the character %s must be quoted".formatted(found()));
     }
     return new Operand(start, next == end ? path : List.of(), text.substring(start, next));
   }
@@ -253,7 +253,7 @@ public final class Filter<T> {
     StringBuilder value = new StringBuilder();
     while (at(next) != quote) {
       if (at(next) == END) {
-        throw error(start, "this quote has no end");
+        throw error(start, "unterminated string");
       }
       char c = text.charAt(next++);
       value.append(c == '\\' && quote == '"' ? escaped() : c);

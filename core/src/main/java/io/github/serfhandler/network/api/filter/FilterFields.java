@@ -60,7 +60,7 @@ public final class FilterFields<T> {
 
     private IllegalArgumentException unsupported(String kind) {
       return new IllegalArgumentException(
-          "%s is not possible for a field that is %s".formatted(operator.symbol, kind));
+          "%s cannot be applied to a field that is %s".formatted(operator.symbol, kind));
     }
   }
 
@@ -86,7 +86,7 @@ public final class FilterFields<T> {
     if (field == null) {
       throw new IllegalArgumentException(
           path.isEmpty()
-              ? "a field of it is missing; use one of " + names()
+              ? "missing subfield; use one of " + names()
               : "unknown field %s; use one of %s".formatted(SafeText.quote(path.get(0)), names()));
     }
     return field.test(path.subList(1, path.size()), test);
@@ -99,7 +99,7 @@ public final class FilterFields<T> {
 
   private static void requireEnd(List<String> rest) {
     if (!rest.isEmpty()) {
-      throw new IllegalArgumentException("the field has no part " + SafeText.quote(rest.get(0)));
+      throw new IllegalArgumentException("the field has no subfield " + SafeText.quote(rest.get(0)));
     }
   }
 
@@ -157,7 +157,7 @@ public final class FilterFields<T> {
             value = Long.parseLong(test.value());
           } catch (NumberFormatException e) {
             throw new IllegalArgumentException(
-                "expected a number to compare it with, found " + SafeText.quote(test.value()));
+                "expected a number, found " + SafeText.quote(test.value()));
           }
           return test.of(element -> getter.applyAsLong(element) == value);
         });
@@ -216,7 +216,7 @@ public final class FilterFields<T> {
     return switch (test.operator()) {
       case CONTAINS -> test.of(element -> getter.apply(element).containsKey(test.value()));
       case IS_EMPTY -> test.of(element -> getter.apply(element).isEmpty());
-      default -> throw test.unsupported("a map; add the name of an entry");
+      default -> throw test.unsupported("a map; add a key");
     };
   }
 
@@ -294,7 +294,7 @@ public final class FilterFields<T> {
 
   private static HttpException tooSlow() {
     return new HttpException(
-        400, "invalid filter: the patterns after \"matches\" take too long; use simpler ones");
+        400, "invalid filter: the patterns after \"matches\" take too long to evaluate; simplify them");
   }
 
   /**

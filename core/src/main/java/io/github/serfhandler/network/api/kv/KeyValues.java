@@ -269,7 +269,7 @@ public final class KeyValues implements AutoCloseable {
     if (product.isEmpty() || !isOwn(product)) {
       throw new HttpException(
           503,
-          "this node has no product to keep the key in; set the tag products of its Serf agent, or wait until that answers");
+          "this node has no product to store the key in; set the tag products of its Serf agent, or wait until the Serf agent responds");
     }
     return PlainPair.key(product, name);
   }
@@ -287,7 +287,7 @@ public final class KeyValues implements AutoCloseable {
   /** Fails with status 403 if the key-value API is disabled. */
   void requireEnabled() {
     if (!isEnabled) {
-      throw new HttpException(403, "the API has no key-value pairs; set api.kv: on");
+      throw new HttpException(403, "the key-value API is disabled; set api.kv: on");
     }
   }
 
@@ -485,7 +485,7 @@ public final class KeyValues implements AutoCloseable {
     BlockingQuery wait = BlockingQuery.of(request);
     if (isEnabled && !isLoaded) {
       // With a 404, clients would assume that all keys were deleted.
-      throw new HttpException(500, "the configuration is being read; try again");
+      throw new HttpException(500, "the configuration is still loading; try again");
     }
     String key = request.path().substring(PATH.length());
     boolean many = request.query().containsKey("recurse") || request.query().containsKey("keys");
@@ -503,7 +503,7 @@ public final class KeyValues implements AutoCloseable {
       throw new HttpException(
           403,
           "without api.token, the API only shows the configuration of this node's products; set"
-              + " api.token and send it in X-Consul-Token, or add the user to api.allow and ask at"
+              + " api.token and send it in X-Consul-Token, or add the user to api.allow and use"
               + " api.socket");
     }
     return pairs
@@ -525,7 +525,7 @@ public final class KeyValues implements AutoCloseable {
     requireReadable(request.sender(), key, many, shown);
     Map<String, String> headers = ConsulApi.headers(now);
     if (shown.isEmpty() && !(isEnabled && key.isEmpty() && request.query().containsKey("keys"))) {
-      String reason = isEnabled ? "" : "keys are not shown here; set api.kv: on\n";
+      String reason = isEnabled ? "" : "the key-value API is disabled; set api.kv: on\n";
       return new ServerResponse(404, "application/json", headers, reason.getBytes(UTF_8));
     }
     if (request.query().containsKey("keys")) {
@@ -603,7 +603,7 @@ public final class KeyValues implements AutoCloseable {
       out.ascii(",\"ModifyIndex\":").ascii(changed).ascii('}');
       before = ',';
       if (out.length() > MAX_RESPONSE_BYTES) {
-        throw new HttpException(500, "these are too many values at once; use a longer prefix");
+        throw new HttpException(500, "the response would be too large; use a longer prefix");
       }
     }
     out.ascii(']');
@@ -627,10 +627,10 @@ public final class KeyValues implements AutoCloseable {
                     name, content.get().indented(Update.MAX_FILE_BYTES).toByteArray(), 0));
       }
       changed(); // Another process has just replaced this version.
-      throw new HttpException(500, pair.key() + " is changing; try again");
+      throw new HttpException(500, pair.key() + " changed while it was being read; try again");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new HttpException(503, "serf-handler stops");
+      throw new HttpException(503, "serf-handler is shutting down");
     } catch (StoreException | UncheckedIOException e) {
       throw unreadable(pair.key().toString());
     }

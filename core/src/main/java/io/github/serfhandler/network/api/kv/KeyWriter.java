@@ -89,7 +89,7 @@ final class KeyWriter implements AutoCloseable {
         && value.member(Update.VERSION_MEMBER).isPresent()
         && newest.get().number() > Update.number(Update.VERSION_MEMBER, value)) {
       throw new RejectedException(
-          "the value has the _version that it is made from, and %s is known; read the key again, or remove _version"
+          "the _version in the value is out of date, because %s exists; read the key again, or remove _version"
               .formatted(newest.get()));
     }
   }
@@ -105,7 +105,7 @@ final class KeyWriter implements AutoCloseable {
     List<Key> all = keys.keysWithPrefix(name);
     if (name.indexOf('/') < 0 || name.equals("config/")) {
       if (name.isEmpty() || !all.stream().allMatch(PlainPair::isKey)) {
-        throw new HttpException(400, "name the product whose keys are deleted, as shop/");
+        throw new HttpException(400, "missing product; specify the product whose keys to delete, such as shop/");
       }
     }
     return write(all, Optional.empty(), newest -> true);
@@ -116,7 +116,7 @@ final class KeyWriter implements AutoCloseable {
     keys.requireEnabled();
     for (String lock : List.of("acquire", "release")) {
       if (request.query().containsKey(lock)) {
-        throw new HttpException(501, lock + ": there are no sessions and locks; ?cas=N works");
+        throw new HttpException(501, lock + ": sessions and locks are not supported; use ?cas=N instead");
       }
     }
   }
@@ -136,7 +136,7 @@ final class KeyWriter implements AutoCloseable {
           400,
           name.isEmpty()
               ? "Missing key name; add it to the path"
-              : "a key has at most %d characters, and no slash at its start"
+              : "a key must have at most %d characters and must not start with a slash"
                   .formatted(PlainPair.MAX_NAME));
     }
     return keys.plainKey(name);
@@ -196,7 +196,7 @@ final class KeyWriter implements AutoCloseable {
       throw new HttpException(500, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new HttpException(503, "serf-handler stops");
+      throw new HttpException(503, "serf-handler is shutting down");
     }
   }
 
@@ -209,7 +209,7 @@ final class KeyWriter implements AutoCloseable {
     try {
       return publisher.publish(key, value, condition, ORIGIN);
     } catch (RejectedException e) {
-      throw new HttpException(400, "%s is rejected: %s".formatted(key, e.reason()));
+      throw new HttpException(400, "%s was rejected: %s".formatted(key, e.reason()));
     }
   }
 

@@ -89,19 +89,19 @@ class FilterTest {
       value = {
         "Name = web | 6: expected ==, !=,",
         "Name == | 8: expected a value, found the end",
-        "Name == web@1 | 12: put a value with the character \"@\" in quotes",
-        "\"Name == web\" | 1: expected a comparison; leave out quotes around the whole filter",
-        "Name == \"web | 9: this quote has no end",
+        "Name == web@1 | 12: a value that contains the character \"@\" must be quoted",
+        "\"Name == web\" | 1: expected a comparison; remove the quotes around the whole filter",
+        "Name == \"web | 9: unterminated string",
         "Name matches \"\\d\" | 15: write a backslash as",
         "Name matches \"(\" | 1: invalid pattern \"(\"",
         "Service == web | 1: unknown field \"Service\"; use one of Name, Port, Tags,",
-        "Name.x == web | 1: the field has no part \"x\"",
-        "Named.lan == x | 1: a field of it is missing; use one of Status",
-        "web in \"Tags\" | 8: expected the name of a field",
-        "Port == web | 1: expected a number to compare it with, found \"web\"",
-        "Port matches 8 | 1: matches is not possible for a field that is a number",
-        "Tags == v1 | 1: == is not possible for a field that is a list; use \"in\"",
-        "Meta == prod | 1: == is not possible for a field that is a map;",
+        "Name.x == web | 1: the field has no subfield \"x\"",
+        "Named.lan == x | 1: missing subfield; use one of Status",
+        "web in \"Tags\" | 8: expected a field name",
+        "Port == web | 1: expected a number, found \"web\"",
+        "Port matches 8 | 1: matches cannot be applied to a field that is a number",
+        "Tags == v1 | 1: == cannot be applied to a field that is a list; use \"in\"",
+        "Meta == prod | 1: == cannot be applied to a field that is a map;",
         "Meta[x] == prod | 6: expected a name in quotes",
         "Name is web | 9: expected \"empty\" or \"not empty\"",
         "Name not == web | 10: expected \"in\", \"contains\" or \"matches\"",
@@ -125,13 +125,13 @@ class FilterTest {
     String longest = "Name == db" + or.repeat((Filter.MAX_LENGTH - 10) / or.length());
     assertThat(Filter.parse(longest, FIELDS, "")).accepts(WEB);
     assertThatThrownBy(() -> Filter.parse(longest + or, FIELDS, ""))
-        .hasMessageContaining("at most 4096 are possible");
+        .hasMessageContaining("the limit is 4096");
     int depth = Filter.MAX_DEPTH - 1;
     String deepest = "(".repeat(depth) + "Name == web" + ")".repeat(depth);
     assertThat(Filter.parse(deepest, FIELDS, "")).accepts(WEB);
     for (String more : List.of("(" + deepest + ")", "(".repeat(2000), "not ".repeat(1000))) {
       assertThatThrownBy(() -> Filter.parse(more, FIELDS, ""))
-          .hasMessageContaining("more than 50 brackets");
+          .hasMessageContaining("nested more than 50 levels deep");
     }
   }
 
@@ -145,7 +145,7 @@ class FilterTest {
       Predicate<Service> filter = Filter.parse(text, FIELDS, "");
       assertThatThrownBy(() -> filter.test(service))
           .isInstanceOf(HttpException.class)
-          .hasMessageContaining("take too long; use simpler ones");
+          .hasMessageContaining("take too long to evaluate; simplify them");
     }
   }
 }

@@ -296,7 +296,7 @@ class KeyWriterTest {
     assertThat(put("shop/db", "{'a': 1}")).isEqualTo("true");
     assertThat(put("shop/db", "{'_version': 1, 'a': 2}")).isEqualTo("true");
     assertThat(put("shop/db", "{'_version': 1, 'a': 3}"))
-        .contains("is rejected: the value has the _version");
+        .contains("was rejected: the _version in the value is out of date");
     assertThat(put("shop/db", "{'_version': 'x'}")).contains("_version is not a version");
   }
 
@@ -310,12 +310,12 @@ class KeyWriterTest {
     assertThat(put("shop/db", "{'key': 'ENC[AES256_GCM,data:b'}"))
         .startsWith("400 shop/db: /key has what SOPS has encrypted (run sops -d)");
     assertThat(put("shop/db", "{'port': 1}"))
-        .isEqualTo("400 shop/db is rejected: port is not allowed\n");
+        .isEqualTo("400 shop/db was rejected: port is not allowed\n");
     assertThat(put("", "{}")).startsWith("400 Missing key name");
-    assertThat(put("a".repeat(600), "{}")).startsWith("400 a key has at most 512");
+    assertThat(put("a".repeat(600), "{}")).startsWith("400 a key must have at most 512");
     assertThat(put("a?flags=-1", "")).startsWith("400 Invalid flags");
     assertThat(put("blog/db", "{}"))
-        .startsWith("400 blog/db is rejected: this node does not keep ")
+        .startsWith("400 blog/db was rejected: this node does not keep ")
         .contains("blog");
     assertThat(put("shop/db?flags=42", "{}")).startsWith("400 shop/db: flags are not kept");
     assertThat(put("shop/db?acquire=1", "{}")).startsWith("501 ");
