@@ -90,7 +90,8 @@ public final class ChangeLogger implements SnapshotListener {
 
   @Override
   public void reached() {
-    log.log(Level.INFO, "connected to the Serf agent at " + agentAddr);
+    // Scripts wait for the word "answers" to learn that the daemon has started.
+    log.log(Level.INFO, "the Serf agent at " + agentAddr + " answers");
     agentProblems = List.of();
     enter("following");
   }
