@@ -26,7 +26,11 @@ public record Coordinate(List<Double> vec, double error, double adjustment, doub
   public Duration distanceTo(Coordinate other) {
     if (vec.size() != other.vec.size()) {
       throw new IllegalArgumentException(
-          "cannot compare coordinates with " + vec.size() + " and " + other.vec.size() + " dimensions");
+          "cannot compare coordinates with "
+              + vec.size()
+              + " and "
+              + other.vec.size()
+              + " dimensions");
     }
     double squares = 0;
     for (int i = 0; i < vec.size(); i++) {

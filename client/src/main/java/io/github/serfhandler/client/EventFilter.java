@@ -172,8 +172,8 @@ public final class EventFilter {
     if (!known) {
       throw new IllegalArgumentException(
           ("'%s' is not an event type; use %smember-join, member-leave, member-failed, "
-              + "member-update, member-reap, user, user:NAME, query, query:NAME or *, "
-              + "separated by commas")
+                  + "member-update, member-reap, user, user:NAME, query, query:NAME or *, "
+                  + "separated by commas")
               .formatted(
                   term,
                   term.matches("[a-z][\\w-]*")

@@ -157,7 +157,8 @@ public record QueryRequest(
     @CanIgnoreReturnValue
     public Builder timeout(Duration timeout) {
       if (timeout.isNegative() || timeout.compareTo(Duration.ofDays(1)) > 0) {
-        throw new IllegalArgumentException("timeout must be between zero and one day but is " + timeout);
+        throw new IllegalArgumentException(
+            "timeout must be between zero and one day but is " + timeout);
       }
       this.timeout = timeout;
       return this;

@@ -26,7 +26,8 @@ public record GuardState(View alive, List<Loss> losses, List<Join> joins, Wave w
     /** The instance's node has failed. */
     FAILED("failed", "its node failed together with others"),
     /** The local Serf agent was restarted and does not know the instance's node. */
-    FORGOTTEN("forgotten", "the local Serf agent restarted and has not rediscovered the instance's node"),
+    FORGOTTEN(
+        "forgotten", "the local Serf agent restarted and has not rediscovered the instance's node"),
     /** The instance's node has left gracefully, perhaps to restart. */
     LEFT("left", "its node left the cluster, possibly because Serf is restarting"),
     /** The instance's node is alive, but its tags have stopped describing the instance. */

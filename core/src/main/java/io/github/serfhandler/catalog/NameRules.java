@@ -21,7 +21,7 @@ public final class NameRules {
   /** A description of the rule for error messages. */
   public static final String RULE =
       "not a valid name: use 1 to 63 of the characters A-Z a-z 0-9 . _ -, starting "
-              + "with a letter or digit, without two dots in a row";
+          + "with a letter or digit, without two dots in a row";
 
   private static final int HASH_BYTES = 5;
   private static final int MAX_PREFIX_LENGTH = 40;

@@ -46,7 +46,7 @@ final class TagReader {
 
   static final String CHECK_RULE =
       "not tcp, off or a path such as /health with at most 128 visible ASCII "
-              + "characters, none of them \" ' \\ # % $ ; { } ` < > | ^";
+          + "characters, none of them \" ' \\ # % $ ; { } ` < > | ^";
 
   private static final String SERVICE_TYPE = ".service_type";
 

@@ -68,7 +68,8 @@ final class ConfigLock {
   }
 
   private StoreException timeout(String who) {
-    String reason = who + " has held the lock for more than " + timeout.toMillis() + " ms; it is safe to retry";
+    String reason =
+        who + " has held the lock for more than " + timeout.toMillis() + " ms; it is safe to retry";
     return new StoreException("cannot lock", file, new IOException(reason));
   }
 

@@ -243,7 +243,8 @@ public final class ConfigRenderer implements Renderer {
     String text = value instanceof JsonText string ? string.asText() : value.compact();
     String legal = format == Format.ENV ? variable(name) : name;
     if (values.put(legal, value.isNull() ? "" : text) != null) {
-      throw failure("two fields of " + name() + " map to the same name " + legal + "; rename one of them");
+      throw failure(
+          "two fields of " + name() + " map to the same name " + legal + "; rename one of them");
     }
   }
 

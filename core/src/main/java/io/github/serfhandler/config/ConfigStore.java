@@ -279,7 +279,8 @@ public final class ConfigStore {
 
   private static int historyLength(int history) {
     if (history < 0 || history > MAX_HISTORY) {
-      throw new IllegalArgumentException("history length " + history + " is not between 0 and " + MAX_HISTORY);
+      throw new IllegalArgumentException(
+          "history length " + history + " is not between 0 and " + MAX_HISTORY);
     }
     return Math.max(1, history);
   }
@@ -756,7 +757,8 @@ public final class ConfigStore {
       reported.remove(key);
       return state;
     } catch (StoreException e) {
-      report(key, files.name(files.file(key)) + " does not match its history file: " + e.getMessage());
+      report(
+          key, files.name(files.file(key)) + " does not match its history file: " + e.getMessage());
       return new KeyState(newestEntry(key), Optional.of(Drift.BEHIND));
     } finally {
       lock.release();
@@ -793,7 +795,8 @@ public final class ConfigStore {
           files.restoreSetAside(key);
           files.sync();
           if (!reportedRestoredHistory) {
-            notices.accept("restored the history files that another version of serf-handler had renamed to *.broken");
+            notices.accept(
+                "restored the history files that another version of serf-handler had renamed to *.broken");
           }
           reportedRestoredHistory = true;
         }

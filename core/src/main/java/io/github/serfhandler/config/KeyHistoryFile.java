@@ -60,7 +60,10 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     private static final long serialVersionUID = 1L;
 
     NewerFormatException(long format) {
-      super("written by a newer version of serf-handler (format " + format + "); upgrade serf-handler on this node");
+      super(
+          "written by a newer version of serf-handler (format "
+              + format
+              + "); upgrade serf-handler on this node");
     }
   }
 

@@ -212,7 +212,9 @@ public record Update(
     }
     if (number < 0) {
       throw new RejectedException(
-          name + " is not a valid version: expected an integer or a string of digits from 0 to " + Version.MAX_NUMBER);
+          name
+              + " is not a valid version: expected an integer or a string of digits from 0 to "
+              + Version.MAX_NUMBER);
     }
     return number;
   }

@@ -205,7 +205,9 @@ final class UpdateTransaction {
             .formatted(
                 update.key(),
                 stored.number(),
-                isAboutDeletion ? "exists both as a value and as a deletion" : "exists with two different contents",
+                isAboutDeletion
+                    ? "exists both as a value and as a deletion"
+                    : "exists with two different contents",
                 isNewer ? "new" : "stored"));
   }
 

@@ -21,7 +21,8 @@ public record Version(long number, boolean deleted, String sha256) implements Co
 
   public Version {
     if (number < 0 || number > MAX_NUMBER) {
-      throw new RejectedException("invalid version " + number + "; use an integer from 0 to " + MAX_NUMBER);
+      throw new RejectedException(
+          "invalid version " + number + "; use an integer from 0 to " + MAX_NUMBER);
     }
     if (deleted ? !sha256.isEmpty() : !isSha256(sha256)) {
       throw new RejectedException("invalid SHA-256: expected 64 hexadecimal digits");

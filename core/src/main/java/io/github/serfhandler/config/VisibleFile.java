@@ -31,7 +31,8 @@ public record VisibleFile(
     // Only regular files are opened, because opening a named pipe would block.
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return Files.exists(file, LinkOption.NOFOLLOW_LINKS)
-          ? new VisibleFile(true, NOTHING, Optional.empty(), "it is not a regular file (move it elsewhere)")
+          ? new VisibleFile(
+              true, NOTHING, Optional.empty(), "it is not a regular file (move it elsewhere)")
           : MISSING;
     }
     Optional<Part> part = store.readStart(file, Update.MAX_FILE_BYTES);

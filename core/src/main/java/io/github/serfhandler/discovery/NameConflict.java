@@ -86,9 +86,9 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   /** The machine at the address {@code theirs} claims the name of the one at {@code mine}. */
   private record Conflict(String name, String mine, String theirs) {
     Problem problem() {
-      return Problem.critical(ProblemCode.NODE_NAME_CONFLICT, "two machines have the node name " + name)
-          .because(
-              "Serf runs at %s and at %s, where it exits repeatedly".formatted(mine, theirs))
+      return Problem.critical(
+              ProblemCode.NODE_NAME_CONFLICT, "two machines have the node name " + name)
+          .because("Serf runs at %s and at %s, where it exits repeatedly".formatted(mine, theirs))
           .fix(
               "rename one of them: set node_name in Serf's configuration, or change the host name");
     }

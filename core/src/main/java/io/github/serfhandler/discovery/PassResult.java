@@ -39,7 +39,7 @@ public record PassResult(
   /** The warning for a node that neither subscribes to nor observes any product. */
   public static final String NO_PRODUCTS =
       "this node does not subscribe to or observe any product, so the files are "
-              + "empty; set the tag products on the local Serf agent, or use --products";
+          + "empty; set the tag products on the local Serf agent, or use --products";
 
   /**
    * The first remedy to try on a node that considers all other nodes failed, since those are
@@ -99,7 +99,8 @@ public record PassResult(
     }
     int others = problems.size() - MAX_LISTED;
     if (others > 0) {
-      lines.add("and " + count(others, "more invalid tag") + "; see: serf-handler nodes --format=json");
+      lines.add(
+          "and " + count(others, "more invalid tag") + "; see: serf-handler nodes --format=json");
     }
     return lines;
   }
@@ -111,8 +112,8 @@ public record PassResult(
   public Optional<String> retainedMessage() {
     return message(
         "this node has lost contact with most nodes or with all instances of a "
-              + "service, or its Serf agent has just restarted, so the mass-loss guard "
-              + "retains the last known instances: ",
+            + "service, or its Serf agent has just restarted, so the mass-loss guard "
+            + "retains the last known instances: ",
         retained.stream().filter(one -> one.cause().isOutOfSight()).toList());
   }
 
@@ -123,7 +124,7 @@ public record PassResult(
   Optional<String> restartMessage() {
     return message(
         "the last instance of a service has left or lost its tags, possibly because "
-              + "Serf is restarting, so these instances are retained for a few seconds: ",
+            + "Serf is restarting, so these instances are retained for a few seconds: ",
         retained.stream().filter(one -> !one.cause().isOutOfSight()).toList());
   }
 

@@ -58,7 +58,8 @@ public record ProgramResult(
     if (!problem.isEmpty()) {
       return problem;
     }
-    String remedy = end == End.TIMED_OUT ? "; increase its timeout setting if it needs more time" : "";
+    String remedy =
+        end == End.TIMED_OUT ? "; increase its timeout setting if it needs more time" : "";
     return program.summary() + (end == End.EXITED ? " exited with " : " ") + reason() + remedy;
   }
 

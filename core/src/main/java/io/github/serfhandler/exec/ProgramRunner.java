@@ -189,13 +189,15 @@ public class ProgramRunner {
         + switch (reason) {
           case "Resource temporarily unavailable" ->
               "; this user or service has too many processes: stop some, or raise the "
-              + "limit (ulimit -u, TasksMax=)";
-          case "Too many open files" -> "; raise the open file limit of serf-handler (ulimit -n, LimitNOFILE=)";
+                  + "limit (ulimit -u, TasksMax=)";
+          case "Too many open files" ->
+              "; raise the open file limit of serf-handler (ulimit -n, LimitNOFILE=)";
           case "Permission denied" ->
               "; check that this user may execute the file and access its directories (a "
-              + "service may have no access to /home)";
+                  + "service may have no access to /home)";
           case "Cannot allocate memory" -> "; this machine or service needs more memory";
-          default -> "; check that the file exists and is executable, and that the working directory exists";
+          default ->
+              "; check that the file exists and is executable, and that the working directory exists";
         };
   }
 
@@ -264,7 +266,8 @@ public class ProgramRunner {
         status,
         since(begin),
         output,
-        SafeText.replace(problem.map(text -> "exited with status " + status + ": " + text).orElse(""), ' '));
+        SafeText.replace(
+            problem.map(text -> "exited with status " + status + ": " + text).orElse(""), ' '));
   }
 
   /** Returns the operating system's error text, without the program name and the error number. */

@@ -76,8 +76,7 @@ public final class ScriptFile {
     }
     if (start.charAt(end - 1) == '\r') {
       return Optional.of(
-          "has Windows line endings (CRLF); convert them: sed -i 's/\\r$//' "
-              + file.getFileName());
+          "has Windows line endings (CRLF); convert them: sed -i 's/\\r$//' " + file.getFileName());
     }
     String[] words = start.substring(2, end).strip().split("\\s+", 3);
     if (!words[0].isEmpty() && Files.notExists(Path.of(words[0]))) {
@@ -93,9 +92,7 @@ public final class ScriptFile {
   }
 
   private static String missing(String program) {
-    return "needs "
-        + program
-        + ", which is not installed; install it, or change the #! line";
+    return "needs " + program + ", which is not installed; install it, or change the #! line";
   }
 
   private static boolean isIn(String path, String program) {

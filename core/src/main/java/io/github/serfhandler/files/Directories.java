@@ -160,7 +160,8 @@ public final class Directories {
     try {
       return opened.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw FileStat.problem(file, "opening it timed out; another user may have replaced it with a pipe");
+      throw FileStat.problem(
+          file, "opening it timed out; another user may have replaced it with a pipe");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ClosedByInterruptException();

@@ -112,7 +112,8 @@ public record FileAccess(OptionalInt mode, Optional<String> owner, Optional<Stri
     } catch (FileSystemException e) {
       String reason = e.getReason() == null ? "not permitted" : e.getReason();
       String problem = "its mode, owner or group cannot be set: " + reason;
-      throw FileStat.problem(file, problem + "; run as root, or remove the settings owner and group");
+      throw FileStat.problem(
+          file, problem + "; run as root, or remove the settings owner and group");
     }
   }
 

@@ -143,6 +143,6 @@ public record SafePath(Path file, boolean shared) {
         "the symbolic link "
             + link
             + " belongs to another user, or other users can replace it; specify the"
-              + " file that it points to");
+            + " file that it points to");
   }
 }

@@ -331,7 +331,7 @@ public final class StagedFile implements AutoCloseable {
         throw FileStat.problem(
             target.file(),
             "its mode or owner cannot be changed in place, as other users may replace it;"
-              + " set them manually, or remove the settings mode, owner and in_place");
+                + " set them manually, or remove the settings mode, owner and in_place");
       }
       // Set the permissions before writing the content, which may be secret.
       options.access.apply(target.file());

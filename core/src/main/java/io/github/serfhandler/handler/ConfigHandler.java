@@ -142,7 +142,10 @@ public class ConfigHandler extends SerfHandler {
         node().subscription().products().contains(message.product())
             || node().replica().keeps(message.product());
     if (!isInterested) {
-      node().log(Level.DEBUG, name() + ": ignoring a message for the unrelated product " + message.product());
+      node()
+          .log(
+              Level.DEBUG,
+              name() + ": ignoring a message for the unrelated product " + message.product());
     }
     return isInterested;
   }
@@ -223,7 +226,11 @@ public class ConfigHandler extends SerfHandler {
       node()
           .log(
               Level.DEBUG,
-              name() + ": " + update + " ignored, the stored version is " + applied.stored().number());
+              name()
+                  + ": "
+                  + update
+                  + " ignored, the stored version is "
+                  + applied.stored().number());
     }
   }
 

@@ -158,7 +158,8 @@ public final class Messages {
    */
   public static Payload failedAnswer(QueryEvent query, String node) {
     return Payload.ofText(
-        ResponseToken.ERROR.write(query.name() + " failed on " + node + "; see the log on that node"));
+        ResponseToken.ERROR.write(
+            query.name() + " failed on " + node + "; see the log on that node"));
   }
 
   /**

@@ -38,7 +38,9 @@ public record Bind(ServiceName service, String addr, int port) {
     }
     if (!owner.equals(product.orElse(owner))) {
       throw new IllegalArgumentException(
-          text + " belongs to a different product than its file, which contains only " + product.get());
+          text
+              + " belongs to a different product than its file, which contains only "
+              + product.get());
     }
     return new Bind(new ServiceName(owner, parts.group(2)), addr, port);
   }

@@ -235,7 +235,7 @@ public final class HaproxyRenderer implements Renderer {
                           "there is no file "
                               + head
                               + " to use as the head of the HAProxy configuration; create it with the "
-              + "global and defaults sections"));
+                              + "global and defaults sections"));
       String text =
           TextDecoder.withUnixLines(new String(TextDecoder.withoutUtf16(bytes), ISO_8859_1));
       return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";

@@ -208,7 +208,7 @@ public record HaproxySettings(
       if (!value.isAbsolute() || text.length() > MAX_SOCKET_BYTES || !text.matches(PLAIN_PATH)) {
         throw new IllegalArgumentException(
             "HAProxy's socket must be an absolute path of at most 90 of the characters "
-              + "A-Z a-z 0-9 / . _ + = -; use a path such as /run/haproxy/serf-handler.sock");
+                + "A-Z a-z 0-9 / . _ + = -; use a path such as /run/haproxy/serf-handler.sock");
       }
       socket = Optional.of(value);
       return this;

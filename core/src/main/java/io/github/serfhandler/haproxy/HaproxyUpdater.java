@@ -150,7 +150,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       } else {
         throw new LiveUpdateException(
             ("HAProxy ignores the command \"%s\"; reload HAProxy, and check that nothing"
-              + " else changes its servers")
+                    + " else changes its servers")
                 .formatted(unapplied.get()));
       }
     } while (!plan.addresses.isEmpty());

@@ -62,7 +62,9 @@ final class RuntimeSocket {
               UnixDomainSocketAddress.of(socket), request, MAX_RESPONSE_BYTES + 1, timeout);
       if (answer.length > MAX_RESPONSE_BYTES) {
         throw new LiveUpdateException(
-            "the response exceeds 16 MiB at " + socket + "; check that this is HAProxy's stats socket");
+            "the response exceeds 16 MiB at "
+                + socket
+                + "; check that this is HAProxy's stats socket");
       }
       return new String(answer, StandardCharsets.ISO_8859_1);
     } catch (SocketTimeoutException e) {
@@ -74,13 +76,13 @@ final class RuntimeSocket {
       if (Files.notExists(socket)) {
         throw new NoSocketException(
             ("cannot connect to HAProxy at %s: the socket is missing; check that HAProxy "
-              + "is running with this stats socket")
+                    + "is running with this stats socket")
                 .formatted(socket),
             e);
       }
       String message =
           ("cannot connect to HAProxy at %s: %s; check that HAProxy is running with this"
-              + " stats socket, and that this user may write to it")
+                  + " stats socket, and that this user may write to it")
               .formatted(socket, RuntimeResponses.excerpt(String.valueOf(e.getMessage())));
       // The kernel refuses the connection if the process that created the socket has exited.
       throw e instanceof ConnectException

@@ -24,7 +24,8 @@ final class ProblemLabels {
   private static final int MAX_LENGTH = 600;
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
   private static final String STATUS = "run: serf-handler status";
-  private static final List<String> TOO_MANY = labels("the cause changes too often to be a label", STATUS);
+  private static final List<String> TOO_MANY =
+      labels("the cause changes too often to be a label", STATUS);
 
   private static final Pattern TIME =
       Pattern.compile("(?:\\d{4}-\\d\\d-\\d\\d[T ])?\\d\\d:\\d\\d:\\d\\d(?![:\\d])(?:\\.\\d+)?Z?");

@@ -213,8 +213,8 @@ public final class RetainedSections {
         ? List.of()
         : List.of(
             ("more than %d services without instances have a section; above %d, the "
-              + "sections of the shortest-lived services are removed. To remove them all, "
-              + "delete the file, which is then regenerated")
+                    + "sections of the shortest-lived services are removed. To remove them all, "
+                    + "delete the file, which is then regenerated")
                 .formatted(WARNING_THRESHOLD, MAX_EMPTY));
   }
 }

@@ -126,7 +126,8 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
                         && one.service().equals(service.service())
                         && one.product().equals(service.product()));
     return isRetained
-        ? service + " stays in rotation: its node has disappeared, and the mass-loss guard retains it"
+        ? service
+            + " stays in rotation: its node has disappeared, and the mass-loss guard retains it"
         : service.down()
             ? LegacyReasons.write(Reason.of(Reason.Code.FAIL_OPEN, service.toString(), ""))
             : service + " is still in rotation";
@@ -134,7 +135,8 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
 
   private static String unused(ServiceRegistration service, Node node) {
     return node.status() == MemberStatus.ALIVE
-        ? " is not in rotation yet" + (service.down() ? ": its node does not report it as healthy yet" : "")
+        ? " is not in rotation yet"
+            + (service.down() ? ": its node does not report it as healthy yet" : "")
         : " is not in rotation: its Serf agent reports that %s has %s; check the network between them"
             .formatted(node.name(), node.status().word());
   }

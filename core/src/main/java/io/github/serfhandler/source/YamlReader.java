@@ -179,9 +179,7 @@ class YamlReader {
       if (value.length() > JsonNumber.MAX_LENGTH) {
         throw rejected(
             scalar,
-            "a number of more than "
-                + JsonNumber.MAX_LENGTH
-                + " characters; put it in quotes");
+            "a number of more than " + JsonNumber.MAX_LENGTH + " characters; put it in quotes");
       }
       if (JsonNumber.isNumber(value) && !TextDecoder.isHash(value)) {
         notes.number(scalar);

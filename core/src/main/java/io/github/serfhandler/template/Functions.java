@@ -253,7 +253,9 @@ final class Functions extends AbstractExtension {
           null,
           "this node has no configuration \""
               + name
-              + (known.isEmpty() ? "\", or any other configuration" : "\", only: " + String.join(", ", known)),
+              + (known.isEmpty()
+                  ? "\", or any other configuration"
+                  : "\", only: " + String.join(", ", known)),
           name,
           line,
           file);

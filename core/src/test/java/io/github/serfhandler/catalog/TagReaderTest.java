@@ -357,7 +357,8 @@ class TagReaderTest {
         read(
             "products=" + "a:".repeat(100_000), "svc=" + services, "role=" + "r".repeat(1_000_000));
     assertThat(node.problems()).hasSize(TagReader.MAX_PROBLEMS);
-    assertThat(node.problems().get(TagReader.MAX_PROBLEMS - 1).reason()).contains("further problems");
+    assertThat(node.problems().get(TagReader.MAX_PROBLEMS - 1).reason())
+        .contains("further problems");
     assertThat(node.products()).isEmpty();
     assertThat(node.roles()).isEmpty();
   }

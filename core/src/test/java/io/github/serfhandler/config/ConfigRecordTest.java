@@ -348,7 +348,11 @@ class ConfigRecordTest {
     Files.write(file(), update(2, "b").fileBytes());
     listening().states("product1");
     assertThat(file()).doesNotExist();
-    assertThat(notices).hasSize(2).last().asString().contains("; removed according to its history file");
+    assertThat(notices)
+        .hasSize(2)
+        .last()
+        .asString()
+        .contains("; removed according to its history file");
   }
 
   @Test
@@ -420,7 +424,10 @@ class ConfigRecordTest {
     store(folder).apply(update(3, "a"), "test");
     Files.writeString(recordFile(), Files.readString(recordFile()).replace("\"a\"", "\"b\""));
     assertThat(listening().content(SECURITY, update(3, "a").version())).isEmpty();
-    assertThat(notices).singleElement().asString().contains("SHA-256 of a stored value does not match");
+    assertThat(notices)
+        .singleElement()
+        .asString()
+        .contains("SHA-256 of a stored value does not match");
     assertThat(listening().history(SECURITY)).isEmpty();
   }
 
@@ -474,7 +481,8 @@ class ConfigRecordTest {
     small.apply(update("product2", "b", 1, "x"), "test");
     assertThatThrownBy(() -> small.apply(update("product1", "c", 1, "x"), "test"))
         .isInstanceOf(RejectedException.class)
-        .hasMessageStartingWith("cannot store product1/c: this node has reached its limit of 2 keys");
+        .hasMessageStartingWith(
+            "cannot store product1/c: this node has reached its limit of 2 keys");
     assertThat(small.apply(update("product1", "a", 2, "x"), "test").changed()).isTrue();
     assertThat(folder.resolve("product1/c.json")).doesNotExist();
   }

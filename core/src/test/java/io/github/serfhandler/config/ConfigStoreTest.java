@@ -359,7 +359,8 @@ class ConfigStoreTest {
     }
     assertThat(failure.get())
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining(": this process has held the lock for more than 20 ms; it is safe to retry");
+        .hasMessageContaining(
+            ": this process has held the lock for more than 20 ms; it is safe to retry");
     assertThat(file()).doesNotExist();
     assertThat(impatient(folder).apply(update(1, "a"), "test").changed()).isTrue();
   }

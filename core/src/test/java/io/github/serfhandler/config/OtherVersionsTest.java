@@ -95,7 +95,8 @@ class OtherVersionsTest {
     assertThat(record).hasContent(RECORD);
     assertThat(broken).doesNotExist();
     assertThat(notices)
-        .containsExactly("restored the history files that another version of serf-handler had renamed to *.broken");
+        .containsExactly(
+            "restored the history files that another version of serf-handler had renamed to *.broken");
   }
 
   @Test
@@ -156,11 +157,15 @@ class OtherVersionsTest {
         .allSatisfy(state -> assertThat(state.drift()).contains(Drift.UNREADABLE));
     assertThatThrownBy(() -> store.apply(version(8, "y"), "test"))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("written by a newer version of serf-handler (format 3); upgrade serf-handler");
+        .hasMessageContaining(
+            "written by a newer version of serf-handler (format 3); upgrade serf-handler");
     assertThatThrownBy(() -> store.history(KEY)).isInstanceOf(StoreException.class);
     assertThat(record).hasContent(newer);
     assertThat(file).hasContent(new String(published, UTF_8));
-    assertThat(notices).singleElement().asString().contains("is left unchanged; upgrade serf-handler");
+    assertThat(notices)
+        .singleElement()
+        .asString()
+        .contains("is left unchanged; upgrade serf-handler");
   }
 
   /** A signature in the first format could come from another cluster that trusts the same key. */

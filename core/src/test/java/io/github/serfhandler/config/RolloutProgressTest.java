@@ -10,7 +10,8 @@ class RolloutProgressTest {
   @Test
   void describesARollingUpdate() {
     assertThat(new RolloutProgress(DB, 13, 7, 20, "web1", false))
-        .hasToString("rolling update of shop/db to version 13 is in progress: 7 of 20 nodes, started on web1");
+        .hasToString(
+            "rolling update of shop/db to version 13 is in progress: 7 of 20 nodes, started on web1");
   }
 
   @Test

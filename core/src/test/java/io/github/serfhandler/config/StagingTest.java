@@ -111,7 +111,8 @@ class StagingTest {
     assertThat(store.apply(update(4, "c"), "event").result()).isEqualTo(Result.APPLIED);
     assertShows(update(4, "c"));
     assertThat(notices).isEmpty();
-    assertThatThrownBy(() -> lend(update(4, "e"))).hasMessageContaining("the node already has version 4");
+    assertThatThrownBy(() -> lend(update(4, "e")))
+        .hasMessageContaining("the node already has version 4");
   }
 
   @Test

@@ -124,7 +124,8 @@ class TombstoneArchiveTest {
         .hasSize(4)
         .first()
         .asString()
-        .startsWith("this node stores 16 keys and will reject new keys at its limit of 20; delete unused keys");
+        .startsWith(
+            "this node stores 16 keys and will reject new keys at its limit of 20; delete unused keys");
     assertThat(store().limit().warning().orElse(""))
         .startsWith("this node keeps 20 keys, and will");
     for (int i = 0; i < 5; i++) {

@@ -100,7 +100,7 @@ class ChangeLoggerTest {
     assertThat(logger.problems()).isEmpty();
     assertThat(log.take())
         .containsExactly(
-            "INFO connected to the Serf agent at 127.0.0.1:7373",
+            "INFO the Serf agent at 127.0.0.1:7373 answers",
             "INFO updated services.json, services.yml: 1 instance in 1 product, 2 members");
     assertThat(status("state")).isEqualTo("\"following\"");
     assertThat(status("agentName")).isEqualTo("\"node1\"");
@@ -129,7 +129,7 @@ class ChangeLoggerTest {
     assertThat(log.take())
         .containsExactly(
             "WARNING this node does not subscribe to or observe any product, so the files"
-              + " are empty; set the tag products on the local Serf agent, or use --products",
+                + " are empty; set the tag products on the local Serf agent, or use --products",
             "INFO updated services.json, services.yml: 0 instances in 0 products, 1 member");
   }
 
@@ -156,7 +156,7 @@ class ChangeLoggerTest {
       logger.lost(fault("connection refused"), false);
       assertThat(log.take())
           .containsExactly(
-              "INFO connected to the Serf agent at 127.0.0.1:7373",
+              "INFO the Serf agent at 127.0.0.1:7373 answers",
               "WARNING it closed the connection (keeping the files; retrying)",
               "WARNING connection refused (keeping the files; retrying)");
       assertThat(status("state")).isEqualTo("\"agent-away\"");
@@ -217,7 +217,8 @@ class ChangeLoggerTest {
     assertThat(status("held")).doesNotContain("node2").contains("node3");
 
     pass(SELF, web("node2", MemberStatus.ALIVE), web("node3", MemberStatus.ALIVE));
-    assertThat(log.take()).containsExactly("INFO the mass-loss guard no longer retains any instances");
+    assertThat(log.take())
+        .containsExactly("INFO the mass-loss guard no longer retains any instances");
     assertThat(status("held")).isEqualTo("[]");
     assertThat(status("holds")).isEqualTo("2");
   }

@@ -18,7 +18,8 @@ class ProgramTest {
 
   @Test
   void rejectsInvalidCommands() {
-    assertThatThrownBy(() -> Program.of(List.of(), SECOND)).hasMessageContaining("the command is empty");
+    assertThatThrownBy(() -> Program.of(List.of(), SECOND))
+        .hasMessageContaining("the command is empty");
     assertThatThrownBy(() -> Program.of(List.of(" "), SECOND))
         .hasMessageContaining("the command is empty");
     assertThatThrownBy(() -> Program.of(List.of("a", "b\0"), SECOND)).hasMessageContaining("NUL");

@@ -83,7 +83,7 @@ class FileStoreUserIT {
             "notice: "
                 + file
                 + ": owner 0 and group 0 cannot be preserved, because this user lacks "
-              + "the permission\nUPDATED\n");
+                + "the permission\nUPDATED\n");
     assertThat(file).hasContent("xx");
     assertThat(Files.getAttribute(file, "unix:uid")).isEqualTo(OTHER);
     // The new owner does not get the permissions of the old one.
@@ -313,7 +313,7 @@ class FileStoreUserIT {
             "refused: cannot write "
                 + file
                 + ": its mode, owner or group cannot be set: Operation not permitted; run as "
-              + "root, or remove the settings owner and group\n");
+                + "root, or remove the settings owner and group\n");
     assertThat(directory).isEmptyDirectory();
   }
 }

@@ -152,7 +152,7 @@ class StagedFileTest {
             "cannot write "
                 + file
                 + ": there is no user no-such-user on this machine; specify an existing name or"
-              + " numeric ID, or remove the setting");
+                + " numeric ID, or remove the setting");
     FileAccess group =
         new FileAccess(OptionalInt.empty(), Optional.empty(), Optional.of("no-such-group"));
     assertThatThrownBy(() -> store.stage(file, bytes("x"), checked(group)))

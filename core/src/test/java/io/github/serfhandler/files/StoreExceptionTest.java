@@ -24,7 +24,7 @@ class StoreExceptionTest {
         Arguments.of(
             new AccessDeniedException("/conf/x"),
             "permission denied at /conf/x; give this user write permission on /conf, or"
-              + " choose another directory"),
+                + " choose another directory"),
         Arguments.of(
             new FileAlreadyExistsException("/conf"),
             "not a directory at /conf; move the file away, because a directory is needed there"),

@@ -90,7 +90,10 @@ class BalancedConsumerHandlerIT {
     event(ONE);
     assertThatThrownBy(() -> event(TWO))
         .isInstanceOf(HandlerException.class)
-        .hasMessageContaining("the check command rejected " + file + ", the old file is kept: sh -c '...' exited with status 1");
+        .hasMessageContaining(
+            "the check command rejected "
+                + file
+                + ", the old file is kept: sh -c '...' exited with status 1");
     assertThat(file).content().contains("10.0.0.1:80").doesNotContain("10.0.0.2");
     assertThat(temp.resolve("plain.json")).content().contains("10.0.0.2");
     assertThat(reloads()).hasSize(1);
@@ -101,7 +104,8 @@ class BalancedConsumerHandlerIT {
     Path no = Files.createFile(temp.resolve("reloads.no"));
     assertThatThrownBy(() -> event(ONE))
         .isInstanceOf(HandlerException.class)
-        .hasMessageContaining("the reload command for services.env failed: sh -c 'test ...' exited with status 1");
+        .hasMessageContaining(
+            "the reload command for services.env failed: sh -c 'test ...' exited with status 1");
     assertThat(file).content().contains("10.0.0.1:80");
     Files.delete(no);
     handler = newHandler();

@@ -126,7 +126,10 @@ class ConfigHandlerTest {
     HandlerCall result = query(payload);
     assertThat(result.outcome()).isEqualTo(Outcome.HANDLED);
     assertThat(result.answer()).isEqualTo(Payload.EMPTY);
-    assertThat(lines).singleElement().asString().startsWith("DEBUG ConfigHandler: ignoring a message for the unrelated product");
+    assertThat(lines)
+        .singleElement()
+        .asString()
+        .startsWith("DEBUG ConfigHandler: ignoring a message for the unrelated product");
     assertThat(folder).isEmptyDirectory();
     assertThat(handler.rejected()).isZero();
   }

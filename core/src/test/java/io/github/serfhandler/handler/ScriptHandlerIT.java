@@ -112,7 +112,8 @@ class ScriptHandlerIT {
     assertThatThrownBy(
             () -> run("echo first; echo 'no \u001b[31mspace' >&2; exit 3", Events.user("q", "")))
         .isInstanceOf(HandlerException.class)
-        .hasMessage("exited with status 3; see the log of serf-handler for its last lines of output");
+        .hasMessage(
+            "exited with status 3; see the log of serf-handler for its last lines of output");
     assertThat(node.logged)
         .singleElement()
         .asString()

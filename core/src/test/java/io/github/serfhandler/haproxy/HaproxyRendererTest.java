@@ -85,7 +85,8 @@ class HaproxyRendererTest {
     HaproxySettings settings = HaproxySettings.builder().head(head).build();
     HaproxyRenderer renderer = new HaproxyRenderer(settings);
     Snapshot snapshot = Snapshot.of(View.EMPTY);
-    String message = "there is no file " + head + " to use as the head of the HAProxy configuration; create it";
+    String message =
+        "there is no file " + head + " to use as the head of the HAProxy configuration; create it";
     assertThatThrownBy(renderer::prepare)
         .isInstanceOf(RenderException.class)
         .hasMessageStartingWith(message);

@@ -264,7 +264,8 @@ class HaproxyUpdaterIT {
   @Test
   void savesTheStateAgainAfterAFailure() throws Exception {
     Path state = Files.createDirectory(dir.resolve("cfg.state"));
-    assertThat(live.update(HaproxySnapshots.of()).done()).startsWith("cannot save the server states");
+    assertThat(live.update(HaproxySnapshots.of()).done())
+        .startsWith("cannot save the server states");
     // The error is reported only once.
     assertThat(live.update(HaproxySnapshots.of()).done()).isEmpty();
     Files.delete(state);

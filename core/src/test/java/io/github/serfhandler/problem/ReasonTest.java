@@ -19,7 +19,8 @@ class ReasonTest {
     assertThat(Reason.of(Code.SET_BY_HAND).text()).isEqualTo("added to the Serf tag down manually");
     assertThat(Reason.of(Code.AWAITING_CHECK).text())
         .isEqualTo("undrained; waiting for a passing check");
-    assertThat(Reason.of(Code.RETURNING).text()).isEqualTo("its checks pass again; it returns to rotation within seconds");
+    assertThat(Reason.of(Code.RETURNING).text())
+        .isEqualTo("its checks pass again; it returns to rotation within seconds");
   }
 
   @Test

@@ -70,8 +70,8 @@ class ManagedBlockTest {
         .isInstanceOf(RenderException.class)
         .hasMessage(
             "a marker of the block is missing, duplicated or misplaced; leave one line "
-              + "\"# BEGIN serf-handler\" and one \"# END serf-handler\" after it, or delete "
-              + "all of them");
+                + "\"# BEGIN serf-handler\" and one \"# END serf-handler\" after it, or delete "
+                + "all of them");
   }
 
   @Test

@@ -107,7 +107,10 @@ class RetainedSectionsTest {
     assertThat(written.warnings()).isEmpty();
     unused = write(names);
     ignored = write(List.of());
-    assertThat(written.warnings()).singleElement().asString().contains("To remove them all, delete the file");
+    assertThat(written.warnings())
+        .singleElement()
+        .asString()
+        .contains("To remove them all, delete the file");
   }
 
   @Test

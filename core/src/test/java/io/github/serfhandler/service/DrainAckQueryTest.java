@@ -56,7 +56,8 @@ class DrainAckQueryTest {
   @Test
   void waitsUntilAllUseTheServiceAgain() {
     assertThat(ask(true, "shop/web:80", "shop", "shop/web", "", ""))
-        .isEqualTo("shop/web:80 is not in rotation yet: its node does not report it as healthy yet");
+        .isEqualTo(
+            "shop/web:80 is not in rotation yet: its node does not report it as healthy yet");
     assertThat(ask(true, "", "shop", "", "", "")).isEqualTo("ok");
     assertThat(ask(true, "shop/new:90", "shop", "", "", ""))
         .isEqualTo("shop/new:90 is not known yet");

@@ -280,7 +280,7 @@ class ValueFormatTest {
         "a: \"C:\\dir\"|line 1, column 8; a backslash in double quotes; write two, or use single",
         "a: @x|line 1, column 4; an unquoted string cannot begin with @; put quotes around it",
         "a: 1\\nb\\nc: 2|line 3, column 1; there is no colon and space after the"
-              + " key of line 2, column 1",
+            + " key of line 2, column 1",
         "a:\\n  b: 1\\n c: 2|line 3, column 2; the line is indented differently from the lines above",
         "a: 'it's'|line 1, column 8; text after the end of a value; quote the whole value",
         "a: 1\\n<<<<<<< HEAD\\nb: 1|line 2 has <<<<<<<, an unresolved git merge conflict",
@@ -303,7 +303,7 @@ class ValueFormatTest {
       delimiter = '|',
       value = {
         "YAML|a: 1\\npassword: ENC[AES256_GCM,data:b=,iv:c=,tag:b=,type:str]\\nsops: "
-              + "{}|/password has data encrypted with SOPS (run sops -d)",
+            + "{}|/password has data encrypted with SOPS (run sops -d)",
         "JSON|{\"db\": [\"x\", \"ENC[AES256_GCM,data:b=]\"]}|/db/1 has data encrypted with SOPS",
         "YAML|key: >-\\n  $ANSIBLE_VAULT;1.1;AES256\\n  30|/key has data encrypted with Ansible Vault",
         "TEXT|\ufeff$ANSIBLE_VAULT;1.1;AES256\\n30|the text has data encrypted with Ansible Vault",

@@ -128,7 +128,7 @@ class TemplateErrorsTest {
     fails(
         new TemplateRenderer(file, PublishedConfig.none(), Duration.ZERO),
         "rendering takes longer than 0 s; look for nested loops, or for a "
-              + "macro that calls itself");
+            + "macro that calls itself");
   }
 
   @ParameterizedTest

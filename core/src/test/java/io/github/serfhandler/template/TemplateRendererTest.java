@@ -62,7 +62,8 @@ class TemplateRendererTest {
             List.of(folder.resolve("conf")), new FileStore(Clock.systemUTC(), notice -> {}));
     TemplateRenderer renderer = new TemplateRenderer(template, config);
     assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
-        .hasMessageContaining("line 1: this node has no configuration \"shop/db\", or any other configuration");
+        .hasMessageContaining(
+            "line 1: this node has no configuration \"shop/db\", or any other configuration");
     Path file = folder.resolve("conf/shop/db.json");
     Files.createDirectories(file.getParent());
     Files.writeString(file, "{\"_version\": 1, \"pool\": {\"max\": 4}, \"hosts\": [\"a\", \"b\"]}");

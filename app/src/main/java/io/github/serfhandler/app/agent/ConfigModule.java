@@ -38,7 +38,8 @@ final class ConfigModule implements AgentModule {
       try {
         replica.store().forgetBlocked().forEach(Context::warn);
       } catch (RejectedException | StoreException e) {
-        Context.warn("cannot check for keys that are blocked by an unsigned version: " + e.getMessage());
+        Context.warn(
+            "cannot check for keys that are blocked by an unsigned version: " + e.getMessage());
       }
     }
     boolean isSynchronized =

@@ -198,7 +198,8 @@ public final class Daemon {
           settingsRejected(e);
           LOG.log(Level.ERROR, "cannot start with the new settings: " + oneLine(e));
           plan.work().close();
-          plan = plan(before, plan, Workload::prepared, "the previous settings are in effect again");
+          plan =
+              plan(before, plan, Workload::prepared, "the previous settings are in effect again");
           before = null;
           continue;
         }
@@ -297,7 +298,9 @@ public final class Daemon {
           return next;
         }
         if (!finishing) {
-          LOG.log(Level.INFO, "waiting for running handlers and reloads before applying the new settings");
+          LOG.log(
+              Level.INFO,
+              "waiting for running handlers and reloads before applying the new settings");
         }
       }
     }
@@ -379,7 +382,9 @@ public final class Daemon {
       return next;
     } catch (RuntimeException e) {
       settingsRejected(e);
-      LOG.log(Level.ERROR, "settings not reloaded, the previous settings stay in effect: " + oneLine(e));
+      LOG.log(
+          Level.ERROR,
+          "settings not reloaded, the previous settings stay in effect: " + oneLine(e));
       return null;
     }
   }

@@ -78,7 +78,8 @@ final class AgentCommand {
       throw new UsageException("--nodes requires --dev; add --dev or remove --nodes");
     }
     if (isDev && isFlag(invocation.settings(), SettingsTable.RPC_AUTH)) {
-      throw new UsageException("the Serf agents started by --dev use no RPC key; remove --rpc-auth");
+      throw new UsageException(
+          "the Serf agents started by --dev use no RPC key; remove --rpc-auth");
     }
     if (invocation.value(CHECK)) {
       Workload work =
@@ -132,7 +133,8 @@ final class AgentCommand {
             now -> Workload.agent(now, providers),
             work -> Welcome.text(settings, cluster, false));
     if (cluster != null && !cluster.first().isAlive()) {
-      throw new FailedException("stopped because the Serf agent dev1 exited; run the command again");
+      throw new FailedException(
+          "stopped because the Serf agent dev1 exited; run the command again");
     }
     return status;
   }

@@ -108,7 +108,8 @@ public final class Commands implements CommandTable {
   @Override
   public Optional<String> group(String name) {
     return switch (name) {
-      case "config" -> Optional.of("shows and changes the configuration that is published to nodes");
+      case "config" ->
+          Optional.of("shows and changes the configuration that is published to nodes");
       case "watch" -> Optional.of("syncs configuration from etcd, a directory or a custom source");
       case "dns" -> Optional.of("helps to set up DNS forwarding on this machine");
       case "tags" -> Optional.of("shows and changes the services that this node announces");

@@ -142,7 +142,8 @@ record EtcdChange(boolean isV3, String type, String rawKey, String revision, Str
 
   /** Decodes a Go-quoted string ({@code %q}), as written by {@code etcdctl watch}. */
   private static byte[] unquote(String quoted) {
-    RejectedException notQuoted = new RejectedException("the key or value is not quoted as etcdctl watch quotes it");
+    RejectedException notQuoted =
+        new RejectedException("the key or value is not quoted as etcdctl watch quotes it");
     int end = quoted.length() - 1;
     if (end < 1 || quoted.charAt(0) != '"' || quoted.charAt(end) != '"') {
       throw notQuoted;

@@ -175,7 +175,11 @@ final class ForkedNode implements LocalNode {
         refreshAgain().failures().forEach(text -> log.log(System.Logger.Level.WARNING, text));
         problem = problems();
       } catch (SerfException e) {
-        problem = "the files generated from " + key + " will be updated at the next event: " + e.getMessage();
+        problem =
+            "the files generated from "
+                + key
+                + " will be updated at the next event: "
+                + e.getMessage();
         log.log(System.Logger.Level.WARNING, problem);
       }
     }

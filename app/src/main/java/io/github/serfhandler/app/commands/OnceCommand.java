@@ -53,8 +53,7 @@ final class OnceCommand {
   private OnceCommand() {}
 
   static Command command() {
-    return new Command(
-            "once", "runs a job on only one of the nodes of a product", OnceCommand::run)
+    return new Command("once", "runs a job on only one of the nodes of a product", OnceCommand::run)
         .arguments("PRODUCT/JOB -- PROGRAM [ARGUMENT ...]")
         .options(DRY_RUN, ALONE, RunCommand.KILL_TIMEOUT)
         .settings("rpc conf_dir");

@@ -40,14 +40,19 @@ import java.util.stream.Stream;
  */
 final class RenderCommand {
   private static final Setting<Boolean> ONCE =
-      Setting.ofSwitch("--once", "update the files once, run their check and reload commands, and exit");
+      Setting.ofSwitch(
+          "--once", "update the files once, run their check and reload commands, and exit");
   private static final Setting<Boolean> DRY_RUN =
-      Setting.ofSwitch("--dry-run", "print what would change, without writing files or running commands");
+      Setting.ofSwitch(
+          "--dry-run", "print what would change, without writing files or running commands");
 
   private RenderCommand() {}
 
   static Command command() {
-    return new Command("render", "keeps the generated files up to date, without running handlers", RenderCommand::run)
+    return new Command(
+            "render",
+            "keeps the generated files up to date, without running handlers",
+            RenderCommand::run)
         .options(ONCE, DRY_RUN)
         .settings("rpc conf_dir products observe files hosts guard poll");
   }
@@ -157,7 +162,9 @@ final class RenderCommand {
             lines(preview.before()),
             path,
             lines(preview.after()));
-    return diff.isEmpty() ? List.of(path + " differs, but the difference cannot be shown as text") : diff;
+    return diff.isEmpty()
+        ? List.of(path + " differs, but the difference cannot be shown as text")
+        : diff;
   }
 
   /**

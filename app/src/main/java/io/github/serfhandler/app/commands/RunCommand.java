@@ -75,7 +75,9 @@ final class RunCommand {
 
   static Command command() {
     return new Command(
-            "run", "runs a program with configuration and services in its environment", RunCommand::run)
+            "run",
+            "runs a program with configuration and services in its environment",
+            RunCommand::run)
         .arguments("PRODUCT/KEY ... -- PROGRAM [ARGUMENT ...]")
         .options(ONCE, SIGNAL, SPREAD, SERVICES, KILL_TIMEOUT)
         .settings("conf_dir");

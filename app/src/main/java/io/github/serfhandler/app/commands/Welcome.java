@@ -53,7 +53,8 @@ final class Welcome {
       }
     }
     if (cluster != null) {
-      lines.add("Private Serf agents, each with its own serf-handler (all stop when this command exits):");
+      lines.add(
+          "Private Serf agents, each with its own serf-handler (all stop when this command exits):");
       for (ChildAgent node : cluster.nodes()) {
         lines.add("  " + node.name() + "  RPC " + node.address() + "  log " + node.log());
       }

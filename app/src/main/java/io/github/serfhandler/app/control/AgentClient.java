@@ -218,7 +218,12 @@ public final class AgentClient {
       LOG.log(Level.DEBUG, "falling back to the status files; the daemon responded: " + response);
     } catch (IOException | JsonException e) {
       timedOut = e instanceof SocketTimeoutException;
-      LOG.log(Level.DEBUG, "falling back to the status files; cannot query the daemon at " + socket + ": " + e.getMessage());
+      LOG.log(
+          Level.DEBUG,
+          "falling back to the status files; cannot query the daemon at "
+              + socket
+              + ": "
+              + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

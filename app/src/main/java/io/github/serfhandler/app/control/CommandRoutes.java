@@ -70,14 +70,17 @@ public final class CommandRoutes {
   private static RequestHandler answer(LocalServices services, Function<JsonValue, String> work) {
     return request -> {
       if (!request.sender().trusted() || request.sender().byToken()) {
-        throw new HttpException(403, "only root and the daemon's user may use this route, through api.socket");
+        throw new HttpException(
+            403, "only root and the daemon's user may use this route, through api.socket");
       }
       try {
         JsonValue json = JsonValue.parse(request.body());
         Path confDir = Path.of(json.required(CONF_DIR).asText());
         String answer = services.isCurrentFor(confDir) ? work.apply(json) : "";
         if (answer.isEmpty()) {
-          throw new HttpException(409, "the daemon is not ready, the request has expired, or it is for another directory");
+          throw new HttpException(
+              409,
+              "the daemon is not ready, the request has expired, or it is for another directory");
         }
         return ServerResponse.of("application/json", answer.getBytes(UTF_8)).now();
       } catch (IllegalArgumentException | JsonException | IOException e) {

@@ -238,7 +238,8 @@ public final class DevCluster implements AutoCloseable {
         return address;
       }
     }
-    throw new IOException("%s has no free port at or above %d".formatted(host.getHostAddress(), port));
+    throw new IOException(
+        "%s has no free port at or above %d".formatted(host.getHostAddress(), port));
   }
 
   static boolean isFree(InetSocketAddress address) {

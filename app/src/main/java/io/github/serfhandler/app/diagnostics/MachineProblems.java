@@ -77,8 +77,7 @@ public final class MachineProblems {
         settings.failures().stream()
             .map(
                 why ->
-                    Problem.warning(
-                            ProblemCode.SETTING_IGNORED, "a setting has no effect")
+                    Problem.warning(ProblemCode.SETTING_IGNORED, "a setting has no effect")
                         .because(why)
                         .fix("correct the setting, then run: systemctl reload serf-handler"))
             .toList();

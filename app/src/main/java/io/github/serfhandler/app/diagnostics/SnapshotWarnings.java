@@ -238,7 +238,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
           && !snapshot.catalog().services(product).contains(ProductSubscription.PUBLIC)) {
         warn(
             "%s: the product %s has no service named public, the only service that"
-              + " observers see; to see all its services, subscribe to it with --products",
+                + " observers see; to see all its services, subscribe to it with --products",
             settings.origin(SettingsTable.OBSERVE), product);
       }
     }
@@ -315,7 +315,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
         if (snapshot.catalog().isAllDown(product, service)) {
           warn(
               "all instances of %s/%s are unhealthy or drained, so they stay in rotation"
-              + " (fail-open); for details, run: serf-handler services %s",
+                  + " (fail-open); for details, run: serf-handler services %s",
               product, service, product);
         }
       }

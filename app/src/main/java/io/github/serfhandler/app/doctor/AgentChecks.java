@@ -29,7 +29,11 @@ final class AgentChecks {
       Report report = new Report(client.stats(), client.members());
       found.ok("agent", "responds at " + settings.text(SettingsTable.RPC_ADDR));
       boolean hasKey = settings.get(SettingsTable.RPC_AUTH).isPresent();
-      found.ok("rpc key", hasKey ? "the Serf agent accepts the key" : "not set, so anyone who can connect to the Serf agent's RPC port can change tags and send events; to prevent this, set rpc_auth in Serf and rpc.auth_file in serf-handler");
+      found.ok(
+          "rpc key",
+          hasKey
+              ? "the Serf agent accepts the key"
+              : "not set, so anyone who can connect to the Serf agent's RPC port can change tags and send events; to prevent this, set rpc_auth in Serf and rpc.auth_file in serf-handler");
       state(report, found);
       RestartChecks.run(client, settings.value(SettingsTable.RPC_ADDR).getPort(), report, found);
       return Optional.of(report);

@@ -116,8 +116,7 @@ public final class Doctor {
     } catch (SettingsException e) {
       found.fail(subject, String.join("; ", e.problems()), "");
     } catch (RuntimeException e) {
-      found.fail(
-          subject, "could not be checked: " + e, "this is a bug in serf-handler; report it");
+      found.fail(subject, "could not be checked: " + e, "this is a bug in serf-handler; report it");
     }
   }
 }

@@ -56,7 +56,10 @@ final class FileChecks {
       if (free >= MIN_MEBIBYTES) {
         found.ok("disk space", free + " MiB free");
       } else {
-        found.warn("disk space", free + " MiB free", "free some space, because files cannot be updated on a full disk");
+        found.warn(
+            "disk space",
+            free + " MiB free",
+            "free some space, because files cannot be updated on a full disk");
       }
       owners(directory, found);
     }

@@ -82,7 +82,8 @@ final class MachineChecks {
     if (now.isBefore(OLDEST)) {
       found.fail("clock", "shows " + now + ", which is in the past", remedy);
     } else if (file.lastModified() > now.toEpochMilli() + 1000) {
-      found.warn("clock", file + " has a modification time in the future: the clock was set back", remedy);
+      found.warn(
+          "clock", file + " has a modification time in the future: the clock was set back", remedy);
     } else {
       found.ok("clock", "shows " + now + "; the clocks of other nodes are not checked");
     }

@@ -34,7 +34,10 @@ final class SettingsChecks {
   static void run(Settings settings, Map<String, String> environment, Findings found) {
     settings
         .problems()
-        .forEach(problem -> found.fail("settings", problem, "serf-handler does not start until this is corrected"));
+        .forEach(
+            problem ->
+                found.fail(
+                    "settings", problem, "serf-handler does not start until this is corrected"));
     boolean isDefault = true;
     for (Setting<?> setting : SettingsTable.ALL) {
       Origin origin = settings.origin(setting);

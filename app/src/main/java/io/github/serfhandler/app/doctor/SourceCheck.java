@@ -78,7 +78,10 @@ final class SourceCheck implements SourceFeed {
       Thread.currentThread().interrupt();
       problem = source.name() + " was not read";
     }
-    found.fail(SUBJECT, problem, "the nodes keep their current configuration until the source can be read");
+    found.fail(
+        SUBJECT,
+        problem,
+        "the nodes keep their current configuration until the source can be read");
   }
 
   private SourceCheck list(ConfigSource source) throws SourceException, InterruptedException {

@@ -101,7 +101,8 @@ public final class ConfigSources {
                       SafeText.quote(name),
                       stores.isEmpty()
                           ? "add the JAR that contains its provider (--handlers)"
-                          : "available sources: " + SafeText.escape(String.join(", ", stores.keySet())))));
+                          : "available sources: "
+                              + SafeText.escape(String.join(", ", stores.keySet())))));
     }
     List<KeyLayout> layouts = settings.value(SettingsTable.WATCH_KEYS);
     if (layouts.size() > 1) {
@@ -133,7 +134,9 @@ public final class ConfigSources {
             // By the provider's contract, this message is meant for the user, who can correct the
             // options.
             throw new SettingsException(
-                SafeText.escape("cannot open the configuration source " + name + ": " + e.getMessage()), e);
+                SafeText.escape(
+                    "cannot open the configuration source " + name + ": " + e.getMessage()),
+                e);
           }
         });
   }

@@ -93,10 +93,7 @@ final class HandlerJars {
       }
     } catch (IOException e) {
       throw new SettingsException(
-          jar
-              + " (in handlers.jars) cannot be read as a JAR ("
-              + e.getMessage()
-              + "); rebuild it",
+          jar + " (in handlers.jars) cannot be read as a JAR (" + e.getMessage() + "); rebuild it",
           e);
     }
     throw new SettingsException(

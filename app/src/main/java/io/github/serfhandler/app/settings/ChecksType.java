@@ -102,7 +102,8 @@ final class ChecksType extends MappingType<CheckSpec> {
       }
     }
     if (kind != CheckKind.GRPC && fields.get(CheckFields.TLS).isPresent()) {
-      throw fields.invalid(CheckFields.TLS, "applies only to a grpc check; for an http check, use an https:// URL");
+      throw fields.invalid(
+          CheckFields.TLS, "applies only to a grpc check; for an http check, use an https:// URL");
     }
     // An http check can be redirected to HTTPS.
     boolean hasTls = kind == CheckKind.HTTP || fields.get(CheckFields.TLS).orElse(false);

@@ -125,12 +125,14 @@ final class FilesType extends MappingType<FileSetting> {
     if (format == Format.NGINX
         && services.values().stream().anyMatch(service -> !service.names().isEmpty())) {
       throw fields.invalid(
-          FileFields.SERVICES, "per-service settings apply only to haproxy; list only the service names");
+          FileFields.SERVICES,
+          "per-service settings apply only to haproxy; list only the service names");
     }
     if (format == Format.NGINX
         && fields.get(FileFields.BALANCE).equals(Optional.of(Balance.FIRST))) {
       throw fields.invalid(
-          FileFields.BALANCE, "nginx does not support first; use roundrobin, leastconn, random or source");
+          FileFields.BALANCE,
+          "nginx does not support first; use roundrobin, leastconn, random or source");
     }
     return new FileSetting(format, fields, haproxy(fields, services));
   }
@@ -156,8 +158,7 @@ final class FilesType extends MappingType<FileSetting> {
         fields.require(FileFields.FORMAT, hasTemplate ? "format: template" : "format: haproxy");
     if (format == Format.PROPERTIES) {
       throw fields.invalid(
-          FileFields.FORMAT,
-          "properties applies only to configuration; add config: PRODUCT/KEY");
+          FileFields.FORMAT, "properties applies only to configuration; add config: PRODUCT/KEY");
     }
     if (format == Format.TEMPLATE) {
       Path unused = fields.require(FileFields.TEMPLATE, "template=app.conf.peb:/etc/app.conf");

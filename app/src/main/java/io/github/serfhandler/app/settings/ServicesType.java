@@ -109,7 +109,8 @@ final class ServicesType extends MappingType<LocalService> {
         String text = value.getValue().text();
         if (text == null) {
           throw new InvalidValueException(
-              value.getValue().line(), value.getKey() + ": is not a string; specify a value, or \"\"");
+              value.getValue().line(),
+              value.getKey() + ": is not a string; specify a value, or \"\"");
         }
         values.put(value.getKey(), text);
       }

@@ -76,7 +76,8 @@ final class SettingsFile {
     } catch (ReaderException e) {
       int end = Math.min(e.getPosition(), text.length());
       int line = text.substring(0, end).split("\n", -1).length;
-      problems.add(new LineError(line, "contains a control character that YAML does not allow; remove it"));
+      problems.add(
+          new LineError(line, "contains a control character that YAML does not allow; remove it"));
     } catch (MarkedYamlEngineException e) {
       int line = e.getProblemMark().isPresent() ? e.getProblemMark().get().getLine() + 1 : 1;
       problems.add(new LineError(line, "invalid YAML: " + YamlMistakes.cause(text, e)));

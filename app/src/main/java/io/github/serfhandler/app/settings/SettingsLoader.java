@@ -502,7 +502,8 @@ public final class SettingsLoader {
       if (value(secret) != null && precedence == 0) {
         problem(
             secretFile,
-            "%s: %s is also set (%s); remove one of them".formatted(secretFile, secret, origin(secret)));
+            "%s: %s is also set (%s); remove one of them"
+                .formatted(secretFile, secret, origin(secret)));
       } else if (used.contains(secret) && (value(secret) == null || precedence > 0)) {
         try {
           Secret read = Secret.read(path, secret.type());

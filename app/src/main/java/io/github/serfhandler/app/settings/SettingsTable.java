@@ -69,7 +69,8 @@ public final class SettingsTable {
           .help("timeout for connections and requests to the Serf agent");
 
   public static final Setting<Path> CONF_DIR =
-      setting("conf_dir", path("DIR"), "conf").help("directory for generated files, configuration and state");
+      setting("conf_dir", path("DIR"), "conf")
+          .help("directory for generated files, configuration and state");
 
   public static final Setting<List<String>> PRODUCTS =
       setting("products", products(), null)
@@ -100,7 +101,8 @@ public final class SettingsTable {
           .help("file to generate, such as haproxy, nginx, hosts or template; may be repeated");
 
   public static final Setting<Integer> HOSTS_SLOTS =
-      setting("hosts.slots", integer(1, 256), "4").help("number of host names per service in fakedhosts.txt");
+      setting("hosts.slots", integer(1, 256), "4")
+          .help("number of host names per service in fakedhosts.txt");
 
   public static final Setting<Boolean> GUARD =
       setting("guard.enabled --guard", onOff(), "on")
@@ -111,7 +113,8 @@ public final class SettingsTable {
           .help("maximum time between node failures that belong to one mass loss");
 
   public static final Setting<Double> GUARD_FRACTION =
-      setting("guard.fraction", fraction(), "0.5").help("fraction of all nodes that must fail to trigger the guard");
+      setting("guard.fraction", fraction(), "0.5")
+          .help("fraction of all nodes that must fail to trigger the guard");
 
   public static final Setting<Integer> GUARD_MINIMUM =
       setting("guard.minimum", integer(1, 100_000), "2")
@@ -153,7 +156,8 @@ public final class SettingsTable {
           .help("maximum size of a query response in bytes");
 
   public static final Setting<Boolean> CONFIG_SYNC =
-      setting("config.sync", onOff(), "on").help("synchronise configuration with other nodes (anti-entropy)");
+      setting("config.sync", onOff(), "on")
+          .help("synchronise configuration with other nodes (anti-entropy)");
 
   public static final Setting<Duration> CONFIG_SYNC_MAX =
       setting("config.sync_max", duration("5s", "1h"), "1m")
@@ -224,8 +228,7 @@ public final class SettingsTable {
           .help("token that HTTP API clients must send; prefer --api-token-file");
 
   public static final Setting<Path> API_TOKEN_FILE =
-      setting("api.token_file", path("FILE"), null)
-          .help("file containing the HTTP API token");
+      setting("api.token_file", path("FILE"), null).help("file containing the HTTP API token");
 
   public static final Setting<Path> API_CERT_FILE =
       setting("api.cert_file", path("FILE"), null)
@@ -250,12 +253,10 @@ public final class SettingsTable {
       setting("dns.domain", name(), "serf").help("domain that the DNS server serves");
 
   public static final Setting<Duration> DNS_TTL =
-      setting("dns.ttl", duration("1s", "1h"), "1s")
-          .help("TTL of DNS records for services");
+      setting("dns.ttl", duration("1s", "1h"), "1s").help("TTL of DNS records for services");
 
   public static final Setting<Duration> DNS_NODE_TTL =
-      setting("dns.node_ttl", duration("1s", "24h"), "5s")
-          .help("TTL of DNS records for nodes");
+      setting("dns.node_ttl", duration("1s", "24h"), "5s").help("TTL of DNS records for nodes");
 
   public static final Setting<List<String>> ETCD_ENDPOINTS =
       setting("etcd.endpoints --endpoints", endpoints(), null)

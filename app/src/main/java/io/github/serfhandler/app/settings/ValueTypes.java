@@ -247,7 +247,9 @@ public final class ValueTypes {
         }
         if (text.length() > max || !SafeText.isSafe(text)) {
           throw new InvalidValueException(
-              text, "has more than %d characters, or contains a control or invisible character".formatted(max));
+              text,
+              "has more than %d characters, or contains a control or invisible character"
+                  .formatted(max));
         }
         return text;
       }

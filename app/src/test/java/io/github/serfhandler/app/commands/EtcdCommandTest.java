@@ -376,8 +376,7 @@ class EtcdCommandTest {
     String value = "{\"user\":\"" + "x".repeat(2000) + "\"}";
     try (FakeFleet fleet = new FakeFleet().servingPeers()) {
       run(v3("PUT", "/shop/db", "12", value), fleet.option())
-          .assertFailed(
-              "; retrying for ", "cannot publish shop/db version 12 within ", "/conf");
+          .assertFailed("; retrying for ", "cannot publish shop/db version 12 within ", "/conf");
       fleet.assertNothingSent();
     }
   }

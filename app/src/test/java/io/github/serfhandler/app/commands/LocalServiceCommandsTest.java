@@ -347,7 +347,9 @@ class LocalServiceCommandsTest {
     assertThat(run("drain").err()).startsWith("shop/web:80 drained\n");
     String[] all = {"drain", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()};
     assertThat(Run.of(all).status()).isZero();
-    run("undrain").assertFailed(1, "while the whole node is drained; to undrain the node, run: serf-handler undrain");
+    run("undrain")
+        .assertFailed(
+            1, "while the whole node is drained; to undrain the node, run: serf-handler undrain");
     all[0] = "undrain";
     assertThat(Run.of(all).err()).startsWith("shop/web:80 undrained\n");
     assertThat(conf.resolve(".serf-handler/drained.json")).hasContent("{}");
@@ -397,9 +399,10 @@ class LocalServiceCommandsTest {
         assertThat(failed.err())
             .contains(
                 "serf-handler: shop/api:81 is unhealthy: 500 Error; for details, run:"
-              + " serf-handler checks");
+                    + " serf-handler checks");
       }
-      String notUsed = "warning: shop/api is not yet in rotation on all nodes: fake: shop/api is"
+      String notUsed =
+          "warning: shop/api is not yet in rotation on all nodes: fake: shop/api is"
               + " not announced";
       for (String[] check : new String[][] {{"critical", old}, {"passing", later}}) {
         writeCheck(check[0], check[1]);
@@ -581,7 +584,9 @@ class LocalServiceCommandsTest {
     assertThat(failed.err())
         .containsPattern("serf-handler: lb1, lb2 .*shop/web.*127\\.0\\.0\\.2:80.*no answer.*\n$");
     answers.put("lb2", "ok");
-    assertThat(succeeds("shop/web")).contains("warning: shop/web is not yet in rotation on all nodes: lb1: the consumer cannot");
+    assertThat(succeeds("shop/web"))
+        .contains(
+            "warning: shop/web is not yet in rotation on all nodes: lb1: the consumer cannot");
   }
 
   private void writeCheck(String status, String since) throws IOException {
@@ -601,8 +606,9 @@ class LocalServiceCommandsTest {
     assertThat(run("drain").status()).isZero();
     agent.close();
     assertThat(succeeds("shop/web"))
-        .contains("warning: shop/web is not yet in rotation on all nodes: cannot reach the"
-              + " Serf agent");
+        .contains(
+            "warning: shop/web is not yet in rotation on all nodes: cannot reach the"
+                + " Serf agent");
     assertThat(conf.resolve(".serf-handler/drained.json")).hasContent("{}");
   }
 
@@ -612,7 +618,8 @@ class LocalServiceCommandsTest {
         FakeMember.named("fake").withTag("svc", "shop/web:80").withTag("down", "shop/web"));
     assertThat(run("undrain").err())
         .contains(
-            "shop/web is not drained\n", "shop/web:80 stays drained because it was added to the Serf tag down manually");
+            "shop/web is not drained\n",
+            "shop/web:80 stays drained because it was added to the Serf tag down manually");
   }
 
   /**

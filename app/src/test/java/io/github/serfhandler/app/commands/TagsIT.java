@@ -30,8 +30,9 @@ class TagsIT {
     assertThat(tags(node, "add", "shop/web:8080, shop/api:81").out())
         .isEqualTo("unchanged shop/web:8080\nadded shop/api:81\n");
     assertThat(tags(node, "add", "shop/web:9090").err())
-        .contains("shop/web:8080 is still announced; if the service has moved, run:"
-              + " serf-handler tags remove");
+        .contains(
+            "shop/web:8080 is still announced; if the service has moved, run:"
+                + " serf-handler tags remove");
     Run removed = tags(node, "remove", "shop/web");
     assertThat(removed.out()).isEqualTo("removed shop/web:8080\nremoved shop/web:9090\n");
     assertThat(removed.err()).endsWith("\"svc\":\"shop/api:81\"}\n");

@@ -28,7 +28,8 @@ class MachineProblemsTest {
     assertThat(look(settings).settings())
         .singleElement()
         .asString()
-        .startsWith("the settings have changed but have not been reloaded: " + file + " was changed")
+        .startsWith(
+            "the settings have changed but have not been reloaded: " + file + " was changed")
         .endsWith("run: systemctl reload serf-handler");
     Files.delete(file);
     assertThat(look(settings).settings()).isEmpty();

@@ -95,9 +95,10 @@ class SnapshotWarningsTest {
     assertThat(warnings(rules + "  - {match: shpo/*, run: [x]}", "", "shop"))
         .containsExactly(
             "2: the rule for shpo/*: no node belongs to a matching product; did you mean"
-              + " shop?");
+                + " shop?");
     assertThat(warnings(rules + "  - {match: shop/db.json, run: [x]}", "", "shop"))
-        .containsExactly("2: the rule for shop/db.json: key names do not end in .json; use shop/db");
+        .containsExactly(
+            "2: the rule for shop/db.json: key names do not end in .json; use shop/db");
     assertThat(warnings(rules + "  - {match: shop/limit, run: [x]}", "", "shop"))
         .containsExactly(
             "2: the rule for shop/limit: there is no such key; did you mean shop/limits?");
@@ -105,7 +106,7 @@ class SnapshotWarningsTest {
     assertThat(warnings(files + "limit}", "", "shop"))
         .containsExactly(
             "2: config=/x.env: there is no configuration key shop/limit; did you mean"
-              + " shop/limits?");
+                + " shop/limits?");
     assertThat(warnings(files + "mail}", "", "shop")).isEmpty();
   }
 
@@ -162,7 +163,7 @@ class SnapshotWarningsTest {
             "1: no node belongs to the product shpo; did you mean shop?",
             "2: no node belongs to the product crm; check the name",
             "2: the product shop has no service named public, the only service that"
-              + " observers see; to see all its services, subscribe to it with --products");
+                + " observers see; to see all its services, subscribe to it with --products");
   }
 
   @Test
@@ -171,7 +172,7 @@ class SnapshotWarningsTest {
     assertThat(warnings(file.formatted("shop/web"), "", "edge"))
         .containsExactly(
             "1: haproxy=/x: this node does not subscribe to the product shop; add it to"
-              + " this node's Serf tag products, or to --products");
+                + " this node's Serf tag products, or to --products");
     assertThat(warnings(file.formatted("shop/wbe"), "", "shop"))
         .containsExactly("1: haproxy=/x: no node runs shop/wbe; did you mean web?");
     assertThat(warnings("observe: shop\n" + file.formatted("shop/web"), "", "edge"))
@@ -214,7 +215,7 @@ class SnapshotWarningsTest {
                 .apply(new Snapshot("a", catalog, catalog.view(shop), Map.of(), Map.of(), shop)))
         .containsExactly(
             "all instances of shop/web are unhealthy or drained, so they stay in"
-              + " rotation (fail-open); for details, run: serf-handler services shop");
+                + " rotation (fail-open); for details, run: serf-handler services shop");
   }
 
   @Test
@@ -240,7 +241,7 @@ class SnapshotWarningsTest {
     assertThat(warnings("", "", "Shop"))
         .containsExactly(
             "this node's Serf tag products: no other node belongs to the product Shop;"
-              + " did you mean shop?");
+                + " did you mean shop?");
     assertThat(warnings("", "shops/web:80", "shops")).isEmpty();
   }
 
@@ -283,7 +284,7 @@ class SnapshotWarningsTest {
     assertThat(new SnapshotWarnings(Settings.defaults(), List.of()).apply(snapshot))
         .containsExactly(
             "this node's Serf tag products is missing or empty, so the generated files"
-              + " still include crm:shop; set the tag again, or use --products= if this node"
-              + " needs no product");
+                + " still include crm:shop; set the tag again, or use --products= if this node"
+                + " needs no product");
   }
 }

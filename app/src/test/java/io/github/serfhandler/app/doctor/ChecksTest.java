@@ -61,7 +61,10 @@ class ChecksTest {
             "ok settings: all others at their defaults");
     assertThat(texts(found(found -> SettingsChecks.run(Settings.defaults(), Map.of(), found))))
         .startsWith("ok settings: all at their defaults")
-        .anyMatch(text -> text.contains("ok publishing: unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, set config.trusted"));
+        .anyMatch(
+            text ->
+                text.contains(
+                    "ok publishing: unrestricted, so any member of the cluster can publish configuration to all nodes; to require signed updates, set config.trusted"));
     Map<String, String> keys =
         Map.of("--trusted", "ops:7JS4ll4vyLQcJbHXky4_cmQLoNFRw46iD_KoJRuT6BQ");
     Settings signed = SettingsLoader.load(Map.of(), keys);
@@ -100,7 +103,9 @@ class ChecksTest {
           .singleElement()
           .asString()
           .startsWith(
-              "warn join: retry_join in /etc/serf/serf.json contains this machine's own address (" + own + ")");
+              "warn join: retry_join in /etc/serf/serf.json contains this machine's own address ("
+                  + own
+                  + ")");
     }
     Files.writeString(
         directory.resolve("cmdline"),
@@ -136,7 +141,8 @@ class ChecksTest {
                 "--api-socket", socket.toString(), "--api-allow", "root,%root,nobodyy,%nogroupp"));
     assertThat(texts(found(found -> SocketChecks.run(settings, found))))
         .satisfiesExactly(
-            user -> assertThat(user).contains("names nobodyy, which does not exist on this machine"),
+            user ->
+                assertThat(user).contains("names nobodyy, which does not exist on this machine"),
             group -> assertThat(group).contains("names %nogroupp, which"),
             answer ->
                 assertThat(answer).startsWith("warn api socket: serf-handler does not respond"));
@@ -588,7 +594,10 @@ class ChecksTest {
     Path file = Files.writeString(directory.resolve("services.json"), "{}");
     Files.setLastModifiedTime(file, FileTime.from(NOW.plusSeconds(3600)));
     assertThat(clock(NOW))
-        .startsWith("warn clock: " + file + " has a modification time in the future: the clock was set back");
+        .startsWith(
+            "warn clock: "
+                + file
+                + " has a modification time in the future: the clock was set back");
     Files.setLastModifiedTime(file, FileTime.from(NOW));
     assertThat(clock(NOW)).startsWith("ok clock: ");
   }

@@ -72,7 +72,8 @@ class DoctorIT {
     assertThat(examine(node.rpcAddr(), Map.of()))
         .anyMatch(
             text ->
-                text.startsWith("fail gossip: the cluster's gossip key differs from encrypt_key in /"));
+                text.startsWith(
+                    "fail gossip: the cluster's gossip key differs from encrypt_key in /"));
   }
 
   /** Serf enforces the limit: it accepts exactly the number of bytes that the doctor counts. */
@@ -149,7 +150,10 @@ class DoctorIT {
     try (FakeAgent agent = FakeAgent.start()) {
       agent.members(FakeMember.named("fake"));
       assertThat(examine(agent.rpcAddr(), Map.of()))
-          .anyMatch(text -> text.startsWith("warn subscription: this node neither subscribes to nor observes"));
+          .anyMatch(
+              text ->
+                  text.startsWith(
+                      "warn subscription: this node neither subscribes to nor observes"));
     }
   }
 

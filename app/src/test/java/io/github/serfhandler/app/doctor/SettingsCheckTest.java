@@ -43,7 +43,8 @@ class SettingsCheckTest {
     Files.createDirectory(product.resolve("..data"));
     assertThat(warnings(product))
         .containsExactly(
-            " contains files but no product subdirectories; if it is a product's directory, specify " + store);
+            " contains files but no product subdirectories; if it is a product's directory, specify "
+                + store);
     Files.createDirectory(product.resolve("web"));
     assertThat(warnings(product)).isEmpty();
   }

@@ -108,14 +108,24 @@ class ConfigSourcesTest {
   @Test
   void listsTheAvailableStores() {
     assertRejected(
-        "consul", "", List.of(jar("A", "a"), jar("B", "b")), "provides the configuration source \"consul\"", "available sources: a, b");
+        "consul",
+        "",
+        List.of(jar("A", "a"), jar("B", "b")),
+        "provides the configuration source \"consul\"",
+        "available sources: a, b");
   }
 
   @Test
   void explainsWhereToListAProvider() {
     Path library = new UserJar(temp).withFile("x", "y").build(temp.resolve("lib.jar"));
-    assertRejected("consul", "", List.of(library), "provides the configuration source \"consul\"", "--handlers");
-    assertRejected("consul", "", List.of(), "provides the configuration source \"consul\"", "--handlers");
+    assertRejected(
+        "consul",
+        "",
+        List.of(library),
+        "provides the configuration source \"consul\"",
+        "--handlers");
+    assertRejected(
+        "consul", "", List.of(), "provides the configuration source \"consul\"", "--handlers");
   }
 
   @Test

@@ -90,8 +90,10 @@ class SettingsAsSavedTest {
         Arguments.of("conf_dir: ", "conf_dir:\u00a0", "U+00A0"),
         Arguments.of(
             "  minimum", "\tminimum", "9: invalid YAML: line 9 has a tab, which cannot indent"),
-        Arguments.of("conf_dir: ", "conf_dir = ", "3: invalid YAML: line 2 has no colon with a blank"),
-        Arguments.of("conf_dir: ", "conf_dir:", "3: invalid YAML: line 2 has no colon with a blank"),
+        Arguments.of(
+            "conf_dir: ", "conf_dir = ", "3: invalid YAML: line 2 has no colon with a blank"),
+        Arguments.of(
+            "conf_dir: ", "conf_dir:", "3: invalid YAML: line 2 has no colon with a blank"),
         Arguments.of(
             "/srv/conf", "{{ conf_dir }}", "2: a key is a mapping or a list; expand any template"),
         Arguments.of("/srv/conf", "C:\\conf", "\"C:\\\\conf\" is a path of Windows"),

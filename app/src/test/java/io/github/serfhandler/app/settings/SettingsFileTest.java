@@ -147,7 +147,8 @@ class SettingsFileTest {
             "hosts:\n  slots: [4]\n",
             "2: hosts.slots: must be a single value, not a list; write it on the same line as its key"),
         mistake(
-            "conf_dir: {a: b}\n", "1: conf_dir: must be a single value, not a mapping; write it on the same line as its key"),
+            "conf_dir: {a: b}\n",
+            "1: conf_dir: must be a single value, not a mapping; write it on the same line as its key"),
         mistake("products: [[a]]\n", "1: products: an entry is a list; use a string"),
         mistake(
             "a: &x [1]\nconf_dir: *y\n",

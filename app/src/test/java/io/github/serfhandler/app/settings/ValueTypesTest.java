@@ -265,7 +265,8 @@ class ValueTypesTest {
   void rejectsTooLongTexts() {
     assertThatThrownBy(() -> ValueTypes.text("NAME").parse("x".repeat(513)))
         .isInstanceOf(InvalidValueException.class)
-        .hasMessageEndingWith("has more than 512 characters, or contains a control or invisible character");
+        .hasMessageEndingWith(
+            "has more than 512 characters, or contains a control or invisible character");
   }
 
   @ParameterizedTest

@@ -150,7 +150,8 @@ class DashboardIT {
     browser.awaitText("web2 missing");
     nodes.get(1).resume();
     nodes.get(0).join(nodes.get(1));
-    browser.awaitText("web2 rejoined", "db1 failed", "db1 node failed", "shop/web 2 of 2 in rotation");
+    browser.awaitText(
+        "web2 rejoined", "db1 failed", "db1 node failed", "shop/web 2 of 2 in rotation");
   }
 
   @Test
@@ -376,7 +377,8 @@ class DashboardIT {
         "lb1 HAProxy reaches 0 of 3 shop/web 3 of 3 in rotation web1 web2 web3 unreachable from lb1: connection refused");
     assertThat(named(".way :is(li, a).critical")).isEqualTo("lb1 shop/web web1 web2 web3");
     browser.eval("document.querySelector('.service').click()");
-    browser.awaitText("Consumers lb1 HAProxy reaches 0 of 3 Instances web1 10.0.0.11:80 unreachable");
+    browser.awaitText(
+        "Consumers lb1 HAProxy reaches 0 of 3 Instances web1 10.0.0.11:80 unreachable");
   }
 
   @Test
@@ -694,7 +696,8 @@ class DashboardIT {
       browser.type("input", "s17");
       browser.awaitText("a s17:80 s0:80");
       browser.eval("location.hash = '#node/b'");
-      browser.awaitText("drained since noon To undrain it, run on b: serf-handler undrain shop/web");
+      browser.awaitText(
+          "drained since noon To undrain it, run on b: serf-handler undrain shop/web");
       assertThat(agent.terminate()).isZero();
       browser.awaitText("serf-handler does not respond", "a: web.cfg is out of date");
     }

@@ -22,7 +22,10 @@ public final class AgentErrors {
 
   // The first entry whose text occurs in the error applies.
   private static final KnownError[] TABLE = {
-    new KnownError("Unsupported command", Reason.UNSUPPORTED, "upgrade Serf to a version that has this command"),
+    new KnownError(
+        "Unsupported command",
+        Reason.UNSUPPORTED,
+        "upgrade Serf to a version that has this command"),
     new KnownError("Encoded length of tags", Reason.TOO_LARGE, "use fewer or shorter tags"),
     new KnownError(
         "user event", // "user event exceeds", "encoded user event exceeds"
@@ -37,15 +40,23 @@ public final class AgentErrors {
         Reason.TOO_LARGE,
         "shorten the response, or raise the Serf agent's query_response_size_limit"),
     new KnownError(
-        "No pending queries", Reason.TOO_LATE, "respond sooner, or send the query with a longer timeout"),
+        "No pending queries",
+        Reason.TOO_LATE,
+        "respond sooner, or send the query with a longer timeout"),
     new KnownError(
-        "past the deadline", Reason.TOO_LATE, "respond sooner, or send the query with a longer timeout"),
+        "past the deadline",
+        Reason.TOO_LATE,
+        "respond sooner, or send the query with a longer timeout"),
     new KnownError(
         "response already sent",
         Reason.TOO_LATE,
         "respond to a query only once, and run only one serf-handler daemon beside each Serf agent"),
-    new KnownError("timed out broadcasting", Reason.OTHER, "the other nodes will receive the change later"),
-    new KnownError("waiting for update broadcast", Reason.OTHER, "the other nodes will receive the change later"),
+    new KnownError(
+        "timed out broadcasting", Reason.OTHER, "the other nodes will receive the change later"),
+    new KnownError(
+        "waiting for update broadcast",
+        Reason.OTHER,
+        "the other nodes will receive the change later"),
     new KnownError("can't Join after Leave", Reason.OTHER, "restart the Serf agent"),
     new KnownError("nodes reported", Reason.OTHER, "fix the other nodes, then retry"),
   };

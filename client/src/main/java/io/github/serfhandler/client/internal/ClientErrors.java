@@ -42,7 +42,7 @@ public final class ClientErrors {
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
           ("%s accepts connections but does not respond to the Serf handshake within %s:"
-              + " the Serf agent hangs, or another program listens there")
+                  + " the Serf agent hangs, or another program listens there")
               .formatted(target, Texts.duration(timeout)),
           true,
           e);
@@ -61,8 +61,8 @@ public final class ClientErrors {
   static SerfException untrustedListener(String target, int uid) {
     return new SerfConnectionException(
         ("not sending the RPC key to %s: the listening process runs as UID %d, which "
-              + "is neither root nor this user; stop that process or, if it is the Serf "
-              + "agent, set rpc.agent_uid=%d")
+                + "is neither root nor this user; stop that process or, if it is the Serf "
+                + "agent, set rpc.agent_uid=%d")
             .formatted(target, uid, uid),
         true,
         null);
@@ -81,7 +81,9 @@ public final class ClientErrors {
   public static SerfException during(
       RpcCommand command, String target, Duration timeout, boolean retrySafe, IOException e) {
     String advice =
-        retrySafe ? "a retry is safe" : "the Serf agent may have executed the command, so check before you retry";
+        retrySafe
+            ? "a retry is safe"
+            : "the Serf agent may have executed the command, so check before you retry";
     if (e instanceof DeadlineInput.InterruptedReadException) {
       return interrupted(command, target, retrySafe);
     }
@@ -95,7 +97,7 @@ public final class ClientErrors {
     if (e instanceof SocketTimeoutException) {
       return new SerfTimeoutException(
           ("no complete response to '%s' from the Serf agent at %s within %s: the Serf "
-              + "agent hangs or is overloaded, or the timeout is too short; %s")
+                  + "agent hangs or is overloaded, or the timeout is too short; %s")
               .formatted(command.word(), target, Texts.duration(timeout), advice),
           retrySafe,
           e);

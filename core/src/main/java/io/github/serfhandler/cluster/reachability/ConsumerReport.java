@@ -118,7 +118,7 @@ public record ConsumerReport(
   private String remedy() {
     if (isInferred) {
       return "open the service's port to this node, or list the services that this node"
-              + " needs in the setting uses";
+          + " needs in the setting uses";
     }
     return remedy(service, unreached.values());
   }
@@ -131,7 +131,7 @@ public record ConsumerReport(
       return "announce an address that other machines can reach, or make this address routable";
     } else if (reasons.stream().allMatch(reason -> reason.code() == Code.REFUSED)) {
       return "make the service listen on all addresses, not only on 127.0.0.1, and open"
-              + " its port in the firewall";
+          + " its port in the firewall";
     }
     return "open the service's port in the firewall, and check the network between the nodes";
   }

@@ -195,7 +195,8 @@ public record BatchResponse(
       }
       throw new RejectedException("invalid response to a rolling update message");
     } catch (JsonException | ArithmeticException e) {
-      throw new RejectedException("invalid response to a rolling update message: " + e.getMessage());
+      throw new RejectedException(
+          "invalid response to a rolling update message: " + e.getMessage());
     }
   }
 }

@@ -642,9 +642,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
    */
   public void collect(MetricSink sink) {
     sink.gauge(
-        "serf_handler_config_rollouts",
-        "Number of rolling updates in progress.",
-        progress.size());
+        "serf_handler_config_rollouts", "Number of rolling updates in progress.", progress.size());
     sink.counter(
         "serf_handler_config_rollouts_failed_total",
         "Number of staged versions that this node rolled back because of a failure.",

@@ -292,7 +292,8 @@ public final class Rollout {
     batch = peer.isOffered ? Math.max(batch, answer.batch()) : batch;
     if (phase == Phase.STAGING) {
       switch (answer.state()) {
-        case BUSY -> end(FailureKind.BUSY, "another publisher has taken over or aborted the rolling update");
+        case BUSY ->
+            end(FailureKind.BUSY, "another publisher has taken over or aborted the rolling update");
         case REJECTED -> {
           peer.isOffered = false;
           fail(FailureKind.FAILED, rejection(node, answer));

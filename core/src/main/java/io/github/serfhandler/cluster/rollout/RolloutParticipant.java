@@ -333,7 +333,8 @@ public final class RolloutParticipant {
       return Action.NONE;
     }
     fault = "";
-    reason = "no message from the publisher for %d minutes".formatted(PUBLISHER_TIMEOUT.toMinutes());
+    reason =
+        "no message from the publisher for %d minutes".formatted(PUBLISHER_TIMEOUT.toMinutes());
     return Action.ROLL_BACK;
   }
 
@@ -393,7 +394,10 @@ public final class RolloutParticipant {
     if (published != null && next.number() <= published.number()) {
       boolean isOther = next.number() == published.number() && !next.equals(published);
       String other = isOther ? "a different " : "";
-      return answer(State.OTHER, "another publisher has published " + other + published + " in the meantime", now);
+      return answer(
+          State.OTHER,
+          "another publisher has published " + other + published + " in the meantime",
+          now);
     }
     LentVersion last = stagedVersion;
     if (last != null && !last.isReturned()) {

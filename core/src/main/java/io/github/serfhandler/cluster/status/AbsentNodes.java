@@ -100,7 +100,9 @@ public final class AbsentNodes {
       problems.add(
           Problem.warning(
                   ProblemCode.DRAINED_NODE_OVERDUE,
-                  "drained node has been unavailable for more than " + MAX_REBOOT.toMinutes() + " minutes")
+                  "drained node has been unavailable for more than "
+                      + MAX_REBOOT.toMinutes()
+                      + " minutes")
               .because("the node has been unavailable for longer than a reboot should take")
               .fix(
                   "start the machine; if it was removed permanently, run: serf force-leave "
@@ -119,8 +121,9 @@ public final class AbsentNodes {
         : List.of(
             Problem.of(Severity.NOTE, ProblemCode.DRAINED_NODE_DOWN, "drained node is unavailable")
                 .because("all its services were drained first, so it is probably rebooting")
-                .fix("systemd units that run undrain restore their services at boot; otherwise,"
-              + " run on that node: serf-handler undrain")
+                .fix(
+                    "systemd units that run undrain restore their services at boot; otherwise,"
+                        + " run on that node: serf-handler undrain")
                 .on(drained));
   }
 

@@ -45,7 +45,8 @@ public final class ClusterProblems {
 
   private static final int MAX_NAMES = 3;
   private static final String UNHEALTHY = InstanceState.UNHEALTHY.word();
-  private static final String UNDRAIN = "to end the drain, run on each drained node: serf-handler undrain";
+  private static final String UNDRAIN =
+      "to end the drain, run on each drained node: serf-handler undrain";
 
   /**
    * The information that is available in addition to the member list. Immutable.
@@ -191,7 +192,8 @@ public final class ClusterProblems {
       problems.add(
           Problem.warning(ProblemCode.NODE_ISOLATED, ALONE)
               .because(
-                  "its Serf agent has restarted and has not yet rejoined " + Names.of(lost.keySet()))
+                  "its Serf agent has restarted and has not yet rejoined "
+                      + Names.of(lost.keySet()))
               .fix("wait a few seconds")
               .on(List.of(snapshot.self())));
       return true;
@@ -199,7 +201,11 @@ public final class ClusterProblems {
     Map<String, String> apart = evidence.known.splitOff(now);
     problems.add(
         alone
-            .because("it was connected to " + Names.of(lost.keySet()) + " until " + Instant.ofEpochMilli(since))
+            .because(
+                "it was connected to "
+                    + Names.of(lost.keySet())
+                    + " until "
+                    + Instant.ofEpochMilli(since))
             .fix(PassResult.CUT_OFF_REMEDY + "; then run: " + join(apart.isEmpty() ? lost : apart))
             .found(since));
     return true;
@@ -214,7 +220,8 @@ public final class ClusterProblems {
     if (!apart.isEmpty()) {
       problems.add(
           Problem.critical(
-                  ProblemCode.NODE_NOT_JOINED, "the Serf agent is running but has not joined this cluster")
+                  ProblemCode.NODE_NOT_JOINED,
+                  "the Serf agent is running but has not joined this cluster")
               .because("the node was a member before, and did not rejoin after a restart")
               .fix("unless the node now belongs to another cluster, run: " + join(apart))
               .on(apart.keySet())
@@ -259,8 +266,7 @@ public final class ClusterProblems {
     addMerged(
         broken,
         names ->
-            Problem.warning(
-                ProblemCode.INSTANCE_UNHEALTHY, Names.of(names) + " are " + UNHEALTHY));
+            Problem.warning(ProblemCode.INSTANCE_UNHEALTHY, Names.of(names) + " are " + UNHEALTHY));
     Set<String> others = new TreeSet<>(failed);
     lost.forEach(
         (nodes, names) -> {
@@ -345,8 +351,7 @@ public final class ClusterProblems {
         service.reason(service.reasons.keySet())
             + "; "
             + (service.failsOpen && !service.isInUse()
-                ? "%d of %d stay in rotation (fail-open)"
-                    .formatted(count.used(), count.all())
+                ? "%d of %d stay in rotation (fail-open)".formatted(count.used(), count.all())
                 : count);
     Problem problem =
         service.isInUse()
@@ -355,13 +360,18 @@ public final class ClusterProblems {
     return problem
         .because(
             service.failed.isEmpty() ? reason : Names.of(service.failed) + " failed; " + reason)
-        .fix(service.isDrained() ? UNDRAIN + " " + name : "for details, run: serf-handler why " + name)
+        .fix(
+            service.isDrained()
+                ? UNDRAIN + " " + name
+                : "for details, run: serf-handler why " + name)
         .naming(name)
         .on(nodes);
   }
 
   private static String drainedText(List<String> services) {
-    return "all instances of " + Names.of(services) + " are drained, so they stay in rotation (fail-open)";
+    return "all instances of "
+        + Names.of(services)
+        + " are drained, so they stay in rotation (fail-open)";
   }
 
   private static String outText(List<String> services) {
@@ -382,24 +392,26 @@ public final class ClusterProblems {
       return "the Serf agent is running on "
           + Names.of(running)
           + ": check that its encrypt_key matches the cluster's and that its UDP port is"
-              + " open; if it hangs, restart it";
+          + " open; if it hangs, restart it";
     }
     if (isMajority()) {
       return "check the network between this node and the failed nodes, and compare the"
-              + " encryption keys: serf keys -list";
+          + " encryption keys: serf keys -list";
     }
     List<String> seen =
         nodes.stream()
             .filter(node -> !evidence.isFailedForOthers.getOrDefault(node, true))
             .toList();
     if (!seen.isEmpty()) {
-      return "check the network between this node and " + Names.of(seen) + ", which other nodes can reach";
+      return "check the network between this node and "
+          + Names.of(seen)
+          + ", which other nodes can reach";
     }
     if (nodes.size() > 1) {
       // Do not suggest force-leave: Serf does not reconnect to removed nodes, so a partition would
       // never heal.
       return "check the network between this node and the failed nodes; if they are"
-              + " reachable, start their Serf agents";
+          + " reachable, start their Serf agents";
     }
     String name = nodes.iterator().next();
     return "start the Serf agent on the failed node"
@@ -419,7 +431,8 @@ public final class ClusterProblems {
     if (retained > 0) {
       problems.add(
           Problem.warning(
-                  ProblemCode.GUARD_ACTIVE, "instances on unreachable nodes are retained in rotation")
+                  ProblemCode.GUARD_ACTIVE,
+                  "instances on unreachable nodes are retained in rotation")
               .because(
                   "the mass-loss guard keeps "
                       + retained
@@ -440,7 +453,7 @@ public final class ClusterProblems {
                     .because(finding)
                     .fix(
                         "correct the tag in the Serf agent's configuration on that node, then run:"
-              + " systemctl kill --kill-who=main -s HUP serf")
+                            + " systemctl kill --kill-who=main -s HUP serf")
                     .on(names)));
   }
 }

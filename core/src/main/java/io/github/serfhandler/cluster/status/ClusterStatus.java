@@ -256,7 +256,8 @@ public record ClusterStatus(
     if (!nodesOfOtherFleet.isEmpty()) {
       problems.add(
           Problem.critical(
-                  ProblemCode.FLEET_MISMATCH, "the cluster name (config.fleet) differs from that of the other nodes")
+                  ProblemCode.FLEET_MISMATCH,
+                  "the cluster name (config.fleet) differs from that of the other nodes")
               .because("nodes reject configuration that was signed for another cluster name")
               .fix(
                   "set the same name on all nodes; if two clusters have joined by mistake, give each"
@@ -269,7 +270,9 @@ public record ClusterStatus(
             status.problems().forEach(problem -> problems.add(problem.on(List.of(node))));
             if (status.omittedProblems() > 0) {
               problems.add(
-                  Problem.warning(ProblemCode.MORE_PROBLEMS, "the node has more problems than fit in its response")
+                  Problem.warning(
+                          ProblemCode.MORE_PROBLEMS,
+                          "the node has more problems than fit in its response")
                       .fix(NodeStatus.MORE)
                       .naming(node)
                       .on(List.of(node)));
@@ -308,7 +311,9 @@ public record ClusterStatus(
         (node, names) ->
             problems.add(
                 Problem.warning(ProblemCode.NODE_FAILED, ClusterProblems.FAILED)
-                    .because("%s reports it as failed; the local Serf agent has restarted and no longer lists it".formatted(node))
+                    .because(
+                        "%s reports it as failed; the local Serf agent has restarted and no longer lists it"
+                            .formatted(node))
                     .fix(
                         "start the Serf agent on the failed node; if it was removed permanently, run on %s: serf force-leave %s"
                             .formatted(node, name(names)))
@@ -349,15 +354,18 @@ public record ClusterStatus(
       // Serf does not notice when its own interface is down, because its pings are not even sent.
       problems.add(
           Problem.critical(ProblemCode.NODE_ISOLATED, ClusterProblems.ALONE)
-              .because("Serf reports the other nodes as alive, but this node cannot connect to " + Names.of(unreachable))
+              .because(
+                  "Serf reports the other nodes as alive, but this node cannot connect to "
+                      + Names.of(unreachable))
               .fix("check the network of this node")
               .on(List.of(snapshot.self())));
     } else if (!unreachable.isEmpty()) {
       problems.add(
           Problem.critical(
                   ProblemCode.NODE_UNREACHABLE, "cannot be reached from " + snapshot.self())
-              .because("neither serf-handler nor the Serf agent responds, although Serf reports the"
-              + " node as alive")
+              .because(
+                  "neither serf-handler nor the Serf agent responds, although Serf reports the"
+                      + " node as alive")
               .fix("check the network between the two nodes")
               .on(unreachable));
     }
@@ -382,10 +390,10 @@ public record ClusterStatus(
     return Problem.critical(ProblemCode.DAEMON_UNAVAILABLE, "serf-handler does not respond")
         .because(
             "it has exited, it hangs, or Serf rejects its key (rpc.auth); health checks,"
-              + " file updates and configuration changes have stopped on that node")
+                + " file updates and configuration changes have stopped on that node")
         .fix(
             "start it if it was stopped, or give it the rpc_auth of its Serf agent; to"
-              + " find the cause, run on that node: systemctl status serf-handler")
+                + " find the cause, run on that node: systemctl status serf-handler")
         .on(nodes);
   }
 

@@ -31,7 +31,8 @@ public record AntiEntropySettings(Duration imax, int payload) {
       throw new IllegalArgumentException("imax " + imax + " is not between 1 s and 1 day");
     }
     if (payload < 256 || payload > MAX_PAYLOAD) {
-      throw new IllegalArgumentException("payload " + payload + " is not between 256 and " + MAX_PAYLOAD);
+      throw new IllegalArgumentException(
+          "payload " + payload + " is not between 256 and " + MAX_PAYLOAD);
     }
   }
 }

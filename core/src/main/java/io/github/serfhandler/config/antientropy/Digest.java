@@ -187,7 +187,9 @@ record Digest(
       boolean inOrder =
           lines.isEmpty()
               || Long.compareUnsigned(lines.get(lines.size() - 1).key(), line.key()) < 0;
-      require(inOrder && prefix.contains(line.key()), "a list is out of order or belongs to another prefix");
+      require(
+          inOrder && prefix.contains(line.key()),
+          "a list is out of order or belongs to another prefix");
       lines.add(line);
     }
     return Item.ofLines(prefix, lines);

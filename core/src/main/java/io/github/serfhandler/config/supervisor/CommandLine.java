@@ -66,7 +66,8 @@ public final class CommandLine {
                         && (name.contains("/") || Files.isRegularFile(file)))
             .toList();
     if (files.isEmpty() && (name.contains("/") || ExecScript.isEncodable(pathBytes))) {
-      String where = name.contains("/") ? "there is no such file" : "it was not found in the PATH " + path;
+      String where =
+          name.contains("/") ? "there is no such file" : "it was not found in the PATH " + path;
       throw new StartException(
           name,
           where
@@ -82,7 +83,9 @@ public final class CommandLine {
     }
     if (!files.isEmpty()) {
       throw failure(
-          "this user has no permission to execute " + files.get(0) + "; check that it is an executable regular file");
+          "this user has no permission to execute "
+              + files.get(0)
+              + "; check that it is an executable regular file");
     }
     return Optional.empty();
   }

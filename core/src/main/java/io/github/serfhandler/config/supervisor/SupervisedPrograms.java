@@ -95,7 +95,9 @@ public final class SupervisedPrograms implements KeyWatchers {
     Progress progress = Progress.DONE;
     for (Report report : all) {
       if (!Objects.equals(report.versions().get(key), number)) {
-        progress = progress.and(Progress.inProgress(report.program() + " has not received the change yet"));
+        progress =
+            progress.and(
+                Progress.inProgress(report.program() + " has not received the change yet"));
       } else if (!report.reason().isEmpty()) {
         Progress.Stage stage =
             report.isFailure() ? Progress.Stage.FAILED : Progress.Stage.UNDER_WAY;
@@ -124,7 +126,9 @@ public final class SupervisedPrograms implements KeyWatchers {
             report ->
                 Problem.warning(
                         ProblemCode.PROGRAM_OUTDATED,
-                        report.program() + " is not running with the newest " + describeKeys(report))
+                        report.program()
+                            + " is not running with the newest "
+                            + describeKeys(report))
                     .because(report.reason())
                     .fix("correct the cause, or roll back: serf-handler config rollback"))
         .distinct()

@@ -156,7 +156,9 @@ public final class Supervisor {
 
   private void setProblem(RuntimeException cause) {
     String text =
-        (values == null ? "waiting to start %s: %s" : "%s keeps running with its previous values: %s")
+        (values == null
+                ? "waiting to start %s: %s"
+                : "%s keeps running with its previous values: %s")
             .formatted(child.command(), cause.getMessage());
     if (!text.equals(problem)) {
       log.accept(text);

@@ -253,7 +253,9 @@ final class ConfigProblems {
     limit.ifPresent(
         text ->
             found.add(
-                Problem.warning(ProblemCode.KEY_LIMIT_NEAR, "the number of configuration keys is close to the limit")
+                Problem.warning(
+                        ProblemCode.KEY_LIMIT_NEAR,
+                        "the number of configuration keys is close to the limit")
                     .because(text)));
     return found;
   }

@@ -328,7 +328,9 @@ public final class ConfigSync
       message.run();
     } catch (RuntimeException e) {
       log.log(
-          Level.ERROR, "internal error in config-sync; the next anti-entropy round retries the work", e);
+          Level.ERROR,
+          "internal error in config-sync; the next anti-entropy round retries the work",
+          e);
     }
   }
 
@@ -528,7 +530,9 @@ public final class ConfigSync
     switch (drift.get()) {
       case EDITED -> log.log(Level.WARNING, file + " was edited by hand" + fix);
       case BROKEN -> log.log(Level.WARNING, file + " is no longer valid configuration" + fix);
-      case UNMANAGED -> log.log(Level.INFO, file + " was not published; the file is kept until the key is published");
+      case UNMANAGED ->
+          log.log(
+              Level.INFO, file + " was not published; the file is kept until the key is published");
       case UNREADABLE -> log.log(Level.DEBUG, "cannot read " + file); // The store logs the remedy.
       case BEHIND -> log.log(Level.WARNING, "cannot write " + file + "; retrying soon");
       case TRYING -> log.log(Level.DEBUG, file + " holds a staged version");

@@ -56,7 +56,8 @@ public final class Schema {
     try {
       value = JsonValue.parseWritten(text);
     } catch (JsonException e) {
-      throw new SchemaException(file, "not JSON: " + e.getMessage() + "; correct the schema file", e);
+      throw new SchemaException(
+          file, "not JSON: " + e.getMessage() + "; correct the schema file", e);
     }
     if (!(value instanceof JsonObject) && !(value instanceof JsonBool)) {
       String problem =

@@ -181,7 +181,11 @@ final class GroupCommand {
     if (followUp != null) {
       if (!followUp.pendingKeys().isEmpty()) {
         reported = true;
-        context.log().accept(Level.INFO, this + " was still pending when serf-handler last stopped; running it now");
+        context
+            .log()
+            .accept(
+                Level.INFO,
+                this + " was still pending when serf-handler last stopped; running it now");
       }
       followUp.onChange(
           () -> {

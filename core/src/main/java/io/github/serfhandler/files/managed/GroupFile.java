@@ -394,7 +394,9 @@ final class GroupFile extends ManagedFile {
         path(),
         state(scheduled),
         problem.toString(),
-        hasCause ? "its check command rejected the new version: " + problem.cause() : problem.reason(),
+        hasCause
+            ? "its check command rejected the new version: " + problem.cause()
+            : problem.reason(),
         conflict.isDisputed(),
         program == null ? GroupStatus.Contact.POSSIBLE : program.contact());
   }

@@ -168,7 +168,8 @@ public record GroupStatus(
     boolean isStopped = !files.isEmpty() && files.stream().allMatch(FileStatus::isStopped);
     if (!cause.isEmpty() && files.stream().anyMatch(file -> file.contact == Contact.NO_SOCKET)) {
       found.add(
-          Problem.critical(ProblemCode.HAPROXY_DOWN, "HAProxy is not running, or has not loaded " + name)
+          Problem.critical(
+                  ProblemCode.HAPROXY_DOWN, "HAProxy is not running, or has not loaded " + name)
               .because(cause)
               .fix(
                   "start HAProxy, and see its log if that fails: systemctl reload-or-restart haproxy"));

@@ -134,7 +134,9 @@ final class LiveProgram {
     boolean reloadNeeded = result.needsReload() && !isFileOutdated;
     reloads = reloadNeeded && !fileReplaced ? reloads : 0;
     if (reloadNeeded && reload == null) {
-      problem.report(Level.ERROR, file + " needs a reload but has no reload command; set reload for this file");
+      problem.report(
+          Level.ERROR,
+          file + " needs a reload but has no reload command; set reload for this file");
     } else if (reloads >= MAX_INEFFECTIVE_RELOADS) {
       // The reload command exits before the program has read the file, so it cannot report that
       // this failed.

@@ -471,7 +471,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
     String reason = reader.problem();
     if (!reason.isEmpty() && isAgentReachable) {
       found.add(
-          Problem.critical(ProblemCode.EVENT_STREAM_DOWN, "user events and queries are not being received")
+          Problem.critical(
+                  ProblemCode.EVENT_STREAM_DOWN, "user events and queries are not being received")
               .because(reason));
     }
     return found;

@@ -111,7 +111,11 @@ public record ForkedEvent(SerfEvent event, Self self, List<String> notes) {
     String name = environment.get(variable);
     if (name == null) {
       throw new IllegalArgumentException(
-          "SERF_EVENT is " + type + ", but " + variable + " is not set; set it to the name of the event or query");
+          "SERF_EVENT is "
+              + type
+              + ", but "
+              + variable
+              + " is not set; set it to the name of the event or query");
     }
     return name;
   }

@@ -331,7 +331,9 @@ final class HandlerQueue {
     }
     return "the handler %s %s %s"
         .formatted(
-            handler.name(), call.stuck ? "is stuck on" : "is still processing", Messages.of(call.event));
+            handler.name(),
+            call.stuck ? "is stuck on" : "is still processing",
+            Messages.of(call.event));
   }
 
   /**

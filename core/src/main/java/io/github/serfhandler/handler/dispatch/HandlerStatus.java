@@ -79,7 +79,8 @@ public record HandlerStatus(
     if (isTooSlow) {
       found.add(
           Problem.warning(ProblemCode.HANDLER_TOO_SLOW, handler + " is too slow")
-              .because("more events are queued than handlers.queue allows, so the oldest are dropped"));
+              .because(
+                  "more events are queued than handlers.queue allows, so the oldest are dropped"));
     }
     return found;
   }

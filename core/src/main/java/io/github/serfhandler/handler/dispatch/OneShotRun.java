@@ -177,8 +177,8 @@ public final class OneShotRun {
         warnings.add(
             problem
                 + ", so the sender gets an error; shorten it, or raise "
-              + "query_response_size_limit on all Serf agents and handlers.answer_limit on "
-              + "this node");
+                + "query_response_size_limit on all Serf agents and handlers.answer_limit on "
+                + "this node");
         answer = Payload.ofText(ResponseToken.ERROR.write(problem));
       }
     }

@@ -46,7 +46,8 @@ final class CatalogData {
   private static final Weights EVEN = new Weights(1, 1);
 
   /** The check output for an instance whose node has given no reason. */
-  private static final String DOWN = "unhealthy or drained: a check on its node fails, or it was taken out of rotation on purpose";
+  private static final String DOWN =
+      "unhealthy or drained: a check on its node fails, or it was taken out of rotation on purpose";
 
   private static final String ALL_DOWN =
       "no instance of this service is healthy, so the service fails open and this instance stays in rotation";

@@ -81,8 +81,7 @@ final class CatalogQuery {
   static boolean flag(ServerRequest request, String parameter) {
     String value = request.parameter(parameter).orElse("0");
     if (!YES.contains(value) && !NO.contains(value)) {
-      throw new HttpException(
-          400, "Invalid value for ?%s; use true or false".formatted(parameter));
+      throw new HttpException(400, "Invalid value for ?%s; use true or false".formatted(parameter));
     }
     return YES.contains(value);
   }

@@ -114,7 +114,8 @@ public final class ClusterEndpoints implements AutoCloseable {
           },
           commands);
     } catch (RejectedExecutionException e) {
-      throw new HttpException(503, "too many requests are waiting for the Serf agent; try again later");
+      throw new HttpException(
+          503, "too many requests are waiting for the Serf agent; try again later");
     }
   }
 
@@ -139,7 +140,10 @@ public final class ClusterEndpoints implements AutoCloseable {
     for (String filter : List.of("node", "service", "tag")) {
       if (!request.parameter(filter).orElse("").isEmpty()) {
         throw new HttpException(
-            501, "Serf events go to all nodes and cannot be filtered; omit " + filter + ", or send a query");
+            501,
+            "Serf events go to all nodes and cannot be filtered; omit "
+                + filter
+                + ", or send a query");
       }
     }
     String name = rest(request, "/v1/event/fire/");
@@ -282,7 +286,8 @@ public final class ClusterEndpoints implements AutoCloseable {
             version -> {
               Map<String, Coordinate> found = only(List.of(name), version.data());
               if (found.isEmpty()) {
-                throw new HttpException(404, "Serf has no network coordinate for " + SafeText.quote(name));
+                throw new HttpException(
+                    404, "Serf has no network coordinate for " + SafeText.quote(name));
               }
               return json(version.index(), out -> entries(out, found));
             });

@@ -202,7 +202,8 @@ final class HostNames implements AutoCloseable {
         refused.put(moved.id(), address);
       }
       LOG.log(
-          Level.WARNING, "cannot update " + moved + " to the address of its host name: " + e.getMessage());
+          Level.WARNING,
+          "cannot update " + moved + " to the address of its host name: " + e.getMessage());
       return false;
     }
   }

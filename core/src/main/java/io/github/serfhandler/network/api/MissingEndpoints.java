@@ -15,7 +15,8 @@ final class MissingEndpoints {
 
   private static final String MESH =
       "there is no service mesh; use TLS in the services or in the load balancer";
-  private static final String ACL = "there are no ACLs; a single token (api.token) protects the whole API";
+  private static final String ACL =
+      "there are no ACLs; a single token (api.token) protects the whole API";
   private static final String NODES =
       "services can be registered only on their own node; use /v1/agent/service/register on that node";
   private static final String EDITION = "there are no namespaces or partitions; use products (dc)";
@@ -38,12 +39,16 @@ final class MissingEndpoints {
     put(EDITION, "/v1/namespace", "/v1/namespace/", "/v1/namespaces");
     put(EDITION, "/v1/partition", "/v1/partition/", "/v1/partitions");
     put(QUERY, "/v1/query", "/v1/query/");
-    put("there are no sessions or locks, because they require a quorum; use etcd for them", "/v1/session/");
+    put(
+        "there are no sessions or locks, because they require a quorum; use etcd for them",
+        "/v1/session/");
     put("there are no transactions; change one key at a time", "/v1/txn");
     put("there are no snapshots; see: serf-handler config --help", "/v1/snapshot");
     put("Serf measures the coordinates itself", "/v1/coordinate/update");
     put("the metrics are at /metrics", "/v1/agent/metrics");
-    put("the log is not available through the API; run: journalctl -u serf-handler", "/v1/agent/monitor");
+    put(
+        "the log is not available through the API; run: journalctl -u serf-handler",
+        "/v1/agent/monitor");
     put("to reload the settings, run: systemctl reload serf-handler", "/v1/agent/reload");
     put("use a host metrics exporter instead", "/v1/agent/host");
   }
@@ -64,7 +69,8 @@ final class MissingEndpoints {
                 method,
                 path,
                 request -> {
-                  throw new HttpException(501, "serf-handler does not support this endpoint: " + answer);
+                  throw new HttpException(
+                      501, "serf-handler does not support this endpoint: " + answer);
                 });
           }
         });

@@ -138,7 +138,9 @@ public final class Metrics implements SnapshotListener {
         "Whether the local Serf agent responds (1) or not (0).",
         reachable ? 1 : 0);
     out.counter(
-        "serf_handler_agent_losses_total", "Number of times that the Serf agent stopped responding.", losses.get());
+        "serf_handler_agent_losses_total",
+        "Number of times that the Serf agent stopped responding.",
+        losses.get());
     if (now != null) {
       out.gauge(
           "serf_handler_snapshot_timestamp_seconds",

@@ -44,12 +44,29 @@ final class ProcessMetrics {
             "CPU time used by serf-handler, in seconds.",
             processor.get().toMillis() / 1000.0);
       }
-      number("status", "VmRSS", 1024, prefix + "resident_memory_bytes", "Resident memory size in bytes.", out);
+      number(
+          "status",
+          "VmRSS",
+          1024,
+          prefix + "resident_memory_bytes",
+          "Resident memory size in bytes.",
+          out);
     }
     if (usual) {
       number(
-          "status", "VmSize", 1024, STANDARD + "virtual_memory_bytes", "Virtual memory size in bytes.", out);
-      number("limits", "Max open files", 1, STANDARD + "max_fds", "Maximum number of open file descriptors.", out);
+          "status",
+          "VmSize",
+          1024,
+          STANDARD + "virtual_memory_bytes",
+          "Virtual memory size in bytes.",
+          out);
+      number(
+          "limits",
+          "Max open files",
+          1,
+          STANDARD + "max_fds",
+          "Maximum number of open file descriptors.",
+          out);
       try (Stream<Path> open = Files.list(PROC.resolve("fd"))) {
         out.gauge(STANDARD + "open_fds", "Number of open file descriptors.", (double) open.count());
       } catch (IOException | UncheckedIOException e) {

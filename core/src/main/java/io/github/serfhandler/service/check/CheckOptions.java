@@ -64,7 +64,8 @@ public record CheckOptions(
      */
     public Request {
       if (!method.matches("[A-Z]{1,20}")) {
-        throw new IllegalArgumentException("the method of a check must be an upper-case word such as GET or POST");
+        throw new IllegalArgumentException(
+            "the method of a check must be an upper-case word such as GET or POST");
       }
       SortedMap<String, List<String>> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
       int length = body.length();

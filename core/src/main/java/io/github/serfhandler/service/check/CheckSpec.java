@@ -92,7 +92,8 @@ public record CheckSpec(
       throw new IllegalArgumentException("rise and fall must be at least 1");
     }
     if (deregisterAfter.isNegative()) {
-      throw new IllegalArgumentException("the time until a service is deregistered must not be negative");
+      throw new IllegalArgumentException(
+          "the time until a service is deregistered must not be negative");
     }
   }
 

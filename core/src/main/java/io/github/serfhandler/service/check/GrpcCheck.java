@@ -53,7 +53,9 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
     String service = slash < 0 ? "" : target.substring(slash + 1);
     if (service.length() > MAX_SERVICE || !SafeText.isSafe(service)) {
       throw new IllegalArgumentException(
-          "the service name of a gRPC check must have at most " + MAX_SERVICE + " printable characters");
+          "the service name of a gRPC check must have at most "
+              + MAX_SERVICE
+              + " printable characters");
     }
     return new GrpcCheck(
         HostPort.parse(slash < 0 ? target : target.substring(0, slash)), service, tls);

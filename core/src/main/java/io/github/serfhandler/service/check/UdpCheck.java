@@ -32,7 +32,8 @@ record UdpCheck(InetSocketAddress place) implements Probe {
 
   @Override
   public Verdict silence(Duration timeout) {
-    return new Verdict(HealthStatus.PASSING, "no response, but the port was not reported as unreachable");
+    return new Verdict(
+        HealthStatus.PASSING, "no response, but the port was not reported as unreachable");
   }
 
   @Override

@@ -190,7 +190,12 @@ public record LocalService(
   public static void requireText(String what, String text, int min) {
     if (text.length() < min || text.length() > MAX_ID || !SafeText.isSafe(text)) {
       throw new IllegalArgumentException(
-          what + " must have " + min + " to " + MAX_ID + " printable characters, found "
+          what
+              + " must have "
+              + min
+              + " to "
+              + MAX_ID
+              + " printable characters, found "
               + SafeText.quote(text));
     }
   }

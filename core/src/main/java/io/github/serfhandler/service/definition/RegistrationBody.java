@@ -275,7 +275,8 @@ public final class RegistrationBody {
   private int port() {
     int port = number("Port");
     if (port < 0 || port > Addresses.MAX_PORT) {
-      throw new IllegalArgumentException("the port of a tagged address must be between 1 and 65535");
+      throw new IllegalArgumentException(
+          "the port of a tagged address must be between 1 and 65535");
     }
     return port;
   }

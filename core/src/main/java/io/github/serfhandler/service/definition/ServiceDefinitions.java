@@ -188,7 +188,8 @@ public final class ServiceDefinitions {
         .members()
         .forEach((name, value) -> members.put(name.toLowerCase(Locale.ROOT), value));
     if (members.containsKey("name")) {
-      throw new IllegalArgumentException("has a field \"name\", but no \"service\" object" + REMEDY);
+      throw new IllegalArgumentException(
+          "has a field \"name\", but no \"service\" object" + REMEDY);
     }
     return members;
   }

@@ -244,7 +244,8 @@ final class Drains {
    */
   boolean refresh() {
     if (file == null
-        || (file.isLost() && !overwrite(file, "cannot save the list of drained services: ", Level.DEBUG))) {
+        || (file.isLost()
+            && !overwrite(file, "cannot save the list of drained services: ", Level.DEBUG))) {
       return false;
     }
     Optional<DrainedServices> found = file.changed();

@@ -267,7 +267,8 @@ public final class Registrar {
           Level.INFO,
           old.isUnresolved()
               ? "resolved the host name of %s".formatted(moved)
-              : "%s moved to %s, because its host name resolves to a new address".formatted(old, moved));
+              : "%s moved to %s, because its host name resolves to a new address"
+                  .formatted(old, moved));
       drains.move(old.endpoint(), moved);
       services.changed();
     }

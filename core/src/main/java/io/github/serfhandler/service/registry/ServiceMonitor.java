@@ -340,7 +340,8 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
           Problem.warning(
                   ProblemCode.CHECKS_OVERRIDDEN_BY_SETTINGS,
                   "the checks of " + Names.of(unchecked) + " are ignored")
-              .because("the application registered them, but the settings define the service without checks")
+              .because(
+                  "the application registered them, but the settings define the service without checks")
               .fix("add the checks to the settings, or remove the service from the settings"));
     }
     List<String> unresolved = services.unresolved();

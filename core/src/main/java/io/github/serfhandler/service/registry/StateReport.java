@@ -106,7 +106,9 @@ record StateReport(
           /* drained= */ false);
     }
     String reason =
-        checks.isDelayed() ? "announced as unhealthy for a while longer, because it is flapping" : "";
+        checks.isDelayed()
+            ? "announced as unhealthy for a while longer, because it is flapping"
+            : "";
     Instant since = checks.added;
     for (CheckState check : checks.states()) {
       if (check.status() == status) {

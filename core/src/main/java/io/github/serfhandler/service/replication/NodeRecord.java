@@ -160,7 +160,8 @@ final class NodeRecord {
               if (place.length() > MAX_SERVICE_KEY
                   || place.indexOf(',') >= 0
                   || place.indexOf('/') != place.lastIndexOf('/')) {
-                throw new IllegalArgumentException("an entry of the record does not describe exactly one instance");
+                throw new IllegalArgumentException(
+                    "an entry of the record does not describe exactly one instance");
               }
               services.put(place, new String(service.asObject().canonical(), UTF_8));
             });

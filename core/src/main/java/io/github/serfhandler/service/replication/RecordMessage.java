@@ -73,7 +73,8 @@ final class RecordMessage {
    */
   static JsonObject read(byte[] text) {
     if (text.length == MAX_BYTES) {
-      throw new IllegalArgumentException("the message is too large: " + MAX_BYTES + " bytes or more");
+      throw new IllegalArgumentException(
+          "the message is too large: " + MAX_BYTES + " bytes or more");
     }
     return JsonValue.parse(text).asObject();
   }

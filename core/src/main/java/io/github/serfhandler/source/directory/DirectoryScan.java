@@ -63,7 +63,8 @@ final class DirectoryScan {
 
   private static final int MAX_NAMES_PER_FOLDER = 100;
 
-  private static final String REMEDY = "; move files that are not configuration to another directory";
+  private static final String REMEDY =
+      "; move files that are not configuration to another directory";
 
   private static final String RULE = "files must be named PRODUCT/KEY.json, .yml or .yaml";
 
@@ -327,7 +328,10 @@ final class DirectoryScan {
     product.setValue(rest);
     String what =
         "has %d files, and all products together exceed the maximum of %d; %s"
-            .formatted(files.size(), maxKeys, rest.isEmpty() ? "it is not published yet" : "its new files are not published yet");
+            .formatted(
+                files.size(),
+                maxKeys,
+                rest.isEmpty() ? "it is not published yet" : "its new files are not published yet");
     unreadable.putIfAbsent(product.getKey(), what + REMEDY);
     return files.size() - rest.size();
   }

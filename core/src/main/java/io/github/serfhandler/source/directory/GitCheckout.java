@@ -177,7 +177,9 @@ final class GitCheckout {
           isFull
               ? "free some space; the next pull continues"
               : lock.exists()
-                  ? "if no git process is running there, delete " + git.resolve("index.lock") + " and pull again"
+                  ? "if no git process is running there, delete "
+                      + git.resolve("index.lock")
+                      + " and pull again"
                   : "start config-pull.service again; its log has the reason";
     } else if (isFailing) {
       String reason = reason(read(git.resolve("fetch.log")));

@@ -288,7 +288,8 @@ final class EtcdClient implements AutoCloseable {
 
   private static EtcdException failed(String what, URI uri, IOException e, int maxBytes) {
     return e instanceof LineStream.LineTooLongException
-        ? EtcdException.of(Kind.TOO_LONG, what, uri, "the response is larger than " + maxBytes + " bytes")
+        ? EtcdException.of(
+            Kind.TOO_LONG, what, uri, "the response is larger than " + maxBytes + " bytes")
         : EtcdException.failed(what, uri, e);
   }
 

@@ -106,7 +106,10 @@ final class EtcdException extends SourceException {
     } else if (cause instanceof ConnectException) {
       problem = "cannot connect; check that etcd is running at this address (etcd.endpoints)";
     } else if (tls) {
-      problem = "cannot establish a TLS connection: " + message + "; see etcd.endpoints, ca_file and cert_file";
+      problem =
+          "cannot establish a TLS connection: "
+              + message
+              + "; see etcd.endpoints, ca_file and cert_file";
     } else if (ended && !String.valueOf(cause.getMessage()).contains("received no bytes")) {
       problem = "the connection was closed";
     } else {
@@ -194,8 +197,8 @@ final class EtcdException extends SourceException {
           && !lower.contains("etcdserver")) {
         remedy =
             "; the JSON gateway of etcd cannot connect to its own server. If this "
-              + "persists, issue the server certificate of etcd for "
-              + "extendedKeyUsage=serverAuth,clientAuth (etcdctl does not use the gateway)";
+                + "persists, issue the server certificate of etcd for "
+                + "extendedKeyUsage=serverAuth,clientAuth (etcdctl does not use the gateway)";
       }
     }
     String own =

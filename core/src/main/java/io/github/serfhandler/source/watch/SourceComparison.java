@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 final class SourceComparison {
   private static final String OTHER_STORE =
       "another node watches a source with a different value, which takes precedence"
-              + " until this value changes; remove the key from one of the sources";
+          + " until this value changes; remove the key from one of the sources";
 
   /**
    * Maximum time that other nodes may take to respond to a first version with their higher version.
@@ -248,7 +248,8 @@ final class SourceComparison {
         && settings.deletes() == DeletePolicy.OFF
         && !newest.orElseThrow().deleted()) {
       return Decision.of(
-          Outcome.KEPT, key + " was deleted from the source; the nodes keep it (watch.deletes is off)");
+          Outcome.KEPT,
+          key + " was deleted from the source; the nodes keep it (watch.deletes is off)");
     }
     if (entry.isEmpty() && newest.map(Version::deleted).orElse(true)) {
       return Decision.of(Outcome.PLACEHOLDER, "it is empty");
@@ -284,7 +285,9 @@ final class SourceComparison {
     }
     if (newest.get().number() >= Version.MAX_NUMBER) {
       throw new RejectedException(
-          "the nodes have " + newest.get() + ", the highest possible version; no later version can be published");
+          "the nodes have "
+              + newest.get()
+              + ", the highest possible version; no later version can be published");
     }
     boolean isOfStore =
         !isEqual
@@ -377,8 +380,8 @@ final class SourceComparison {
         hints.accept(
             entry.key()
                 + " keeps the types that an earlier release gave it until it changes; values "
-              + "such as 0755, 1e6 or True may then change type. Put strings in quotes, and "
-              + "write numbers, true and false as JSON does");
+                + "such as 0755, 1e6 or True may then change type. Put strings in quotes, and "
+                + "write numbers, true and false as JSON does");
         return reading;
       }
     }

@@ -115,7 +115,7 @@ public final class ValueSuggestions {
     }
     return isSuspicious(name.charAt(0)) || isSuspicious(name.charAt(name.length() - 1))
         ? "does not exist, and begins or ends with a quote, a space or an "
-              + "invisible character; remove it"
+            + "invisible character; remove it"
         : "";
   }
 

@@ -47,7 +47,7 @@ public final class YamlMistakes {
       return withoutColon(text, error)
           .orElse(
               "an unexpected colon; check the indentation, or quote a string that contains "
-              + "a colon followed by a space");
+                  + "a colon followed by a space");
     }
     if (problem.contains("end of stream")) {
       return "the quote" + start + " is not closed";
@@ -84,8 +84,7 @@ public final class YamlMistakes {
       if (!line.isEmpty() && !line.startsWith("#")) {
         return line.contains(": ") || line.endsWith(":")
             ? Optional.empty()
-            : Optional.of(
-                "line " + (i + 1) + " has no colon and space after its key");
+            : Optional.of("line " + (i + 1) + " has no colon and space after its key");
       }
     }
     return Optional.empty();
@@ -116,8 +115,7 @@ public final class YamlMistakes {
             line.charAt(at) == '\t' && at < indent
                 ? Optional.of("a tab, which is not allowed as indentation")
                 : isTemplate(line, at)
-                    ? Optional.of(
-                        line.substring(at, at + 2) + " of an unrendered template")
+                    ? Optional.of(line.substring(at, at + 2) + " of an unrendered template")
                     : SuspectText.confusing(line, at);
         if (found.isPresent()) {
           return Optional.of("line %d has %s, in column %d".formatted(i + 1, found.get(), at + 1));

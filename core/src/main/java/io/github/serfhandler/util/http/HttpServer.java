@@ -572,7 +572,8 @@ public final class HttpServer implements AutoCloseable {
             body.maxBytes(),
             () ->
                 received.completeExceptionally(
-                    new HttpException(503, "too many clients are sending slowly; try again later")));
+                    new HttpException(
+                        503, "too many clients are sending slowly; try again later")));
         received.orTimeout(options.timeout().toMillis(), TimeUnit.MILLISECONDS);
       }
       return received.handle(
@@ -673,7 +674,7 @@ public final class HttpServer implements AutoCloseable {
         throw new HttpException(
             403,
             "unknown host name; use localhost or an IP address, or set a token "
-              + "(api.token_file), which a proxy in front of this port also requires");
+                + "(api.token_file), which a proxy in front of this port also requires");
       }
     }
 

@@ -59,8 +59,8 @@ class ConsumerReportsTest {
         .returns(ProblemCode.INSTANCE_UNREACHABLE, Problem::code)
         .hasToString(
             "lb1: HAProxy reaches 0 of 3 instances of shop/web: web1, web2, web3:"
-              + " connection refused; make the service listen on all addresses, not only on"
-              + " 127.0.0.1, and open its port in the firewall");
+                + " connection refused; make the service listen on all addresses, not only on"
+                + " 127.0.0.1, and open its port in the firewall");
   }
 
   @Test

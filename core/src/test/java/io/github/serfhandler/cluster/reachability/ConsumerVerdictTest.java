@@ -52,8 +52,8 @@ class ConsumerVerdictTest {
     assertThat(failure())
         .isEqualTo(
             "lb1 cannot reach shop/web at 127.0.0.1:80, and no other consumer can: no"
-              + " answer; open the service's port in the firewall, and check the network"
-              + " between the nodes");
+                + " answer; open the service's port in the firewall, and check the network"
+                + " between the nodes");
     assertThat(failure("lb2")).as("a silent node may reach it").isEmpty();
     user(
         "lb2",
@@ -84,6 +84,7 @@ class ConsumerVerdictTest {
         Reason.unreachable("shop/web", "", Reason.of(Code.BAD_RESPONSE, "", "with the status 503")),
         false,
         Map.of());
-    assertThat(failure()).endsWith("503; for details, run on the consumer: serf-handler why shop/web");
+    assertThat(failure())
+        .endsWith("503; for details, run on the consumer: serf-handler why shop/web");
   }
 }

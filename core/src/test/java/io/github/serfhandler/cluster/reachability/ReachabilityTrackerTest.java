@@ -127,8 +127,8 @@ public class ReachabilityTrackerTest {
     assertThat(use().problem(List.of()))
         .hasToString(
             "lb1: nginx reaches 0 of 1 instance of shop/web: web1: connection refused at"
-              + " 172.17.0.3; announce an address that other machines can reach, or make"
-              + " this address routable");
+                + " 172.17.0.3; announce an address that other machines can reach, or make"
+                + " this address routable");
   }
 
   @Test

@@ -176,7 +176,8 @@ class NodeRolloutsTest {
     replica.apply(update(2), "event");
     node.step();
     assertThat(node.staged()).isEmpty();
-    assertThat(send(2, ALL).reason()).isEqualTo("another publisher has published version 2 in the meantime");
+    assertThat(send(2, ALL).reason())
+        .isEqualTo("another publisher has published version 2 in the meantime");
     assertShows(2);
   }
 
@@ -354,7 +355,8 @@ class NodeRolloutsTest {
     BatchResponse busy = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
     assertThat(busy.state()).isEqualTo(State.BUSY);
     assertThat(busy.reason())
-        .startsWith("rolling update of shop/db to version 2 is in progress, started on db1; wait for it, or abort it: ");
+        .startsWith(
+            "rolling update of shop/db to version 2 is in progress, started on db1; wait for it, or abort it: ");
     replica.apply(update(2), "event");
     BatchResponse ready = BatchResponse.parse(node.answer(other.payload(Optional.empty()), "web1"));
     assertThat(ready.state()).isEqualTo(State.READY);

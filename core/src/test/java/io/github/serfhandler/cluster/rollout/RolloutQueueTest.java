@@ -169,7 +169,8 @@ class RolloutQueueTest {
     assertThat(web1.results)
         .singleElement()
         .asString()
-        .matches("FAILED the update failed on node.: .+; node0 does not reach shop/web: no answer.*");
+        .matches(
+            "FAILED the update failed on node.: .+; node0 does not reach shop/web: no answer.*");
   }
 
   @Test

@@ -52,7 +52,8 @@ class RolloutTest {
       rollout.answered(loser, hasBegun ? FETCHING : accepted, time.toNanos());
       time = time.plus(Rollout.ROUND);
     }
-    assertThat(rollout.failure()).hasValue(loser + " cannot fetch the content yet: connection refused");
+    assertThat(rollout.failure())
+        .hasValue(loser + " cannot fetch the content yet: connection refused");
     return time.toSeconds();
   }
 

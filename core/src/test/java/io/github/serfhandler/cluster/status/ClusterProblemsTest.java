@@ -88,7 +88,7 @@ class ClusterProblemsTest {
         .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
         .hasToString(
             "web1: this node cannot reach any other node: web2, web3 failed; check its"
-              + " own network, or the key (encrypt_key) of its Serf agent");
+                + " own network, or the key (encrypt_key) of its Serf agent");
   }
 
   @Test
@@ -111,8 +111,8 @@ class ClusterProblemsTest {
         .satisfies(problem(CRITICAL, NODE_NOT_JOINED, "web2"))
         .hasToString(
             "web2: the Serf agent is running but has not joined this cluster: the node"
-              + " was a member before, and did not rejoin after a restart; unless the node"
-              + " now belongs to another cluster, run: serf join 10.0.0.2:7946");
+                + " was a member before, and did not rejoin after a restart; unless the node"
+                + " now belongs to another cluster, run: serf join 10.0.0.2:7946");
   }
 
   @Test
@@ -161,7 +161,8 @@ class ClusterProblemsTest {
             overdue ->
                 assertThat(overdue)
                     .satisfies(problem(WARNING, DRAINED_NODE_OVERDUE, "web2"))
-                    .returns("drained node has been unavailable for more than 15 minutes", Problem::text)
+                    .returns(
+                        "drained node has been unavailable for more than 15 minutes", Problem::text)
                     .extracting(Problem::remedy)
                     .asString()
                     .endsWith("serf force-leave web2"));
@@ -202,9 +203,9 @@ class ClusterProblemsTest {
         .map(Problem::toString)
         .containsExactly(
             "web2: no instance of shop/db is healthy: its node failed; start the Serf"
-              + " agent on the failed node",
+                + " agent on the failed node",
             "web3: node failed: shop/web has 1 of 3 in rotation; start the Serf agent on"
-              + " the failed node");
+                + " the failed node");
     isFailedForOthers = Map.of("web2", true, "web3", false);
     assertThat(problems(members))
         .first()
@@ -268,7 +269,7 @@ class ClusterProblemsTest {
         .asString()
         .isEqualTo(
             "check the network between this node and the failed nodes, and compare the"
-              + " encryption keys: serf keys -list");
+                + " encryption keys: serf keys -list");
   }
 
   @Test
@@ -283,7 +284,7 @@ class ClusterProblemsTest {
         .asString()
         .isEqualTo(
             "check the network between this node and the failed nodes; if they are"
-              + " reachable, start their Serf agents");
+                + " reachable, start their Serf agents");
     assertThat(problems(half[0], half[1], half[2], node(4, FAILED)))
         .singleElement()
         .extracting(Problem::remedy)
@@ -305,8 +306,8 @@ class ClusterProblemsTest {
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
         .hasToString(
             "web2: no instance of shop/a, shop/b, shop/c and 2 more is healthy: shop/a:"
-              + " check failed at noon: shop/a:1; 0 of 1 in rotation; for details, run:"
-              + " serf-handler why shop/a");
+                + " check failed at noon: shop/a:1; 0 of 1 in rotation; for details, run:"
+                + " serf-handler why shop/a");
     assertThat(problems(node(1, ALIVE, "svc=" + services), web2))
         .singleElement()
         .satisfies(problem(WARNING, INSTANCE_UNHEALTHY, "web2"))
@@ -333,7 +334,7 @@ class ClusterProblemsTest {
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
         .hasToString(
             "web2: no instance of shop/web is healthy: a check fails or the instance is"
-              + " drained; 0 of 1 in rotation; for details, run: serf-handler why shop/web");
+                + " drained; 0 of 1 in rotation; for details, run: serf-handler why shop/web");
     reasons = Map.of("web2", Map.of("shop/web:80", "drained since yesterday"));
     assertThat(problems(web1, web2)).isEmpty();
     assertThat(problems(web2))
@@ -350,7 +351,7 @@ class ClusterProblemsTest {
         .satisfies(problem(WARNING, INSTANCE_UNHEALTHY, "web2"))
         .hasToString(
             "web2: shop/web is unhealthy: check failed at noon: HTTP 500; 1 of 2 in"
-              + " rotation; for details, run: serf-handler why shop/web");
+                + " rotation; for details, run: serf-handler why shop/web");
   }
 
   /** Consumers fail open: they never remove the last instances of a service from rotation. */
@@ -365,9 +366,9 @@ class ClusterProblemsTest {
         .satisfies(problem(WARNING, SERVICE_DRAINED, "web1", "web2"))
         .hasToString(
             "web1, web2: all instances of shop/web are drained, so they stay in rotation"
-              + " (fail-open): web1: drained since yesterday; web2: drained since yesterday;"
-              + " 2 of 2 in rotation; to end the drain, run on each drained node:"
-              + " serf-handler undrain shop/web");
+                + " (fail-open): web1: drained since yesterday; web2: drained since yesterday;"
+                + " 2 of 2 in rotation; to end the drain, run on each drained node:"
+                + " serf-handler undrain shop/web");
     assertThat(problems(web1, node(2, FAILED, "svc=shop/web:80"), node(3, ALIVE)))
         .first()
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web1", "web2"))
@@ -436,6 +437,6 @@ class ClusterProblemsTest {
             "web2: drained for more than a day: shop/web: "
                 + reason
                 + "; if the drain is no longer needed, run on that node: serf-handler undrain"
-              + " shop/web");
+                + " shop/web");
   }
 }

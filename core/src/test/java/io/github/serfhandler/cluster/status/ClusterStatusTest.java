@@ -147,8 +147,9 @@ class ClusterStatusTest {
     assertThat(status().problems(snapshot))
         .singleElement()
         .satisfies(problem(WARNING, MORE_PROBLEMS, "web2"))
-        .hasToString("web2: the node has more problems than fit in its response; run on that"
-              + " node: serf-handler status");
+        .hasToString(
+            "web2: the node has more problems than fit in its response; run on that"
+                + " node: serf-handler status");
   }
 
   @Test
@@ -204,8 +205,9 @@ class ClusterStatusTest {
         .returns(NODE_LOST_MEMBERS, Problem::code)
         .returns(List.of("web3"), Problem::nodes)
         .asString()
-        .startsWith("web3: the node cannot reach members that other nodes can reach: only this"
-              + " node reports as failed: web2");
+        .startsWith(
+            "web3: the node cannot reach members that other nodes can reach: only this"
+                + " node reports as failed: web2");
   }
 
   @Test
@@ -216,8 +218,10 @@ class ClusterStatusTest {
     assertThat(status().problems(snapshot))
         .singleElement()
         .satisfies(problem(WARNING, NODE_FAILED, "db1"))
-        .returns("web3 reports it as failed; the local Serf agent has restarted and no longer"
-              + " lists it", Problem::reason)
+        .returns(
+            "web3 reports it as failed; the local Serf agent has restarted and no longer"
+                + " lists it",
+            Problem::reason)
         .extracting(Problem::remedy)
         .asString()
         .endsWith("run on web3: serf force-leave db1");
@@ -246,7 +250,8 @@ class ClusterStatusTest {
         .singleElement()
         .returns(FLEET_MISMATCH, Problem::code)
         .returns(List.of("web3"), Problem::nodes)
-        .returns("the cluster name (config.fleet) differs from that of the other nodes", Problem::text);
+        .returns(
+            "the cluster name (config.fleet) differs from that of the other nodes", Problem::text);
   }
 
   @Test

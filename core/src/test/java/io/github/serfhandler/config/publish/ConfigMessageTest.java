@@ -88,7 +88,8 @@ class ConfigMessageTest {
   void rejectsAnyOtherVersion(String v) {
     assertThatThrownBy(() -> update(withVersion(v)))
         .isInstanceOf(RejectedException.class)
-        .hasMessage("v is not a valid version: expected an integer or a string of digits from 0 to 9007199254740991");
+        .hasMessage(
+            "v is not a valid version: expected an integer or a string of digits from 0 to 9007199254740991");
   }
 
   @ParameterizedTest

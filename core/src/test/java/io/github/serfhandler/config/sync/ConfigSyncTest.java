@@ -262,7 +262,8 @@ class ConfigSyncTest {
               sync.send(large.key());
               now.addAndGet(Duration.ofSeconds(4).toNanos());
               assertThat(log.visibleLines())
-                  .filteredOn(line -> line.contains("cannot send a version to a node that lacks it"))
+                  .filteredOn(
+                      line -> line.contains("cannot send a version to a node that lacks it"))
                   .singleElement()
                   .asString()
                   .contains("shop/large", "peer.listen");
@@ -432,6 +433,7 @@ class ConfigSyncTest {
         .startsWith("WARNING shop/db.json is no longer valid configuration")
         .contains("serf-handler config restore shop db");
     assertThat(log.lines())
-        .containsOnlyOnce("INFO shop/hand.json was not published; the file is kept until the key is published");
+        .containsOnlyOnce(
+            "INFO shop/hand.json was not published; the file is kept until the key is published");
   }
 }

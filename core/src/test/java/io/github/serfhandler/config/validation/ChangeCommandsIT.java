@@ -175,7 +175,10 @@ class ChangeCommandsIT {
               logsOutput,
               plain.rolling());
       ChangeCommands.runOnce(List.of(slow), folder, log).changed(KEY, version(1));
-      assertThat(log.lines(Level.WARNING)).last().asString().contains("it continues in the background");
+      assertThat(log.lines(Level.WARNING))
+          .last()
+          .asString()
+          .contains("it continues in the background");
       assertThat(folder.resolve("go").toFile().mkdir()).isTrue();
       Awaitility.await().atMost(LONG).until(() -> Files.exists(folder.resolve("app")));
       assertThat(folder.resolve("go").toFile().delete()).isTrue();

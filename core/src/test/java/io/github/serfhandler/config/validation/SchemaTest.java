@@ -165,11 +165,9 @@ class SchemaTest {
         .asString()
         .satisfiesAnyOf(
             line ->
-                assertThat(line)
-                    .isEqualTo("/port must be an integer, not a string; / needs host"),
+                assertThat(line).isEqualTo("/port must be an integer, not a string; / needs host"),
             line ->
-                assertThat(line)
-                    .isEqualTo("/ needs host; /port must be an integer, not a string"));
+                assertThat(line).isEqualTo("/ needs host; /port must be an integer, not a string"));
     assertThat(
             schema.violation(object("{\"db\":{\"hosts\":[\"a\",1]},\"host\":1,\"port\":1}"), false))
         .contains("/db/hosts/1 must be a string, not a number");

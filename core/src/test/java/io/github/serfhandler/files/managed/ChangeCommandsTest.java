@@ -301,7 +301,9 @@ class ChangeCommandsTest {
     outcome = () -> exited(1);
     commands.changed(new Key("shop", "db"), version(7));
     pass(commands, Duration.ofMillis(200));
-    assertThat(file).content().contains("\"name\": \"shop/*\"", "failed: /bin/false exited with status 1\"");
+    assertThat(file)
+        .content()
+        .contains("\"name\": \"shop/*\"", "failed: /bin/false exited with status 1\"");
     outcome = () -> exited(0);
     pass(commands, Duration.ofSeconds(2));
     assertThat(file).content().contains("\"failing\": []");

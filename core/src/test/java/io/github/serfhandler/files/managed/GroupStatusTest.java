@@ -62,8 +62,8 @@ class GroupStatusTest {
     assertThat(problems(group("a.cfg", "the reload of a.cfg failed", file(State.CURRENT, ""))))
         .containsExactly(
             "reload_failed the program that reads a.cfg is out of date: the reload of "
-              + "a.cfg failed; see the log of that program; the reload is retried "
-              + "automatically");
+                + "a.cfg failed; see the log of that program; the reload is retried "
+                + "automatically");
     String name = "the command for changes of shop/*";
     String failure = "/bin/x exited with status 1";
     String cause = name + " failed: " + failure;

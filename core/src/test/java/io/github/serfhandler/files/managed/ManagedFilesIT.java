@@ -92,7 +92,8 @@ class ManagedFilesIT {
       await().until(() -> !isPending());
     }
     assertThat(log.visibleLines())
-        .anyMatch(line -> line.endsWith("/bin/sh -c 'if ...' exited with status 3: it is bad (retrying)"))
+        .anyMatch(
+            line -> line.endsWith("/bin/sh -c 'if ...' exited with status 3: it is bad (retrying)"))
         .contains("INFO " + path + " is up to date again");
     assertThat(isPending()).isFalse();
     try (Stream<Path> files = Files.list(folder)) {
@@ -107,7 +108,8 @@ class ManagedFilesIT {
     try (ManagedFiles outputs = start(TextRenderer.file(path).check(hangs).build())) {
       outputs.offer(TextRenderer.snapshot("one"));
       await().until(() -> outputs.status().get(0).counters().checksFailed() > 0);
-      assertThat(outputs.status().get(0).files().get(0).reason()).contains("/bin/sh -c 'sleep ...' timed out");
+      assertThat(outputs.status().get(0).files().get(0).reason())
+          .contains("/bin/sh -c 'sleep ...' timed out");
       assertThat(path).doesNotExist();
     }
   }
@@ -191,7 +193,11 @@ class ManagedFilesIT {
     ManagedFiles.Result result =
         ManagedFiles.updateOnce(files, store, folder, TextRenderer.snapshot("one"));
     assertThat(result.failures()).isEmpty();
-    assertThat(result.warnings()).hasSize(1).first().asString().contains("/bin/sh -c '...' exited with status 1");
+    assertThat(result.warnings())
+        .hasSize(1)
+        .first()
+        .asString()
+        .contains("/bin/sh -c '...' exited with status 1");
     assertThat(isPending()).isTrue();
     Files.createFile(folder.resolve("free"));
     result = ManagedFiles.updateOnce(files, store, folder, TextRenderer.snapshot("one"));

@@ -312,7 +312,8 @@ class FakeStreamIT {
     assertThat(all.next()).isEqualTo("note on");
     fixture.close();
     assertThat(web.rest()).doesNotContain("free");
-    assertThat(fixture.log.lines(WARNING)).anyMatch(l -> l.contains("although a handler is still running"));
+    assertThat(fixture.log.lines(WARNING))
+        .anyMatch(l -> l.contains("although a handler is still running"));
   }
 
   @Test
@@ -335,7 +336,9 @@ class FakeStreamIT {
                 assertThat(fixture.problems())
                     .extracting(Problem::code, Problem::text)
                     .containsExactly(
-                        tuple(ProblemCode.EVENT_STREAM_DOWN, "user events and queries are not being received")));
+                        tuple(
+                            ProblemCode.EVENT_STREAM_DOWN,
+                            "user events and queries are not being received")));
     agent.reset("stream");
     awaitLog(WARNING, "the event stream was interrupted");
     user(1, "note", "again");

@@ -170,7 +170,8 @@ class OneShotRunTest {
   void respondsToAQueryWithTheFailure() throws Exception {
     register("broken", OneShotRunTest::fail);
     OneShotRun.Report report = run(QUERY);
-    assertThat(report.answer().text()).isEqualTo("error: load failed on node1; see the log on that node");
+    assertThat(report.answer().text())
+        .isEqualTo("error: load failed on node1; see the log on that node");
     assertThat(report.shouldExitWithFailure()).isFalse();
   }
 

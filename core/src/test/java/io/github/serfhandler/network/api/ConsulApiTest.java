@@ -681,7 +681,8 @@ class ConsulApiTest {
             down,
             TEST3));
     assertThat(waiting.join().statusCode()).isEqualTo(200);
-    String kept = "no instance of this service is healthy, so the service fails open and this instance stays in rotation";
+    String kept =
+        "no instance of this service is healthy, so the service fails open and this instance stays in rotation";
     assertThat(texts(json("/v1/health/checks/web"), "Output"))
         .containsExactly(kept, kept, "failed");
     assertThat(json("/v1/health/service/web?passing").asArray().size()).isEqualTo(2);

@@ -243,7 +243,8 @@ class CheckRunnerIT {
     try (RawServer server = new RawServer(answer)) {
       assertThat(run(CheckKind.GRPC, server.place()).output()).isEqualTo("SERVING");
       announced = new InetSocketAddress("127.0.0.2", HostPort.parse(server.place()).getPort());
-      assertThat(run(CheckKind.GRPC, server.place()).output()).startsWith("the service listens only on localhost");
+      assertThat(run(CheckKind.GRPC, server.place()).output())
+          .startsWith("the service listens only on localhost");
     } finally {
       end.countDown();
     }
@@ -264,7 +265,10 @@ class CheckRunnerIT {
         assertThat(await(result)).isEqualTo(CheckResult.of(HealthStatus.PASSING, "answered"));
       }
       assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place))
-          .isEqualTo(CheckResult.of(HealthStatus.PASSING, "no response, but the port was not reported as unreachable"));
+          .isEqualTo(
+              CheckResult.of(
+                  HealthStatus.PASSING,
+                  "no response, but the port was not reported as unreachable"));
       assertThat(run(CheckKind.UDP, "127.0.0.2:" + port))
           .isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "port unreachable"));
       announced = new InetSocketAddress("127.0.0.2", port);

@@ -87,6 +87,7 @@ class RegistrationBodyTest {
   void rejectsOtherTexts(String text) {
     assertThatThrownBy(() -> RegistrationBody.duration("TTL", text))
         .hasMessage(
-            "Invalid TTL: invalid duration \"%s\"; use a value such as 10s or 1m30s".formatted(text));
+            "Invalid TTL: invalid duration \"%s\"; use a value such as 10s or 1m30s"
+                .formatted(text));
   }
 }

@@ -247,8 +247,7 @@ class NodeRecordsTest {
     assertThat(NodeRecord.parse(RecordMessage.read(RecordMessage.text(message)))).isEqualTo(record);
     assertThatThrownBy(() -> RecordMessage.text(new byte[] {1, 2, 3}))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> RecordMessage.text(new byte[0]))
-        .hasMessageContaining("is truncated");
+    assertThatThrownBy(() -> RecordMessage.text(new byte[0])).hasMessageContaining("is truncated");
     byte[] bomb = RecordMessage.write(JsonObject.builder().put("a", "x".repeat(2 << 20)).build());
     assertThat(bomb).hasSizeLessThan(10_000);
     assertThatThrownBy(() -> RecordMessage.read(RecordMessage.text(bomb)))

@@ -316,7 +316,8 @@ class DirectorySourceTest {
     assertThat(listAt(2))
         .hasSize(4)
         .contains("shop/db JSON {}")
-        .anyMatch(line -> line.startsWith("unusable shop/out cannot be read: it is a symbolic link that"))
+        .anyMatch(
+            line -> line.startsWith("unusable shop/out cannot be read: it is a symbolic link that"))
         .anyMatch(line -> line.startsWith("unusable shop/gone cannot be read: it does not exist"))
         .anyMatch(line -> line.startsWith("unusable shop/loop cannot be read: "));
     assertThatThrownBy(() -> source.read(new Key("shop", "out")))
@@ -343,7 +344,8 @@ class DirectorySourceTest {
         .hasSize(3)
         .contains("blog/a JSON {\"n\":2}")
         .anyMatch(line -> line.startsWith("unreadable loop cannot be read: "))
-        .anyMatch(line -> line.startsWith("unreadable mail cannot be read: it is a symbolic link that"));
+        .anyMatch(
+            line -> line.startsWith("unreadable mail cannot be read: it is a symbolic link that"));
     assertThat(feed.known).containsOnlyKeys("blog/a", "mail/a", "shop/a");
     assertThatThrownBy(() -> source.read(new Key("mail", "a")))
         .isInstanceOf(SourceException.class)
@@ -421,7 +423,7 @@ class DirectorySourceTest {
     assertThat(listAt(0))
         .contains(
             "hint not read: shop/eu/db.json; files must be named PRODUCT/KEY.json, "
-              + "with no further subdirectory")
+                + "with no further subdirectory")
         .noneMatch(line -> line.contains("node_modules"));
   }
 
@@ -559,8 +561,8 @@ class DirectorySourceTest {
     assertThat(listAt(12))
         .containsExactly(
             "unreadable fixtures has 5 files, and all products together exceed the "
-              + "maximum of 6; its new files are not published yet; move files that are not "
-              + "configuration to another directory",
+                + "maximum of 6; its new files are not published yet; move files that are not "
+                + "configuration to another directory",
             "fixtures/k1 JSON {\"n\":2}",
             "shop/db JSON {}");
     Files.delete(root.resolve("fixtures/k0.json"));
@@ -577,7 +579,7 @@ class DirectorySourceTest {
     assertThat(listAt(32))
         .containsExactly(
             "unreadable fixtures has more than 12 files; move files that are not "
-              + "configuration to another directory",
+                + "configuration to another directory",
             "blog/db JSON {\"n\":3}");
     assertThat(feed.known).hasSize(5).doesNotContainKey("shop/db");
   }

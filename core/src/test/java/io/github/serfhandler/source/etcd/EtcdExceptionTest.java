@@ -70,10 +70,14 @@ class EtcdExceptionTest {
   @Test
   void recognisesTheErrorsOfJava() {
     assertThat(failed(new ConnectException()))
-        .isEqualTo(HEAD + "cannot connect; check that etcd is running at this address (etcd.endpoints)");
-    assertThat(failed(new TimeoutException())).startsWith(HEAD + "timed out; check that etcd is reachable");
+        .isEqualTo(
+            HEAD + "cannot connect; check that etcd is running at this address (etcd.endpoints)");
+    assertThat(failed(new TimeoutException()))
+        .startsWith(HEAD + "timed out; check that etcd is reachable");
     assertThat(failed(new SSLHandshakeException("Received fatal alert: bad_certificate")))
-        .contains(HEAD + "cannot establish a TLS connection: Received fatal alert: bad_certificate; see ");
+        .contains(
+            HEAD
+                + "cannot establish a TLS connection: Received fatal alert: bad_certificate; see ");
     for (IOException cause :
         List.of(
             new IOException("chunked transfer encoding", new EOFException("EOF reached")),

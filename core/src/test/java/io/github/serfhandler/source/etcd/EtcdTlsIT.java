@@ -86,7 +86,8 @@ class EtcdTlsIT {
     try (EtcdWatchFixture run = new EtcdWatchFixture(settings)) {
       EtcdWatchFixture.await(() -> !run.failures.isEmpty());
       assertThat(run.failures.get(0))
-          .startsWith("reading / at etcd " + etcd.endpoint() + ": cannot establish a TLS connection: ")
+          .startsWith(
+              "reading / at etcd " + etcd.endpoint() + ": cannot establish a TLS connection: ")
           .endsWith("; see etcd.endpoints, ca_file and cert_file");
       Files.copy(right.ca(), ca, StandardCopyOption.REPLACE_EXISTING);
       run.awaitListings(1);

@@ -343,7 +343,8 @@ class RollingSourceTest implements RolloutCoordinator.Host {
       node.list();
       assertThat(node.content("shop/db")).isEmpty();
       assertThat(node.warnings())
-          .anyMatch(line -> line.contains("(config.rolling); set watch.rolling to on for this node"));
+          .anyMatch(
+              line -> line.contains("(config.rolling); set watch.rolling to on for this node"));
     }
   }
 }

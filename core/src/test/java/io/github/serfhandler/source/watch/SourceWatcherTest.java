@@ -97,7 +97,8 @@ class SourceWatcherTest {
         node.list();
         assertThat(node.content("shop/old")).isEqualTo(published);
         assertThat(node.content("shop/new")).isEqualTo("{\"a\":\"0755\"}");
-        assertThat(node.warnings()).anyMatch(line -> line.contains("shop/old keeps the types that an earlier"));
+        assertThat(node.warnings())
+            .anyMatch(line -> line.contains("shop/old keeps the types that an earlier"));
       }
     }
     unnumbered.put("shop/old", ValueFormat.YAML, "a: 0755\nb: True\nc: ~\nd: 6\n");

@@ -193,10 +193,14 @@ final class ApiService implements PortService {
         LOG.log(Level.INFO, "HTTP API loaded the renewed certificate");
       } catch (IOException e) {
         isRenewed = false;
-        LOG.log(Level.WARNING, "cannot reload the HTTP API certificate, the previous one stays in effect: " + e.getMessage());
+        LOG.log(
+            Level.WARNING,
+            "cannot reload the HTTP API certificate, the previous one stays in effect: "
+                + e.getMessage());
         certificateProblems =
             List.of(
-                Problem.warning(ProblemCode.CERT_RELOAD_FAILED, "the API certificate cannot be reloaded")
+                Problem.warning(
+                        ProblemCode.CERT_RELOAD_FAILED, "the API certificate cannot be reloaded")
                     .because(String.valueOf(e.getMessage())));
       }
     }

@@ -55,7 +55,10 @@ public final class CatalogCommands {
   private CatalogCommands() {}
 
   public static Command services() {
-    return new Command("services", "lists the service instances in the cluster and their states", CatalogCommands::services)
+    return new Command(
+            "services",
+            "lists the service instances in the cluster and their states",
+            CatalogCommands::services)
         .arguments("[PRODUCT[/SERVICE]]")
         .options(Rows.FORMAT)
         .settings("rpc products observe conf_dir");
@@ -168,7 +171,11 @@ public final class CatalogCommands {
             (name, count) -> {
               Integer kept = held.get(name);
               if (kept != null && count.used() < count.all()) {
-                lines.add(name + ": " + count + (kept == 0 ? "" : ", and " + kept + " " + InstanceState.RETAINED.word()));
+                lines.add(
+                    name
+                        + ": "
+                        + count
+                        + (kept == 0 ? "" : ", and " + kept + " " + InstanceState.RETAINED.word()));
               }
             });
     return lines;

@@ -83,7 +83,11 @@ final class DryRun {
       invocation.printDiff(difference);
       invocation.print(
           isUnchanged
-              ? "unchanged " + keyName + " " + update.version() + ": the nodes already have this content"
+              ? "unchanged "
+                  + keyName
+                  + " "
+                  + update.version()
+                  + ": the nodes already have this content"
               : "would publish " + keyName + " " + update.version() + " (dry run)");
       Map<Result, List<String>> alike = new LinkedHashMap<>();
       results.forEach(
@@ -118,7 +122,8 @@ final class DryRun {
     SortedSet<String> asked = ProductNodes.names();
     for (String node : fleet.of(update.key().product())) {
       if (earlier.contains(node)) {
-        results.put(node, new Result("unknown", "the node runs an older serf-handler without dry runs"));
+        results.put(
+            node, new Result("unknown", "the node runs an older serf-handler without dry runs"));
       } else if (fleet.isSerfOnly(node)) {
         results.put(node, new Result("absent", ProductNodes.NEVER_RAN));
       } else {
@@ -155,6 +160,7 @@ final class DryRun {
     String effects = preview.effects().isEmpty() ? "nothing restarts" : preview.effects();
     return isChecked
         ? new Result("accepts", effects)
-        : new Result("unknown", "the value is too large to check against the node's rules; " + effects);
+        : new Result(
+            "unknown", "the value is too large to check against the node's rules; " + effects);
   }
 }

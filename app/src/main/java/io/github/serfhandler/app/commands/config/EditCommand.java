@@ -166,8 +166,7 @@ final class EditCommand {
     } catch (RejectedException e) {
       now = e.reason();
     }
-    return withComment(
-        "not published: " + now + ". Close this file unchanged to cancel", rest);
+    return withComment("not published: " + now + ". Close this file unchanged to cancel", rest);
   }
 
   /**

@@ -426,7 +426,12 @@ final class FieldEdit {
     boolean isTyped = operation == Operation.SET && json == null && !isFromFile;
     return isTyped && after.equals(new JsonText(text))
         ? truth(text)
-            .map(truth -> "; stored as a string: for the boolean " + truth.compact() + ", write " + shownJson(truth))
+            .map(
+                truth ->
+                    "; stored as a string: for the boolean "
+                        + truth.compact()
+                        + ", write "
+                        + shownJson(truth))
             .orElse("")
         : "";
   }

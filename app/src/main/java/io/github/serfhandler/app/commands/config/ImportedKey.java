@@ -50,7 +50,8 @@ public record ImportedKey(String name, Key key, JsonObject content, Optional<Lon
     if (number.isPresent()) {
       throw new OutdatedException(
           "the export has version %d, but the nodes have %s%s; to overwrite it, add --force"
-              .formatted(number.get(), number.get() == newest.number() ? "a different " : "", newest),
+              .formatted(
+                  number.get(), number.get() == newest.number() ? "a different " : "", newest),
           newest);
     }
     if (!newest.deleted()) {

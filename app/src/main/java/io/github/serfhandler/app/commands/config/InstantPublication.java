@@ -183,7 +183,11 @@ final class InstantPublication {
     } else {
       invocation.print(
           isUnchanged
-              ? "unchanged " + name + " " + update.version() + ": the nodes already have this content"
+              ? "unchanged "
+                  + name
+                  + " "
+                  + update.version()
+                  + ": the nodes already have this content"
               : "%s %s version %d (%s)"
                   .formatted(
                       state, name, update.version().number(), describeTransport(way, size, room)));

@@ -25,13 +25,11 @@ import java.util.Set;
 final class KeygenCommand {
   private static final Setting<Path> OUT =
       Setting.option(
-          "--out",
-          ValueTypes.path("FILE"),
-          null,
-          "output file (default: NAME.key or peer.secret)");
+          "--out", ValueTypes.path("FILE"), null, "output file (default: NAME.key or peer.secret)");
 
   private static final Setting<Boolean> PEER =
-      Setting.ofSwitch("--peer", "generate a peer secret (peer.secret_file) instead of a signing key");
+      Setting.ofSwitch(
+          "--peer", "generate a peer secret (peer.secret_file) instead of a signing key");
 
   private KeygenCommand() {}
 
@@ -50,7 +48,10 @@ final class KeygenCommand {
       }
       Path file = invocation.given(OUT).orElse(Path.of("peer.secret"));
       write(file, PeerSecret.generate() + "\n");
-      invocation.note("The peer secret was written to " + SafeText.escape(file.toString()) + "; keep it private");
+      invocation.note(
+          "The peer secret was written to "
+              + SafeText.escape(file.toString())
+              + "; keep it private");
       invocation.note("Copy the file to all nodes and set peer.secret_file to its path");
       return ExitStatus.DONE;
     }

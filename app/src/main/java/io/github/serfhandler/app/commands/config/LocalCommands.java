@@ -46,7 +46,8 @@ final class LocalCommands {
           "--version", ConfigCommands.NUMBER, null, "version to print (default: the newest)");
 
   private static final Setting<Boolean> FILE =
-      Setting.ofSwitch("--file", "compare the newest version with the file on disk, to show local edits");
+      Setting.ofSwitch(
+          "--file", "compare the newest version with the file on disk, to show local edits");
 
   private LocalCommands() {}
 
@@ -193,7 +194,8 @@ final class LocalCommands {
   }
 
   static Command history() {
-    return command("config history", "lists the published versions of a key", LocalCommands::history)
+    return command(
+            "config history", "lists the published versions of a key", LocalCommands::history)
         .arguments("PRODUCT KEY")
         .options(Rows.FORMAT);
   }
@@ -242,7 +244,8 @@ final class LocalCommands {
     Version newest = history.get(0).version();
     if (invocation.value(FILE)) {
       if (first.isPresent()) {
-        throw new UsageException("--file always compares with the newest version; omit the version numbers");
+        throw new UsageException(
+            "--file always compares with the newest version; omit the version numbers");
       }
       invocation.printDiff(fileDiff(key, local, newest));
       return ExitStatus.DONE;
@@ -295,7 +298,8 @@ final class LocalCommands {
   }
 
   static Command restore() {
-    return command("config restore", "reverts local edits to a configuration file", LocalCommands::restore)
+    return command(
+            "config restore", "reverts local edits to a configuration file", LocalCommands::restore)
         .arguments("PRODUCT KEY");
   }
 

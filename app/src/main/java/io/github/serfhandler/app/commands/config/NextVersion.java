@@ -130,7 +130,8 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
             ? ", and no version can replace the highest possible number; use another key, or set config.trusted on the nodes and restart them, so that they discard unsigned versions this high"
             : (known.number() == update.version().number() ? " with different content" : "")
                 + "; specify a higher --version or omit the option";
-    throw new FailedException("cannot publish " + update + ": " + known + " already exists" + remedy);
+    throw new FailedException(
+        "cannot publish " + update + ": " + known + " already exists" + remedy);
   }
 
   /** Fails if a version exists that is newer than the one an update was derived from. */
@@ -141,8 +142,7 @@ record NextVersion(Key key, Optional<Version> newest, long rejected, boolean isU
               .formatted(
                   key,
                   base.number(),
-                  (newest.get().number() == base.number() ? "a different " : "")
-                      + newest.get(),
+                  (newest.get().number() == base.number() ? "a different " : "") + newest.get(),
                   LocalCopy.command("edit", key)),
           newest.get());
     }

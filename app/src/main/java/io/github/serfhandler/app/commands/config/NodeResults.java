@@ -63,7 +63,8 @@ final class NodeResults {
 
   /** The former name of {@link #WAIT_FOR}. */
   static final Setting<List<String>> NODES =
-      Setting.option("--nodes", ValueTypes.texts("NODE[,NODE...]", ","), null, "alias for --wait-for");
+      Setting.option(
+          "--nodes", ValueTypes.texts("NODE[,NODE...]", ","), null, "alias for --wait-for");
 
   static final Setting<List<String>> TAG =
       Setting.option(
@@ -107,10 +108,12 @@ final class NodeResults {
    * @param defaultTimeout how long the command waits by default for this result to change
    */
   private record Result(String word, String reason, Duration defaultTimeout) {
-    static final Result NO_ANSWER = new Result("silent", "no response before the timeout", SILENT_TIMEOUT);
+    static final Result NO_ANSWER =
+        new Result("silent", "no response before the timeout", SILENT_TIMEOUT);
     static final Result APPLIED = new Result("applied", "", Duration.ZERO);
     static final Result ABSENT = new Result("absent", ProductNodes.NEVER_RAN, Duration.ZERO);
-    static final Result CONFLICT = rejected("the node has different content with the same version number");
+    static final Result CONFLICT =
+        rejected("the node has different content with the same version number");
 
     static Result silent(String reason) {
       return new Result("silent", reason, SILENT_TIMEOUT);

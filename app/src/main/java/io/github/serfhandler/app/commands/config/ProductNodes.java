@@ -65,7 +65,8 @@ public final class ProductNodes {
    * The reason shown for a node that responds to the configuration status query but not to another
    * query.
    */
-  public static final String OLDER = "the node runs an older serf-handler that does not support this query";
+  public static final String OLDER =
+      "the node runs an older serf-handler that does not support this query";
 
   /** The reason shown for a node that is not waited for, see {@link #isSerfOnly}. */
   static final String NEVER_RAN = "serf-handler has never run on that node";
@@ -345,7 +346,9 @@ public final class ProductNodes {
     Catalog now = nodes.isEmpty() ? catalog : Catalog.of(client.members());
     for (String node : nodes) {
       MemberStatus status = now.node(node).map(Node::status).orElse(MemberStatus.LEFT);
-      reasons.put(node, status == MemberStatus.ALIVE ? NO_AGENT : "Serf reports the node as " + status.word());
+      reasons.put(
+          node,
+          status == MemberStatus.ALIVE ? NO_AGENT : "Serf reports the node as " + status.word());
     }
     return reasons;
   }

@@ -254,7 +254,8 @@ public final class Publication {
       throw new UsageException("--rolling already waits for all nodes; omit --wait");
     }
     if (isRolling && invocation.value(ALL_AT_ONCE)) {
-      throw new UsageException("--rolling and --all-at-once are mutually exclusive; omit one of them");
+      throw new UsageException(
+          "--rolling and --all-at-once are mutually exclusive; omit one of them");
     }
     if (!isRolling && invocation.given(RollingPublication.SOAK).isPresent()) {
       throw new UsageException("--soak requires --rolling; add --rolling, or omit --soak");

@@ -148,8 +148,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
           before.isPresent() && !before.get().deleted()
               ? "rolled back to version %d".formatted(before.get().number())
               : "rolled back and removed the key";
-      invocation.print(
-          String.join(", ", nodes) + " " + result);
+      invocation.print(String.join(", ", nodes) + " " + result);
     }
   }
 
@@ -182,7 +181,8 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   }
 
   private static String failureLocation(FailedBatch batch) {
-    return "the update failed on %s; on that node, see: journalctl -u serf-handler".formatted(batch.node());
+    return "the update failed on %s; on that node, see: journalctl -u serf-handler"
+        .formatted(batch.node());
   }
 
   private static JsonObject.Builder result(Update update, String state) {

@@ -90,7 +90,8 @@ final class SetCommand {
     List<String> arguments = invocation.arguments().subList(2, invocation.arguments().size());
     List<FieldEdit> changes = new ArrayList<>();
     if (arguments.size() == 2 && arguments.stream().noneMatch(one -> one.matches(".*[=@].*"))) {
-      throw new UsageException("write the assignment as one argument: " + ShellWord.of(String.join("=", arguments)));
+      throw new UsageException(
+          "write the assignment as one argument: " + ShellWord.of(String.join("=", arguments)));
     }
     for (String argument : arguments) {
       changes.add(FieldEdit.parse(argument, file -> PublishCommands.bytes(file, invocation)));

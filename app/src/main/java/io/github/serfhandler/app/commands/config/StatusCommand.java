@@ -136,7 +136,9 @@ final class StatusCommand {
   /** Returns the summary line; empty if all nodes are in sync. */
   private String summary(String subject, String hint) {
     if (states.isEmpty()) {
-      return "no alive node belongs to " + subject + " according to its tags; see: serf-handler nodes";
+      return "no alive node belongs to "
+          + subject
+          + " according to its tags; see: serf-handler nodes";
     }
     int silent = nodes(SILENT).size();
     int different = states.size() - nodes("").size() - silent;
@@ -223,7 +225,8 @@ final class StatusCommand {
     return newest == null && nodes(UNREADABLE).isEmpty() && silent.size() < states.size()
         ? silent.isEmpty()
             ? "no node has " + key
-            : "no responding node has %s; not responding: %s".formatted(key, NodeReasons.names(silent))
+            : "no responding node has %s; not responding: %s"
+                .formatted(key, NodeReasons.names(silent))
         : summary(key.product(), hint(key));
   }
 

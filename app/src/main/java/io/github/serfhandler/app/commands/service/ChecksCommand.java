@@ -24,8 +24,7 @@ public final class ChecksCommand {
   private ChecksCommand() {}
 
   public static Command command() {
-    return new Command(
-            "checks", "shows the health of this node's services", ChecksCommand::run)
+    return new Command("checks", "shows the health of this node's services", ChecksCommand::run)
         .options(Rows.FORMAT)
         .settings("conf_dir");
   }

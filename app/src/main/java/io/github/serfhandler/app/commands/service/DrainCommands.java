@@ -70,7 +70,8 @@ public final class DrainCommands {
   }
 
   public static Command undrain() {
-    return command("undrain", "puts drained services of this node back into rotation", /* inUse= */ true);
+    return command(
+        "undrain", "puts drained services of this node back into rotation", /* inUse= */ true);
   }
 
   private static Command command(String name, String summary, boolean inUse) {
@@ -105,7 +106,9 @@ public final class DrainCommands {
     Outcome outcome =
         fromDaemon.isPresent() ? fromDaemon.get() : applyToFiles(order, fault.isEmpty(), hasDaemon);
     if (!outcome.unsaved().isEmpty()) {
-      invocation.warn("the change is not saved and applies only until serf-handler restarts: " + outcome.unsaved());
+      invocation.warn(
+          "the change is not saved and applies only until serf-handler restarts: "
+              + outcome.unsaved());
     }
     if (outcome.isNodeDrained()) {
       return keepDrained(outcome.service());
@@ -196,7 +199,7 @@ public final class DrainCommands {
     invocation.warn(
         SafeText.escape(service)
             + " stays drained because the whole node is drained; to undrain the node, run:"
-              + " serf-handler undrain");
+            + " serf-handler undrain");
     return ExitStatus.DONE;
   }
 

@@ -150,7 +150,8 @@ public final class DrainWait {
       boolean isKept = open.values().stream().allMatch(reason -> reason.code() == Code.FAIL_OPEN);
       if (isOverdue() || (isKept && hasPassed(FAIL_OPEN_TIMEOUT))) {
         warnOfFailedNodes(name);
-        throw new FailedException("%s is still in rotation on some nodes: %s".formatted(name, text(open)));
+        throw new FailedException(
+            "%s is still in rotation on some nodes: %s".formatted(name, text(open)));
       }
       pause();
       open = ask(awaited, hasDaemon);

@@ -133,7 +133,8 @@ public final class TagsCommands {
       throw new FailedException(
           "cannot remove %s: this node has no such service%s"
               .formatted(
-                  SafeText.quote(entry), hint.isEmpty() ? "; to list its services, run: serf-handler tags list" : hint));
+                  SafeText.quote(entry),
+                  hint.isEmpty() ? "; to list its services, run: serf-handler tags list" : hint));
     }
     return result;
   }
@@ -185,8 +186,8 @@ public final class TagsCommands {
             });
     invocation.note(
         "This change is lost when the Serf agent restarts, unless it runs with"
-              + " -tags-file. To make the change permanent, add this to the Serf agent's"
-              + " configuration:");
+            + " -tags-file. To make the change permanent, add this to the Serf agent's"
+            + " configuration:");
     invocation.note("  \"tags\": " + SafeText.escape(tags.build().compact()));
   }
 

@@ -85,7 +85,9 @@ public final class WhyCommand {
 
   public static Command command() {
     return new Command(
-            "why", "explains why an instance is in or out of rotation on this node", WhyCommand::run)
+            "why",
+            "explains why an instance is in or out of rotation on this node",
+            WhyCommand::run)
         .arguments("SERVICE [NODE]")
         .options(Rows.FORMAT)
         .settings(

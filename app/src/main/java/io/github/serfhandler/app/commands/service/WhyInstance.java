@@ -181,20 +181,20 @@ public record WhyInstance(String name, List<Step> steps) {
     Optional<Reason> reported = known.reasons.of(service.product(), service.service(), instance);
     Reason why =
         reported.orElse(
-                Reason.other("its node lists it in the Serf tag down and has not reported the reason"));
+            Reason.other("its node lists it in the Serf tag down and has not reported the reason"));
     String reason =
         InstanceState.of(node.status(), service, reported.orElse(Reason.NONE)).describe(why);
     Catalog catalog = known.snapshot.catalog();
     boolean hasHealthy = !catalog.healthy(service.product(), service.service()).isEmpty();
     if (service.isStandby() && hasHealthy) {
-      return condition(
-          Result.FAIL, "service", reason + "; another instance is active", "");
+      return condition(Result.FAIL, "service", reason + "; another instance is active", "");
     } else if (service.isStandby()) {
       reason += "; no instance is active, and an active/standby service does not fail open";
     } else if (service.starting()
         && !hasHealthy
         && known.snapshot.withFailed().instances(service.product(), service.service()).size() > 1) {
-      reason += "; it is excluded from fail-open because it has never been healthy, or"
+      reason +=
+          "; it is excluded from fail-open because it has never been healthy, or"
               + " failed while others were healthy";
     }
     boolean isUsed = RotationCount.failsOpen(service, catalog);
@@ -233,7 +233,8 @@ public record WhyInstance(String name, List<Step> steps) {
         Result.FAIL,
         "product",
         snapshot.subscription().observed().contains(product)
-            ? "this node only observes %s, so it sees only the service named public".formatted(product)
+            ? "this node only observes %s, so it sees only the service named public"
+                .formatted(product)
             : "this node does not subscribe to the product " + product,
         remedy);
   }
@@ -244,7 +245,11 @@ public record WhyInstance(String name, List<Step> steps) {
         known.snapshot.view().instances(service.product(), service.service()).contains(instance);
     if (!isWanted && steps.stream().noneMatch(step -> step.result == Result.FAIL)) {
       steps.add(
-          condition(Result.FAIL, "view", "this node excludes it for an unknown reason", "run: serf-handler doctor"));
+          condition(
+              Result.FAIL,
+              "view",
+              "this node excludes it for an unknown reason",
+              "run: serf-handler doctor"));
     }
     for (WhyFile file : known.files) {
       Step step = ofFile(file, instance, isWanted, known.daemonProblem);
@@ -263,7 +268,8 @@ public record WhyInstance(String name, List<Step> steps) {
               "this node",
               "cannot connect to %s:%d: %s"
                   .formatted(Addresses.text(instance.addr()), instance.port(), refusal),
-              "make the service listen on all addresses and open its port; check on " + node(instance)));
+              "make the service listen on all addresses and open its port; check on "
+                  + node(instance)));
     }
     if (service.weight() == 0) {
       String tag = service.product() + "." + service.service() + ".weight";
@@ -314,7 +320,10 @@ public record WhyInstance(String name, List<Step> steps) {
     }
     String reason = file.problem();
     if (reason.isEmpty() && !file.isCurrent()) {
-      reason = daemonProblem.isEmpty() ? "the file will be updated within seconds" : "no daemon is updating the file";
+      reason =
+          daemonProblem.isEmpty()
+              ? "the file will be updated within seconds"
+              : "no daemon is updating the file";
     }
     String remedy =
         !daemonProblem.isEmpty()
@@ -336,7 +345,9 @@ public record WhyInstance(String name, List<Step> steps) {
                 unused.remedy().isEmpty() ? remedy : unused.remedy(),
                 /* namesSubject= */ true);
       }
-      return unused == null ? place(Result.FAIL, HAPROXY, "still has it in rotation" + because, remedy) : null;
+      return unused == null
+          ? place(Result.FAIL, HAPROXY, "still has it in rotation" + because, remedy)
+          : null;
     }
     boolean isShown = file.shown().contains(instance);
     if (file.isCurrent() && reason.isEmpty()) {
@@ -394,7 +405,8 @@ public record WhyInstance(String name, List<Step> steps) {
     Optional<Step> end = first(Result.FAIL, false);
     Optional<Step> place = first(Result.FAIL, true);
     if (end.isPresent() && place.isPresent()) {
-      return "%s out of rotation (%s), but %s".formatted(they, end.get().finding, place.get().text());
+      return "%s out of rotation (%s), but %s"
+          .formatted(they, end.get().finding, place.get().text());
     } else if (end.isPresent()) {
       return "%s out of rotation: %s".formatted(they, end.get().finding);
     } else if (place.isPresent()) {

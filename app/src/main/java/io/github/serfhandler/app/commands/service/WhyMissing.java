@@ -76,8 +76,7 @@ record WhyMissing(
       List<String> names = snapshot.nodes().stream().map(Node::name).toList();
       return WhyInstance.unannounced(
           service + " on " + typed.get(),
-          "the local Serf agent knows no such node"
-              + NameSuggestions.hint(typed.get(), names),
+          "the local Serf agent knows no such node" + NameSuggestions.hint(typed.get(), names),
           "to list all nodes, run: serf-handler nodes");
     }
     String name = node.name();
@@ -101,7 +100,9 @@ record WhyMissing(
 
   private static WhyInstance on(String node, String service, String finding) {
     return WhyInstance.unannounced(
-        service + " on " + node, finding, "to list that node's services, run on " + node + ": serf-handler checks");
+        service + " on " + node,
+        finding,
+        "to list that node's services, run on " + node + ": serf-handler checks");
   }
 
   /**

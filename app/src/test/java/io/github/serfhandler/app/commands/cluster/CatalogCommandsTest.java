@@ -116,7 +116,7 @@ class CatalogCommandsTest {
                     CatalogCommands.rows(catalog, GuardState.EMPTY, NOW), catalog, reasons, false)))
         .contains(
             "drained   drained since noon; it stays in rotation because no instance is"
-              + " healthy (fail-open)");
+                + " healthy (fail-open)");
   }
 
   @Test

@@ -136,7 +136,8 @@ class FieldEditTest {
     assertThat(apply("zip=07").line()).isEqualTo("zip: \"06\" -> \"07\"");
     assertThat(apply("prot=5433").line()).isEqualTo("prot: 5433 (new; did you mean port?)");
     assertThat(apply("enabled=yes").line())
-        .isEqualTo("enabled: \"yes\" (new; stored as a string: for the boolean true, write enabled:=true)");
+        .isEqualTo(
+            "enabled: \"yes\" (new; stored as a string: for the boolean true, write enabled:=true)");
     assertThat(apply("enabled='yes'".replace('\'', '"')).line())
         .isEqualTo("enabled: \"yes\" (new)");
     assertThat(apply("db2=x").line()).isEqualTo("db2: \"x\" (new)");

@@ -10,7 +10,6 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LentVersion;
-import io.github.serfhandler.config.LentVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
@@ -187,9 +186,12 @@ class LocalCommandsTest {
   void explainsWhyGetFails() throws InterruptedException {
     run("get", "shop", "none")
         .assertFailed(
-            1, "key shop/none was not found in " + conf, "run this command on a node of the product");
+            1,
+            "key shop/none was not found in " + conf,
+            "run this command on a node of the product");
     run("get", "shop", "db", "--version=11")
-        .assertFailed(1, "version 11 of shop/db is not in this node's history", "config history shop db");
+        .assertFailed(
+            1, "version 11 of shop/db is not in this node's history", "config history shop db");
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
     run("get", "shop", "db").assertFailed(1, "shop/db was deleted in version 14");
   }
@@ -206,10 +208,12 @@ class LocalCommandsTest {
                 assertThat(line).matches("14 +2026-11-25T08:30:00Z +gossip +0 +- +deleted +- +-"),
             line ->
                 assertThat(line)
-                    .matches("13 +2026-11-25T08:30:00Z +gossip +25 +[0-9a-f]{12} +superseded +- +-"),
+                    .matches(
+                        "13 +2026-11-25T08:30:00Z +gossip +25 +[0-9a-f]{12} +superseded +- +-"),
             line ->
                 assertThat(line)
-                    .matches("12 +2026-11-25T08:30:00Z +gossip +25 +[0-9a-f]{12} +superseded +- +-"));
+                    .matches(
+                        "12 +2026-11-25T08:30:00Z +gossip +25 +[0-9a-f]{12} +superseded +- +-"));
     assertThat(run("history", "shop", "db", "--format=json").assertDone().out())
         .contains("\"state\": \"deleted\"", "\"state\": \"kept\"", "\"origin\": \"event\"")
         .containsPattern("\"sha256\": \"[0-9a-f]{64}\"");
@@ -275,7 +279,8 @@ class LocalCommandsTest {
   void explainsWhyDiffFails() throws InterruptedException {
     apply(Update.of(new Key("shop", "one"), 1, JsonObject.EMPTY));
     run("diff", "shop", "one").assertFailed(1, "has only one version of shop/one (version 1)");
-    run("diff", "shop", "db", "11").assertFailed(1, "version 11 of shop/db is not in this node's history");
+    run("diff", "shop", "db", "11")
+        .assertFailed(1, "version 11 of shop/db is not in this node's history");
     run("diff", "shop", "db", "x").assertFailed(2, "\"x\" is not a version");
     run("diff", "shop", "db", "12", "--file").assertFailed(2, "omit the version numbers");
   }
@@ -297,7 +302,8 @@ class LocalCommandsTest {
   @Tag("slow")
   void rollbackPublishesANewVersion() {
     Run run = run("rollback", "shop", "db", fleet.option());
-    assertThat(run.assertDone().out()).startsWith("published shop/db version 14 (sent as a Serf event: ");
+    assertThat(run.assertDone().out())
+        .startsWith("published shop/db version 14 (sent as a Serf event: ");
     assertThat(FakeFleet.message(fleet.event()).update())
         .isEqualTo(Update.of(new Key("shop", "db"), 14, json("{'port': 5432, 'user': 'me'}")));
   }
@@ -342,8 +348,7 @@ class LocalCommandsTest {
   void rollbackNeverTreatsSilenceAsAResponse() {
     fleet.answer("config_status", "node2", "error: busy");
     run("rollback", "shop", "db", fleet.option())
-        .assertFailed(
-            1, "node2 may have staged a newer version", "rollback shop db --to=VERSION");
+        .assertFailed(1, "node2 may have staged a newer version", "rollback shop db --to=VERSION");
     fleet.assertNoEvent();
     assertThat(fleet.queries(BatchQuery.NAME)).isEmpty();
     fleet.hasHeard("node1"); // No rolling update is in progress.
@@ -406,7 +411,10 @@ class LocalCommandsTest {
     FakeFleet unused =
         fleet.key("node2", status(newest.version(), Optional.empty(), Optional.of(14L)));
     run("rollback", "shop", "db", fleet.option())
-        .assertFailed(1, "this node never received the previous version, 14", "run the command on node2, or specify --to");
+        .assertFailed(
+            1,
+            "this node never received the previous version, 14",
+            "run the command on node2, or specify --to");
     fleet.assertNothingSent();
     run("rollback", "shop", "db", fleet.option(), "--to=13").assertDone();
   }
@@ -418,7 +426,8 @@ class LocalCommandsTest {
         .assertFailed(
             1,
             "cannot roll back shop/one: this node's history has no content that differs from version 1");
-    run("rollback", "shop", "db", fleet.option(), "--to=11").assertFailed(1, "is not in this node's history");
+    run("rollback", "shop", "db", fleet.option(), "--to=11")
+        .assertFailed(1, "is not in this node's history");
     run("rollback", "shop", "none", fleet.option()).assertFailed(1, "was not found");
     fleet.assertNothingSent();
   }

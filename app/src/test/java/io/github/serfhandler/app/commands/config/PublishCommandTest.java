@@ -91,7 +91,8 @@ class PublishCommandTest {
     assertThat(fleet.event().field("Coalesce")).isEqualTo(false);
     assertThat(run.out())
         .isEqualTo(
-            "published shop/db version 13 (sent as a Serf event: %d bytes, limit 462)\n".formatted(58 + AUTHOR_BYTES));
+            "published shop/db version 13 (sent as a Serf event: %d bytes, limit 462)\n"
+                .formatted(58 + AUTHOR_BYTES));
   }
 
   /** Serf does not keep the message, so the update would be lost. */
@@ -230,7 +231,8 @@ class PublishCommandTest {
     Run run = publish();
     assertThat(run.out()).startsWith("published shop/db version 13 (");
     assertThat(run.err())
-        .contains("warning: ignoring the response of node10, which reports version 9007199254740990");
+        .contains(
+            "warning: ignoring the response of node10, which reports version 9007199254740990");
   }
 
   @Test
@@ -285,7 +287,8 @@ class PublishCommandTest {
     }
     Run run = publish(signed);
     assertThat(run.out()).startsWith("published shop/db version 1 (");
-    assertThat(run.err()).contains("not signed by a trusted key; if that version is genuine, use --version");
+    assertThat(run.err())
+        .contains("not signed by a trusted key; if that version is genuine, use --version");
   }
 
   @Test
@@ -410,7 +413,8 @@ class PublishCommandTest {
   void rejectsAVersionThatTheNodesWouldIgnore() throws IOException {
     fleet.holds("node1", 12);
     publish("--version=11")
-        .assertFailed(1, "cannot publish shop/db version 11: version 12 already exists", "--version");
+        .assertFailed(
+            1, "cannot publish shop/db version 11: version 12 already exists", "--version");
     publish("--version=12").assertFailed(1, "version 12 already exists with different content");
     fleet.assertNothingSent();
   }
@@ -688,7 +692,8 @@ class PublishCommandTest {
     publish("--wait", "--wait-for=gone").assertFailed(1, "no alive node is named \"gone\"");
     String[] tags = {"--tag=role=^we", "--tag=products=blog"};
     run = publish("--wait", tags[0], tags[1]).assertDone();
-    assertThat(run.out()).contains("node2   applied", "the other nodes of shop also receive the change");
+    assertThat(run.out())
+        .contains("node2   applied", "the other nodes of shop also receive the change");
     publish("--wait", "--tag=role=db").assertFailed(1, "nothing was published", "with this tag");
   }
 
@@ -748,7 +753,8 @@ class PublishCommandTest {
     Path key = Files.writeString(folder.resolve("ops.key"), pair.text());
     String trusted = "--trusted=" + pair.publicKey().text();
     publish("--version=1", trusted)
-        .assertFailed(1, "cannot publish shop/db version 1: not signed", "specify --signing-key=FILE");
+        .assertFailed(
+            1, "cannot publish shop/db version 1: not signed", "specify --signing-key=FILE");
     fleet.assertNothingSent();
     publish("--version=1", trusted, "--signing-key=" + key).assertDone();
     Update update = FakeFleet.message(fleet.event()).update();
@@ -833,7 +839,8 @@ class PublishCommandTest {
     Run run = Run.of(args);
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
-        .contains("published shop/db version 1 (2008 bytes, too large for gossip: nodes fetch it from the peer port)")
+        .contains(
+            "published shop/db version 1 (2008 bytes, too large for gossip: nodes fetch it from the peer port)")
         .contains("the node does not have the key yet");
     assertThat(fleet.event().field("Name")).isEqualTo("config_announced");
     assertThat(FakeFleet.message(fleet.event()).announcement().version()).isEqualTo(revision);
@@ -875,7 +882,8 @@ class PublishCommandTest {
             fleet.option(),
             conf(),
             "--version=1")
-        .assertFailed(1, "this node, which does not belong to blog", "publish it on a node of blog");
+        .assertFailed(
+            1, "this node, which does not belong to blog", "publish it on a node of blog");
     fleet.assertNothingSent();
   }
 
@@ -913,7 +921,8 @@ class PublishCommandTest {
       fleet.answer("config_deleted", node, "ok");
     }
     Run run = Run.of("config", "delete", "shop", "db", fleet.option(), conf(), "--wait");
-    assertThat(run.assertDone().out()).startsWith("deleted shop/db version 13 (sent as a Serf query: ");
+    assertThat(run.assertDone().out())
+        .startsWith("deleted shop/db version 13 (sent as a Serf query: ");
   }
 
   @Test
@@ -921,7 +930,8 @@ class PublishCommandTest {
     String hash = "0123456789abcdef";
     fleet.key("node2", FakeFleet.status(3, hash, "", Optional.empty(), Optional.empty(), true));
     assertThat(publish().err())
-        .contains("shop/db is synced from a configuration source, which will overwrite this change");
+        .contains(
+            "shop/db is synced from a configuration source, which will overwrite this change");
   }
 
   @Test

@@ -105,8 +105,7 @@ class RollingPublicationIT {
     Waiting.until(
         "the first batch", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
     program.process().destroy();
-    Waiting.until(
-        "the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
+    Waiting.until("the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node2", "node10")) {
       answer(node, new BatchResponse(State.RETURNED, true, 0, 1, ""));
     }
@@ -122,8 +121,7 @@ class RollingPublicationIT {
     Waiting.until(
         "the first batch", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
     answer("node2", new BatchResponse(State.RETURNED, true, 0, 1, "shop/web is critical: 500"));
-    Waiting.until(
-        "the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
+    Waiting.until("the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node10")) {
       answer(node, new BatchResponse(State.RETURNED, true, 0, 1, ""));
     }

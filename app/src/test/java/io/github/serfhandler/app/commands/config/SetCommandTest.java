@@ -88,7 +88,8 @@ class SetCommandTest {
   void changesWhatSomebodyElseHasJustPublished() throws InterruptedException {
     Run run = setDuring(update(13, "{\"port\": 5432, \"user\": \"you\"}"));
     assertThat(run.status()).as(run.toString()).isZero();
-    assertThat(run.out()).startsWith("port: 5432 -> 5433\npublished shop/db version 14 (sent as a Serf event");
+    assertThat(run.out())
+        .startsWith("port: 5432 -> 5433\npublished shop/db version 14 (sent as a Serf event");
     assertThat(FakeFleet.message(fleet.event()).update())
         .isEqualTo(update(14, "{\"port\": 5433, \"user\": \"you\"}"));
   }
@@ -98,8 +99,7 @@ class SetCommandTest {
     Run run = setDuring(update(13, "{\"port\": 6000, \"user\": \"me\"}"));
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err())
-        .contains(
-            "shop/db was not changed: the same field was changed concurrently in version 13")
+        .contains("shop/db was not changed: the same field was changed concurrently in version 13")
         .contains("port: 6000 -> 5433");
     fleet.assertNothingSent();
   }
@@ -114,7 +114,8 @@ class SetCommandTest {
 
   @Test
   void explainsWhatIsWrong() {
-    set("bd", "--remove=port").assertFailed(1, "key shop/bd was not found", "did you mean shop/db?");
+    set("bd", "--remove=port")
+        .assertFailed(1, "key shop/bd was not found", "did you mean shop/db?");
     set("db").assertFailed(2, "missing argument NAME=VALUE, such as port=5433");
     set("db", "port", "5433").assertFailed(2, "write the assignment as one argument: port=5433");
     set("db", "port=high").assertFailed(1, "port: it is a number", "'port:=\"high\"'");

@@ -117,7 +117,8 @@ class StatusCommandTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out()).containsPattern("node2 .* 1 +unreadable\n");
     assertThat(run.err())
-        .startsWith("nodes that differ: 1 of 3; serf-handler has no permission to read its files on node2: ")
+        .startsWith(
+            "nodes that differ: 1 of 3; serf-handler has no permission to read its files on node2: ")
         .contains("chown -R --reference=DIR DIR");
     assertThat(status("shop", "--format=json").out()).contains("\"state\": \"unreadable\"");
   }
@@ -352,13 +353,15 @@ class StatusCommandTest {
   void reportsThatNoNodeRespondedOrExists() {
     Run silent = status("shop");
     assertThat(silent.status()).isEqualTo(1);
-    String summary = "nodes that do not respond: 3 of 3; node1, node2, node10: serf-handler does not respond on that node\n";
+    String summary =
+        "nodes that do not respond: 3 of 3; node1, node2, node10: serf-handler does not respond on that node\n";
     assertThat(silent.err()).isEqualTo(summary);
     assertThat(status("shop", "db").err()).isEqualTo(summary);
     Run nobody = status("shpo");
     assertThat(nobody.status()).isEqualTo(1);
     assertThat(nobody.err())
-        .isEqualTo("no alive node belongs to shpo according to its tags; see: serf-handler nodes\n");
+        .isEqualTo(
+            "no alive node belongs to shpo according to its tags; see: serf-handler nodes\n");
   }
 
   @Test

@@ -206,7 +206,7 @@ class WhyCommandTest {
     assertThat(out("why shop/web web2", 0))
         .startsWith(
             "shop/web:80 on web2 is in rotation, but its health is unknown: serf-handler"
-              + " does not respond")
+                + " does not respond")
         .endsWith("Check the daemon on web2: systemctl status serf-handler\n");
     answer("web2");
     assertThat(out("why shop/web web2", 0)).doesNotContain("health is unknown");
@@ -240,10 +240,11 @@ class WhyCommandTest {
     assertThat(out("why shop/wbe", 1))
         .startsWith(
             "shop/wbe is out of rotation: no node announces it, but web2 did not"
-              + " respond; did you mean shop/web?\n")
+                + " respond; did you mean shop/web?\n")
         .endsWith("To find out why, run: serf-handler status\n");
     assertThat(out("why shop/wbe web2", 1))
-        .contains("web2 does not announce it, and serf-handler did not respond there; did you mean");
+        .contains(
+            "web2 does not announce it, and serf-handler did not respond there; did you mean");
   }
 
   @Test

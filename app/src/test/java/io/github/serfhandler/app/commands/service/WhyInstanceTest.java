@@ -114,7 +114,8 @@ class WhyInstanceTest {
     WhyInstance why = why(file(true, true, ""));
     assertThat(why.answer())
         .isEqualTo(
-            WEB + "is in rotation, but this node cannot connect to 127.0.0.1:80: Connection refused");
+            WEB
+                + "is in rotation, but this node cannot connect to 127.0.0.1:80: Connection refused");
     assertThat(why.remedy()).endsWith("on web1: ss -ltn 'sport = :80'");
   }
 
@@ -146,7 +147,8 @@ class WhyInstanceTest {
     assertThat(why(file(false, true, "its check rejects it")).answer())
         .isEqualTo(out + "lb.cfg still lists it: its check rejects it");
     assertThat(why(file(true, false, "the reload failed")).answer())
-        .isEqualTo(out + "the program that reads lb.cfg may still have it in rotation: the reload failed");
+        .isEqualTo(
+            out + "the program that reads lb.cfg may still have it in rotation: the reload failed");
     assertThat(why(haproxy()).answer()).isEqualTo(out + "HAProxy still has it in rotation");
   }
 
@@ -158,10 +160,12 @@ class WhyInstanceTest {
     assertThat(failed.remedy()).endsWith("on web1: systemctl status serf");
     isRetained = true;
     assertThat(why().isUsed()).isTrue();
-    assertThat(why().answer()).contains("is in rotation, but web1 has failed", "the mass-loss guard");
+    assertThat(why().answer())
+        .contains("is in rotation, but web1 has failed", "the mass-loss guard");
     isRetained = false;
     other = MemberStatus.FAILED;
-    assertThat(why().remedy()).isEqualTo("this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY);
+    assertThat(why().remedy())
+        .isEqualTo("this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY);
     status = MemberStatus.LEFT;
     assertThat(why().answer()).isEqualTo(WEB + "is out of rotation: web1 has left the cluster");
   }
@@ -176,7 +180,7 @@ class WhyInstanceTest {
         .isEqualTo(
             WEB
                 + "is out of rotation: this node only observes shop, so it sees only the"
-              + " service named public");
+                + " service named public");
   }
 
   @Test
@@ -185,13 +189,14 @@ class WhyInstanceTest {
     assertThat(why(file(false, false, rejected)).answer())
         .isEqualTo(WEB + "is out of rotation: lb.cfg does not list it: " + rejected);
     WhyInstance old = why(file(false, true, rejected));
-    assertThat(old.answer()).isEqualTo(WEB + "is in rotation, but lb.cfg is out of date: " + rejected);
+    assertThat(old.answer())
+        .isEqualTo(WEB + "is in rotation, but lb.cfg is out of date: " + rejected);
     assertThat(old.isUsed()).isTrue();
     assertThat(why(file(true, true, "the reload failed"), file(true, true, "")).answer())
         .isEqualTo(
             WEB
                 + "is partly out of rotation: the program that reads lb.cfg may not have it in"
-              + " rotation yet: the reload failed");
+                + " rotation yet: the reload failed");
     Problem check =
         Problem.critical(Problem.Kind.FILE, "HAProxy's own check of a fails").fix("curl a");
     assertThat(why(haproxy(check)).answer())
@@ -202,7 +207,8 @@ class WhyInstanceTest {
   @Test
   void saysThatTheAgentIsStopped() {
     agentFault = "no agent runs";
-    assertThat(why(file(true, true, "")).answer()).isEqualTo(WEB + "is in rotation, but no agent runs");
+    assertThat(why(file(true, true, "")).answer())
+        .isEqualTo(WEB + "is in rotation, but no agent runs");
     servers = List.of("DNS");
     WhyInstance stopped = why(file(true, true, ""));
     assertThat(stopped.answer()).isEqualTo(WEB + "is partly out of rotation: DNS does not respond");

@@ -134,7 +134,8 @@ public final class Filter<T> {
 
   private Predicate<T> not() {
     if (++depth > MAX_DEPTH) {
-      throw error(next, "parentheses or \"not\" are nested more than " + MAX_DEPTH + " levels deep");
+      throw error(
+          next, "parentheses or \"not\" are nested more than " + MAX_DEPTH + " levels deep");
     }
     Predicate<T> inner;
     if (skip("not")) {

@@ -99,7 +99,8 @@ public final class FilterFields<T> {
 
   private static void requireEnd(List<String> rest) {
     if (!rest.isEmpty()) {
-      throw new IllegalArgumentException("the field has no subfield " + SafeText.quote(rest.get(0)));
+      throw new IllegalArgumentException(
+          "the field has no subfield " + SafeText.quote(rest.get(0)));
     }
   }
 
@@ -294,7 +295,8 @@ public final class FilterFields<T> {
 
   private static HttpException tooSlow() {
     return new HttpException(
-        400, "invalid filter: the patterns after \"matches\" take too long to evaluate; simplify them");
+        400,
+        "invalid filter: the patterns after \"matches\" take too long to evaluate; simplify them");
   }
 
   /**

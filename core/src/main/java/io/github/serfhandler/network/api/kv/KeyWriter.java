@@ -105,7 +105,8 @@ final class KeyWriter implements AutoCloseable {
     List<Key> all = keys.keysWithPrefix(name);
     if (name.indexOf('/') < 0 || name.equals("config/")) {
       if (name.isEmpty() || !all.stream().allMatch(PlainPair::isKey)) {
-        throw new HttpException(400, "missing product; specify the product whose keys to delete, such as shop/");
+        throw new HttpException(
+            400, "missing product; specify the product whose keys to delete, such as shop/");
       }
     }
     return write(all, Optional.empty(), newest -> true);
@@ -116,7 +117,8 @@ final class KeyWriter implements AutoCloseable {
     keys.requireEnabled();
     for (String lock : List.of("acquire", "release")) {
       if (request.query().containsKey(lock)) {
-        throw new HttpException(501, lock + ": sessions and locks are not supported; use ?cas=N instead");
+        throw new HttpException(
+            501, lock + ": sessions and locks are not supported; use ?cas=N instead");
       }
     }
   }

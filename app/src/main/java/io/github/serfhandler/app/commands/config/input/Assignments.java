@@ -46,7 +46,10 @@ final class Assignments {
     Integer earlierLine = lines.putIfAbsent(name, line);
     if (earlier != null && !earlier.equals(text)) {
       throw invalid(
-          line, "sets the same name as line " + earlierLine + " to a different value; remove one of the lines");
+          line,
+          "sets the same name as line "
+              + earlierLine
+              + " to a different value; remove one of the lines");
     }
   }
 

@@ -98,7 +98,8 @@ final class PropertiesReader {
           line, "has a backslash that Java would drop or read as an escape; double it");
     }
     if (!hasSeparator) {
-      result.warn(line, "has no = or :, so its first word is read as the name and the rest as the value");
+      result.warn(
+          line, "has no = or :, so its first word is read as the name and the rest as the value");
     }
     warnOfValue(line, value, result);
     Properties one = new Properties();
