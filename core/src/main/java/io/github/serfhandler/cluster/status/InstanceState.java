@@ -2,6 +2,7 @@ package io.github.serfhandler.cluster.status;
 
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Reason;
 import java.util.Locale;
 
@@ -52,15 +53,17 @@ public enum InstanceState {
     };
   }
 
-  /** Returns the state for the worst status of an instance's checks, such as {@code critical}. */
-  public static InstanceState ofChecks(String status, boolean isDrained) {
-    if (isDrained) {
+  /** Returns the state of a local instance from its entry in the status file of the services. */
+  public static InstanceState ofLocal(JsonValue entry) {
+    if (entry.required("drained").asBoolean()) {
       return DRAINED;
     }
-    return switch (status) {
+    // Earlier releases do not write this field.
+    boolean isActiveStandby = entry.member("active_standby").map(JsonValue::asBoolean).orElse(false);
+    return switch (entry.required("status").asText()) {
       case "passing", "warning" -> HEALTHY;
       case "pending" -> STARTING;
-      case "critical" -> UNHEALTHY;
+      case "critical" -> isActiveStandby ? STANDBY : UNHEALTHY;
       default -> UNKNOWN;
     };
   }

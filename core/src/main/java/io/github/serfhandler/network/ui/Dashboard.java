@@ -44,11 +44,6 @@ public final class Dashboard implements AutoCloseable {
     public Options {
       plainFiles = List.copyOf(plainFiles);
     }
-
-    /** Creates the options of a node that accepts unsigned configuration. */
-    public Options(String fleet, boolean showsContents, List<Path> plainFiles) {
-      this(fleet, false, showsContents, plainFiles);
-    }
   }
 
   private static final int MAX_QUERIES = 20;

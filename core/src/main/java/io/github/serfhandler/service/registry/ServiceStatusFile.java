@@ -67,6 +67,7 @@ final class ServiceStatusFile {
               .put("source", source(service, ofOthers))
               .put("status", state.status().word())
               .put("drained", state.drained())
+              .put("active_standby", service.isActiveStandby())
               .put("since", time(state.since()))
               .put("reason", unmasked ? state.unmaskedReason().text() : state.reason())
               .put(

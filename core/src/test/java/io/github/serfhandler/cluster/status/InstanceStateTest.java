@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import java.net.InetAddress;
@@ -35,13 +36,22 @@ class InstanceStateTest {
 
   @ParameterizedTest
   @CsvSource({
-    "passing, false, healthy",
-    "warning, false, healthy",
-    "pending, false, starting",
-    "critical, false, unhealthy",
-    "critical, true, drained"
+    "passing, false, false, healthy",
+    "warning, false, false, healthy",
+    "pending, false, false, starting",
+    "critical, false, false, unhealthy",
+    "critical, true, false, drained",
+    "critical, false, true, standby",
+    "passing, false, true, healthy"
   })
-  void translatesTheStatusOfChecks(String status, boolean isDrained, String word) {
-    assertThat(InstanceState.ofChecks(status, isDrained).word()).isEqualTo(word);
+  void translatesTheStatusOfChecks(
+      String status, boolean isDrained, boolean isActiveStandby, String word) {
+    JsonObject entry =
+        JsonObject.builder()
+            .put("status", status)
+            .put("drained", isDrained)
+            .put("active_standby", isActiveStandby)
+            .build();
+    assertThat(InstanceState.ofLocal(entry).word()).isEqualTo(word);
   }
 }

@@ -127,6 +127,7 @@ final class ApiService implements PortService {
         new Dashboard(
             new Dashboard.Options(
                 settings.get(SettingsTable.CONFIG_FLEET).orElse(""),
+                !settings.value(SettingsTable.CONFIG_TRUSTED).isEmpty(),
                 settings.value(SettingsTable.API_KV),
                 FileSetting.specs(settings).stream()
                     .filter(FileSpec::isPlain)

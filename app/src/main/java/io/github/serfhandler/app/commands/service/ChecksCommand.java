@@ -95,7 +95,7 @@ public final class ChecksCommand {
     }
     String shown = status;
     if (!isJson) {
-      shown = InstanceState.ofChecks(status, service.required("drained").asBoolean()).word();
+      shown = InstanceState.ofLocal(service).word();
       reason = status.equals("warning") ? "warning: " + reason : reason;
     }
     rows.add(
