@@ -40,7 +40,7 @@ class ApiSocketIT {
             "--conf-dir=" + temp.resolve(node.name()),
             "--api-socket=" + temp.resolve(node.name() + ".sock"),
             "--api-kv=on");
-    agent.awaitErr("api listens at");
+    agent.awaitErr("HTTP API listening at");
     return agent;
   }
 

@@ -86,7 +86,7 @@ class ChangeConfigIT {
                 Waiting.PATIENT));
     assertThat(set.status()).as(set.toString()).isZero();
     assertThat(set.out())
-        .startsWith("port: 5432 -> 5433\npool: new\npublished p/set version 2 (query, ")
+        .startsWith("port: 5432 -> 5433\npool: new\npublished p/set version 2 (sent as a Serf query: ")
         .containsPattern("a +applied +-\nb +applied");
     assertThat(shown("set"))
         .contains("\"account\": 70000000023456781", "\"port\": 5433", "\"release\": 1.10")
@@ -124,7 +124,7 @@ class ChangeConfigIT {
             sed -i '2,$ {s/"high"/5433/; s/5432/"high"/}' "$2"
             """);
     assertThat(edit.status()).as(edit.toString()).isZero();
-    assertThat(edit.out()).contains("published p/edited version 2 (event");
+    assertThat(edit.out()).contains("published p/edited version 2 (sent as a Serf event: ");
     assertThat(temp.resolve("seen"))
         .content()
         .startsWith("// serf-handler: p/edited version 1. Save and close this file to publish it")
@@ -144,12 +144,13 @@ class ChangeConfigIT {
     String other = String.join(" ", Programs.command(config(nodes.get(0), "set", "p", "both")));
     PackagedProgram edit = edit("both", other + " port=1\nsed -i s/5432/2/ \"$2\"\n");
     assertThat(edit.status()).as(edit.toString()).isEqualTo(1);
-    assertThat(edit.out()).contains("nothing was published: others have published version 2 ");
-    Path kept = Path.of(edit.out().strip().replaceFirst("(?s).* your text is in ", ""));
+    assertThat(edit.out())
+        .contains("nothing was published: version 2 was published while you were editing");
+    Path kept = Path.of(edit.out().strip().replaceFirst("(?s).* your changes are saved in ", ""));
     assertThat(kept).content().contains("\"port\": 2");
     programs
         .run(config(nodes.get(0), "publish", "p", "both", kept.toString()))
-        .assertFailed("this is based on version 1, but version 2 is known");
+        .assertFailed("the content is based on version 1, but version 2 has been published since");
     Files.delete(kept);
     Files.delete(Objects.requireNonNull(kept.getParent()));
   }

@@ -275,7 +275,7 @@ class ClusterProblemsIT {
       awaitProblem(
           ProblemCode.REQUIRED_SERVICE_MISSING,
           "here",
-          "shop/db is required here, but has no instance");
+          "shop/db is required by this node but has no instance");
       assertThat(
               find(status(spare), ProblemCode.REQUIRED_SERVICE_MISSING, List.of("here"), "shop/db")
                   .severity())

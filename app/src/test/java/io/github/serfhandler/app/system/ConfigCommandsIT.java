@@ -92,7 +92,7 @@ class ConfigCommandsIT {
   @Test
   void publishesWithAQueryAndListsTheNodesThatAppliedTheValue() throws IOException {
     assertThat(done(a, "publish p confirmed --wait", content("{\"port\": 5432}")))
-        .startsWith("published p/confirmed version 1 (query, ")
+        .startsWith("published p/confirmed version 1 (sent as a Serf query: ")
         .containsPattern("a +applied +-\nb +applied +-\nc +applied +-\n");
   }
 
@@ -100,7 +100,7 @@ class ConfigCommandsIT {
   void publishesWithAnEventAndReportsThatAllNodesAreInSync() throws IOException {
     done(a, "publish p event --wait", content("{\"port\": 5432}"));
     assertThat(done(b, "publish p event", content("{\"port\": 5433}"), "-m", "another port"))
-        .startsWith("published p/event version 2 (event, ");
+        .startsWith("published p/event version 2 (sent as a Serf event: ");
     Waiting.until(
         "version 2 everywhere",
         () ->
@@ -125,7 +125,7 @@ class ConfigCommandsIT {
   void rollsBackToThePreviousValue() throws IOException {
     publishTwoVersions("reverted");
     assertThat(done(a, "rollback p reverted --wait"))
-        .startsWith("published p/reverted version 3 (query, ");
+        .startsWith("published p/reverted version 3 (sent as a Serf query: ");
     assertThat(done(b, "get p reverted"))
         .isEqualTo("{\n    \"_version\": 3,\n    \"port\": 5432\n}\n");
   }
@@ -133,7 +133,7 @@ class ConfigCommandsIT {
   @Test
   void deletesAKeyAndRollsBackTheDeletion() throws IOException {
     publishTwoVersions("gone");
-    assertThat(done(a, "delete p gone --wait")).startsWith("deleted p/gone version 3 (query, ");
+    assertThat(done(a, "delete p gone --wait")).startsWith("deleted p/gone version 3 (sent as a Serf query: ");
     for (SerfNode node : nodes) {
       assertThat(fleet.files(node)).isEmpty();
     }
@@ -158,7 +158,7 @@ class ConfigCommandsIT {
     assertThat(imported.out()).startsWith("published p/lost version 7 (");
     assertThat(imported.err())
         .contains(
-            "p/saved was not imported: the export has version 2, and the nodes have version 3");
+            "p/saved was not imported: the export has version 2, but the nodes have version 3");
     assertThat(done(a, "import --wait --force", backup))
         .contains("published p/saved version 4 (", "unchanged p/lost version 7");
     assertThat(done(b, "export p"))
@@ -171,7 +171,7 @@ class ConfigCommandsIT {
     String export = done(a, "export");
     fleet
         .config(a, "import", content(export.substring(0, export.length() - 3)))
-        .assertFailed(1, "nothing was imported", "not as config export");
+        .assertFailed(1, "nothing was imported", "not in the format of config export");
   }
 
   @Test
@@ -202,7 +202,7 @@ class ConfigCommandsIT {
   void rejectsEmptyStandardInput() {
     programs
         .run("config", "publish", "p", "db", "-", "--rpc-addr=" + a.rpcAddr())
-        .assertFailed("standard input: is empty; a JSON object is expected");
+        .assertFailed("standard input: is empty; expected a JSON object");
   }
 
   @Test
@@ -210,7 +210,7 @@ class ConfigCommandsIT {
     Files.writeString(temp.resolve("db.json"), "{\"port\": 5432}");
     programs
         .run(child -> child.directory(temp.toFile()), "config", "publish", "p", "db.json")
-        .assertFailed("no KEY is given before the file; use: serf-handler config publish p KEY db");
+        .assertFailed("the KEY argument is missing before the file; use: serf-handler config publish p KEY db");
   }
 
   @Test
@@ -268,7 +268,7 @@ class ConfigCommandsIT {
   void runRollsBackAValueWithWhichTheProgramExits() throws IOException {
     PackagedProgram run = supervise("fatal", lateNode());
     assertThat(rollOut("fatal", "port=13").toString())
-        .contains("sh has ended with status 3", "was not published");
+        .contains("sh exited with status 3", "was not published");
     awaitOut(run, "1 j\u00fcrgen\n1 j\u00fcrgen\n");
 
     assertThat(rollOut("fatal", "port=2").status()).isZero();
@@ -293,7 +293,7 @@ class ConfigCommandsIT {
         "the time slot",
         () ->
             assertThat(fleet.config(a, "status p spread").out())
-                .contains("sh waits for its time to restart"));
+                .contains("sh is waiting for its restart slot"));
     assertThat(run.terminate()).isEqualTo(5);
     assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
   }

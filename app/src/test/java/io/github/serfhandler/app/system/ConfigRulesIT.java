@@ -71,7 +71,7 @@ class ConfigRulesIT {
     Run wrong = publish(fleet, node, "db", "{\"port\": \"hunter2\"}");
     assertThat(wrong.status()).isEqualTo(1);
     assertThat(wrong.out())
-        .containsPattern("a +rejected +/port must be a whole number, not a text \\(.*schema.json")
+        .containsPattern("a +rejected +/port must be an integer, not a string \\(.*schema.json")
         .doesNotContain("hunter2");
     Run unfit = publish(fleet, node, "db", "{\"port\": 0}");
     assertThat(unfit.out()).containsPattern("a +rejected +check failed \\(status 1\\)");
@@ -91,7 +91,7 @@ class ConfigRulesIT {
     assertThat(fleet.conf(node).file("p/other.json")).doesNotExist();
     Run other = publish(fleet, node, "other", "{\"port\": \"any\"}", "--all-at-once");
     assertThat(other.status()).as(other.toString()).isZero();
-    assertThat(fleet.program(node).err()).contains("version 1 applied at once, not in turns");
+    assertThat(fleet.program(node).err()).contains("version 1 applied immediately, without a rolling update");
   }
 
   /** Other nodes resend a rejected version at increasing intervals. */

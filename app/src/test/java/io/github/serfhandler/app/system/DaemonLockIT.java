@@ -72,7 +72,7 @@ class DaemonLockIT {
     assertThat(new ProcessBuilder("rm", "-r", removed.toString()).start().waitFor()).isZero();
     Path lock = conf().file(".serf-handler/agent.lock");
     Waiting.until("the lock is back", () -> assertThat(lock).exists());
-    start("agent").awaitErr("is used by another serf-handler agent");
+    start("agent").awaitErr("is locked by another serf-handler daemon");
     Path file = conf().file("services.json");
     Waiting.until("the files are back", () -> assertThat(file).content().contains("node1"));
     // The status file must be recreated although its content has not changed.

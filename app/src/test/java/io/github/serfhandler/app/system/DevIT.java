@@ -89,7 +89,7 @@ class DevIT {
       PackagedProgram program =
           programs.shell(terminal, "exec ./serf-handler agent --dev --nodes=3");
       conf().awaitNodes("shop", "web", "dev1", "dev3");
-      program.awaitErr("dns listens at");
+      program.awaitErr("DNS server listening at");
       assertThat(program.err()).contains("\nDashboard: http://127.0.0.1:");
       String commands =
           program
@@ -134,7 +134,7 @@ class DevIT {
       conf.awaitNodes("shop", "web", "dev1");
       assertThat(programs.shell(temp, "serf leave -rpc-addr=" + rpc).status()).isZero();
       assertThat(program.status()).isEqualTo(1);
-      assertThat(program.err()).endsWith("because the Serf agent dev1 ended; start it again\n");
+      assertThat(program.err()).endsWith("because the Serf agent dev1 exited; run the command again\n");
     }
   }
 
@@ -142,7 +142,7 @@ class DevIT {
   void rejectsAKey() {
     PackagedProgram program = programs.run("agent", "--dev", "--rpc-auth=key");
     assertThat(program.status()).isEqualTo(2);
-    assertThat(program.err()).contains("the private agents of --dev need no key");
+    assertThat(program.err()).contains("the Serf agents started by --dev use no RPC key");
   }
 
   @Test

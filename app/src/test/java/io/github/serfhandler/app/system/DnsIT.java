@@ -68,8 +68,8 @@ class DnsIT {
     assertThat(program.out())
         .as("%s%n%s", program, Files.readString(temp.resolve("agent.log")))
         .contains("web.service.shop.serf\n")
-        .contains("answers at 127.0.0.1:8600, also through the resolver")
-        .contains("does not find ns.serf", "serf-handler dns setup");
+        .contains("responds at 127.0.0.1:8600, also through the resolver")
+        .contains("cannot resolve ns.serf", "serf-handler dns setup");
     assertThat(Files.readString(temp.resolve("agent.log")))
         .contains("dig @127.0.0.1 -p 8600 +short web.service.serf");
   }

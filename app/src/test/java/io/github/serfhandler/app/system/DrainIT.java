@@ -117,7 +117,7 @@ class DrainIT {
       Run drained = run(nodes.get(0), "drain", "shop/web:80", "--wait");
       assertThat(drained.status()).as(drained.toString()).isZero();
       assertThat(drained.err())
-          .contains("b: no serf-handler answers there; what still uses the service there fails");
+          .contains("b: serf-handler does not respond on that node; consumers there may get errors");
       assertThat(used()).containsExactly("b");
     }
     Run back = run(nodes.get(0), "undrain", "shop/web", "--wait");
@@ -139,16 +139,17 @@ class DrainIT {
   @Test
   void namesTheNodesThatStillUseTheService() throws IOException {
     Files.createFile(folder.resolve("broken"));
-    awaitUse("still use this node: user: the reload of env failed: test status 1", "drain");
+    awaitUse("this node is still in rotation on some nodes: user: the reload command for env failed:"
+            + " test status 1", "drain");
     Waiting.until( // Retried because gossip can lose the query.
         "the reason",
         () -> {
           Run why = run(nodes.get(2), "why", "shop/web", "b", "--config=" + settings());
           assertThat(why.status()).isEqualTo(1);
           assertThat(why.out())
-              .startsWith("shop/web:81 on b is out of use (")
+              .startsWith("shop/web:81 on b is out of rotation (")
               .contains(
-                  "but the program that reads " + folder.resolve("env") + " may still use it: ");
+                  "but the program that reads " + folder.resolve("env") + " may still have it in rotation: ");
         });
   }
 
@@ -156,7 +157,7 @@ class DrainIT {
   void reportsThatTheServiceFailsOpen() {
     assertThat(run(nodes.get(0), "drain", "shop/web").status()).isZero();
     awaitUse(
-        "user: shop/web:81 stays in use, because all its instances are out of service",
+        "user: shop/web:81 stays in rotation because no instance is healthy (fail-open)",
         "drain",
         "shop/web");
     assertThat(used()).containsExactly("a", "b");

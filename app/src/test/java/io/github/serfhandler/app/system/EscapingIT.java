@@ -88,7 +88,7 @@ class EscapingIT {
     PackagedProgram agent =
         programs.start(
             "agent", "--config=" + settings, "--log-level=debug", "--dns-listen=127.0.0.1:" + dns);
-    agent.awaitErr("api listens at");
+    agent.awaitErr("HTTP API listening at");
     Map<String, String> outputs = new TreeMap<>();
 
     register(outputs);

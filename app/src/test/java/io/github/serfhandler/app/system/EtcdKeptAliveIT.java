@@ -144,7 +144,7 @@ class EtcdKeptAliveIT {
       etcd.put("/p/db", "{\"n\":5}");
       fleet.awaitContents(Map.of("before", "{\"n\":0}", "db", "{\"n\":5}", "new", "{\"n\":4}"));
       assertThat(second.isAlive()).isTrue();
-      awaitLogged("serf-handler-watch.err", "p/large is left out");
+      awaitLogged("serf-handler-watch.err", "p/large is skipped");
       assertThat(supervisord.terminate()).isZero();
     }
   }

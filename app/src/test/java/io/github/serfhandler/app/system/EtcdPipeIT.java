@@ -180,7 +180,7 @@ class EtcdPipeIT {
     // The agent is down.
     node.kill();
     etcd.put("/p/db", "{\"port\": 1}");
-    PackagedProgram unused = pipe.awaitErr("trying again for 30 s");
+    PackagedProgram unused = pipe.awaitErr("retrying for 30 s");
     node.restart();
     awaitContent("db", "{\"port\": 1}");
     assertThat(pipe.isRunning()).isTrue();

@@ -136,9 +136,9 @@ class EventByHandIT {
   void respondsThatTheHandlersCannotBeLoaded() {
     PackagedProgram program = run(query("load"), "--handlers=/nowhere.jar");
     assertThat(program.status()).as("Serf drops the answer of a failed process").isZero();
-    assertThat(program.out()).startsWith("error: load failed on ").endsWith("; its log says why");
+    assertThat(program.out()).startsWith("error: load failed on ").endsWith("; see the log on that node");
     assertThat(program.err()).isEmpty();
-    assertThat(log()).contains("ERROR event: /nowhere.jar, of handlers.jars, does not exist");
+    assertThat(log()).contains("ERROR event: /nowhere.jar (in handlers.jars) does not exist");
   }
 
   @Test
@@ -146,7 +146,7 @@ class EventByHandIT {
     PackagedProgram program = run(env("SERF_EVENT", "member-join"), "--handlers=/nowhere.jar");
     assertThat(program.status()).isEqualTo(2);
     assertThat(program.err().lines()).hasSize(1);
-    assertThat(program.err()).startsWith("serf-handler: /nowhere.jar, of handlers.jars");
+    assertThat(program.err()).startsWith("serf-handler: /nowhere.jar (in handlers.jars)");
   }
 
   @Test
@@ -159,7 +159,7 @@ class EventByHandIT {
     PackagedProgram event =
         run(env("SERF_EVENT", "user", "SERF_USER_EVENT", "unknown", "SERF_TAG_ROLE", "web"));
     assertThat(event.status()).isZero();
-    assertThat(event.err()).contains("warning: the event log cannot be written").hasLineCount(1);
+    assertThat(event.err()).contains("warning: cannot write the event log").hasLineCount(1);
   }
 
   @Test

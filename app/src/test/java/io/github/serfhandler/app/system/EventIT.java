@@ -162,10 +162,10 @@ class EventIT {
     "noisy, '', quiet",
     "logs, '', logged",
     "threads, '', left behind",
-    "broken, '', error: broken failed on node1; its log says why",
-    "slow, '', error: slow failed on node1; its log says why",
-    "stubborn, '', error: stubborn failed on node1; its log says why",
-    "wordy, '', error: the answer of 2000 bytes is longer than Serf's limit of 970"
+    "broken, '', error: broken failed on node1; see the log on that node",
+    "slow, '', error: slow failed on node1; see the log on that node",
+    "stubborn, '', error: stubborn failed on node1; see the log on that node",
+    "wordy, '', error: the response of 2000 bytes exceeds Serf's limit of 970"
   })
   @Tag("smoke")
   void respondsToAQueryWithOnlyTheReturnValue(String query, String payload, String answer)
@@ -186,7 +186,7 @@ class EventIT {
       case "threads" -> assertThat(log()).contains("IllegalStateException: in a thread\n");
       case "slow" ->
           assertThat(log()).containsPattern("WARN  event: query slow: Web timed out after [1-9]");
-      case "stubborn" -> assertThat(log()).contains("still runs; answered 49 bytes\n");
+      case "stubborn" -> assertThat(log()).contains("is still running; responded with 57 bytes\n");
       default -> assertThat(log()).doesNotContain(" ERROR ");
     }
   }
@@ -228,7 +228,7 @@ class EventIT {
         "the answer",
         () ->
             assertThat(asking.out())
-                .contains("Response from 'node1': not yet: p/web:80 is still in use\n"));
+                .contains("Response from 'node1': not yet: p/web:80 is still in rotation\n"));
     assertThat(conf.nodes("p", "web")).containsExactly("node1");
   }
 

@@ -63,7 +63,7 @@ class EventsIT {
     agent.on("stream", x -> x.error("Invalid event filter"));
     ConfDir conf = new ConfDir(temp.resolve("conf"));
     PackagedProgram program = follow(conf);
-    program.awaitErr("no user events and queries meanwhile; trying again");
+    program.awaitErr("not receiving user events or queries; retrying");
     agent.members(SELF, FakeMember.named("other").withTag("svc", "p/web:81"));
     conf.awaitNodes("p", "web", "fake", "other");
     assertThat(program.terminate()).isZero();

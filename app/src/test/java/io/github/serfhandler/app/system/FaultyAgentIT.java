@@ -235,7 +235,7 @@ class FaultyAgentIT {
       assertThat(program.status()).isZero();
       assertThat(program.err().lines()).hasSize(21);
       assertThat(program.err())
-          .endsWith("and 4 more bad tags; see: serf-handler nodes --format=json\n");
+          .endsWith("and 4 more invalid tags; see: serf-handler nodes --format=json\n");
     }
   }
 

@@ -139,7 +139,7 @@ class HealthIT {
     web.stop(0);
     other.awaitNodes("shop", "web");
     Waiting.until("the tag", () -> assertThat(tag("down")).isEqualTo("down = shop/web:" + port));
-    assertThat(checks()).contains("shop/web:" + port + "   critical", "Connection refused");
+    assertThat(checks()).contains("shop/web:" + port + "   unhealthy", "Connection refused");
     serve();
     other.awaitNodes("shop", "web", "a1");
     Waiting.until("the tag", () -> assertThat(tag("down")).isEmpty());
@@ -148,8 +148,8 @@ class HealthIT {
     // After SIGKILL, a new daemon takes over.
     agent.signal("KILL");
     assertThat(agent.status()).isEqualTo(128 + 9);
-    assertThat(checks()).contains("unknown", "was passing", "no serf-handler agent runs");
-    agent = agent(settings).awaitErr("the agent at");
+    assertThat(checks()).contains("unknown", "was healthy", "serf-handler is not running");
+    agent = agent(settings).awaitErr("the Serf agent at");
     Waiting.until("its state", () -> assertThat(checks()).doesNotContain("unknown"));
     assertThat(changes()).isEqualTo(3);
 
@@ -186,10 +186,10 @@ class HealthIT {
         "the reasons in the list",
         () ->
             assertThat(Run.of("services", "--rpc-addr=" + second.rpcAddr()).out())
-                .containsPattern("web +a1 .* down +check failed at 2.*Z: Connection refused\n")
-                .containsPattern("jobs +a1 .* down +drained since 2.*Z: by .+\n")
+                .containsPattern("web +a1 .* unhealthy +check failed at 2.*Z: Connection refused\n")
+                .containsPattern("jobs +a1 .* drained +drained since 2.*Z: by .+\n")
                 .containsPattern(
-                    "db +a3 .* down +no answer from a3; see \"serf-handler checks\" there\n"));
+                    "db +a3 .* unknown +no response from a3; run on that node: serf-handler checks\n"));
     Waiting.until( // Retried because gossip can lose the query.
         "the reason of one",
         () -> {
@@ -197,8 +197,8 @@ class HealthIT {
               Run.of("why", "shop/jobs", "a1", "--rpc-addr=" + second.rpcAddr(), other.option());
           assertThat(why.status()).isEqualTo(1);
           assertThat(why.out())
-              .startsWith("shop/jobs:9 on a1 is not used: drained since 2")
-              .endsWith("Bring it back, on a1: serf-handler undrain shop/jobs\n");
+              .startsWith("shop/jobs:9 on a1 is out of rotation: drained since 2")
+              .endsWith("To put it back into rotation, run on a1: serf-handler undrain shop/jobs\n");
         });
     Waiting.until(
         "the reasons",
@@ -288,9 +288,9 @@ class HealthIT {
           "the verdicts",
           () -> {
             assertThat(Run.of("why", "shop/db", "a1", rpc, other.option()).out())
-                .contains("it is a standby, and another instance is active");
+                .containsPattern("standby: .*; another instance is active");
             assertThat(Run.of("why", "shop/stats", rpc, other.option()).out())
-                .contains("on a1 is used")
+                .contains("on a1 is in rotation")
                 .doesNotContain("cannot connect");
             assertThat(Run.of("status", rpc, other.option()).out()).contains("all is well");
           });
@@ -299,7 +299,7 @@ class HealthIT {
       other.awaitNodes("shop", "stats");
       Run back = run("undrain", "--wait", Waiting.PATIENT);
       assertThat(back.status()).as(back.toString()).isZero();
-      assertThat(back.err()).contains("shop/db:5432 is a standby").doesNotContain("not all nodes");
+      assertThat(back.err()).contains("shop/db:5432 is a standby").doesNotContain("is not yet in rotation");
 
       put(otherApi, "check/fail/service:db", "");
       other.awaitNodes("shop", "db");
@@ -338,21 +338,21 @@ class HealthIT {
     int api = FreePort.find();
     String settings = "api.listen: 127.0.0.1:" + api + "\n";
     PackagedProgram agent = agent(settings);
-    agent.awaitErr("api listens at");
+    agent.awaitErr("HTTP API listening at");
     put(api, "service/register", "{\"Name\":\"web\",\"Port\":80,\"Check\":{\"TTL\":\"60s\"}}");
     put(api, "check/pass/service:web", "");
     other.awaitNodes("shop", "web", "a1");
     agent.signal("KILL");
     assertThat(agent.status()).isEqualTo(128 + 9);
     agent = agent(settings);
-    agent.awaitErr("api listens at");
+    agent.awaitErr("HTTP API listening at");
     put(api, "check/fail/service:web?note=" + "x".repeat(300), "");
     other.awaitNodes("shop", "web");
     Waiting.until(
         "its reason",
         () ->
             assertThat(checks())
-                .contains("shop/web:80   critical", "1        " + "x".repeat(100) + "...\n"));
+                .contains("shop/web:80   unhealthy", "1        " + "x".repeat(100) + "...\n"));
     put(api, "check/fail/service:web?note=no+db:+dsn%3Dhunter2", "");
     Waiting.until(
         "values only for who may read the configuration",

@@ -107,7 +107,7 @@ class KeptFilesIT {
     awaitReloads(1);
     node.setTag("svc", "p/bad:80");
     agent.awaitErr(
-        "the check rejected " + folder.file("out.txt") + ", the old file stays: /bin/sh");
+        "the check command rejected " + folder.file("out.txt") + ", the old file is kept: /bin/sh");
     agent.awaitErr("status 3: it is bad (retrying)");
     awaitStanding("\"state\": \"rejected\"", "status 3");
     assertThat(folder.text("out.txt")).isEqualTo("p/web \n");
@@ -124,9 +124,9 @@ class KeptFilesIT {
   void reportsAFailedReloadAndRetries() {
     folder.write("broken", "");
     PackagedProgram agent = start("agent");
-    agent.awaitErr("the reload of out.txt failed: /bin/sh");
+    agent.awaitErr("the reload command for out.txt failed: /bin/sh");
     agent.awaitErr(": out of order (retrying)");
-    awaitStanding("\"reloadPending\": true", "\"problem\": \"the reload of out.txt failed");
+    awaitStanding("\"reloadPending\": true", "\"problem\": \"the reload command for out.txt failed");
     assertThat(agent.terminate()).isZero();
     assertThat(agent.err())
         .contains("the reload of out.txt is pending and will run soon, or at the next start");
