@@ -225,7 +225,7 @@ public final class Programs
         try (BufferedReader output = agent.inputReader()) {
           while (true) {
             String line = output.readLine();
-            if (line == null || line.contains("following; 1 key")) {
+            if (line == null || line.contains("watching; 1 key")) {
               break;
             }
           }

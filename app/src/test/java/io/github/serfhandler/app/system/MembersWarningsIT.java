@@ -56,7 +56,7 @@ class MembersWarningsIT {
     assertThat(begin.out()).isEqualTo("unchanged\n");
     assertThat(begin.err().lines()).hasSize(1);
     assertThat(begin.err())
-        .startsWith("serf-handler: warning: this node has lost most nodes")
+        .startsWith("serf-handler: warning: this node has lost contact with most nodes")
         .contains("node2", "node3", "node4");
     assertThat(members().err()).isEmpty();
   }

@@ -128,7 +128,7 @@ class MemoryIT {
             "--watch-dir=" + followed.getParent(),
             "--api-listen=127.0.0.1:" + port,
             "--api-kv=on");
-    program.awaitErr("following; " + KEYS + " keys");
+    program.awaitErr("watching; " + KEYS + " keys");
     URI keys = URI.create("http://127.0.0.1:" + port + "/v1/kv/p/?keys");
     Waiting.until(
         "all keys",

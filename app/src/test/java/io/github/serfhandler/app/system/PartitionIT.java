@@ -72,10 +72,10 @@ class PartitionIT {
     guarded.awaitStatus("held", List.of());
     unguarded.awaitNodes("p", "web", "node1", "node2", "node3", "node4");
     assertThat(guarded.texts()).isEqualTo(before);
-    program.awaitErr("nothing is held in the files any more");
+    program.awaitErr("the mass-loss guard no longer retains any instances");
     assertThat(program.logged("WARN"))
         .isNotEmpty()
-        .allMatch(line -> line.contains("stay in the files"));
+        .allMatch(line -> line.matches(".*(retains the last known instances|are retained for).*"));
     assertThat(other.logged("WARN")).isEmpty();
   }
 

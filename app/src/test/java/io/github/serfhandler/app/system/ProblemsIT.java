@@ -254,7 +254,7 @@ class ProblemsIT {
             "--signing-key=" + signingKey);
     assertThat(publish.status()).as(publish.toString()).isZero();
     awaitProblems(
-        Map.of(ProblemCode.KEY_MISSING, "shop/big"), "give both nodes the same peer secret");
+        Map.of(ProblemCode.KEY_MISSING, "shop/big"), "configure the same peer secret on both nodes");
 
     write("secret", SECRET + 1);
     daemon.signal("HUP");
@@ -269,7 +269,7 @@ class ProblemsIT {
     PackagedProgram daemon = startDaemon("services: [{name: webserver, port: 80}]\n");
     awaitProblems(
         Map.of(
-            ProblemCode.SERVICE_NOT_ANNOUNCED, "other nodes do not see all services of this one"),
+            ProblemCode.SERVICE_NOT_ANNOUNCED, "some services of this node are not visible to other nodes"),
         "cannot announce shop/webserver:80");
 
     faulty.setTag("notes", "");
@@ -283,7 +283,7 @@ class ProblemsIT {
     PackagedProgram daemon = startDaemon(failingCheckAndReload());
     awaitProblems(
         Map.of(ProblemCode.FILE_REJECTED, "a.cfg", ProblemCode.RELOAD_FAILED, "b.cfg"),
-        "its check rejects it: unknown keyword foo",
+        "its check command rejected the new version: unknown keyword foo",
         "no such unit");
 
     write("check", "#!/bin/sh\n");

@@ -74,8 +74,8 @@ class RedundantEtcdWatchersIT {
     putExpected();
     first = watch(coordinators.get(0));
     second = watch(coordinators.get(1));
-    first.awaitErr("following");
-    second.awaitErr("following");
+    first.awaitErr("watching; ");
+    second.awaitErr("watching; ");
   }
 
   private void putExpected() throws IOException, InterruptedException {
@@ -119,8 +119,8 @@ class RedundantEtcdWatchersIT {
     watchKeys(6);
     fleet.awaitContents(expected);
     String unused = etcd.ctl("del", "--prefix", "/p/");
-    first.awaitErr("keys are gone at once");
-    second.awaitErr("keys are gone at once");
+    first.awaitErr("keys disappeared at once");
+    second.awaitErr("keys disappeared at once");
     fleet.awaitContents(expected);
 
     // After the keys are restored, changes and single deletions are published again.
@@ -138,12 +138,12 @@ class RedundantEtcdWatchersIT {
     fleet.awaitContents(expected);
     assertThat(first.signal("KILL").status()).isEqualTo(137);
     etcd.kill();
-    second.awaitErr("trying again");
+    second.awaitErr("; retrying");
     etcd.restart();
     put("key1", "{\"after\":\"a restart\"}");
     delete("key3");
     etcd.compact();
-    first = watch(coordinators.get(0)).awaitErr("following");
+    first = watch(coordinators.get(0)).awaitErr("watching; ");
     fleet.awaitContents(expected);
     assertWatchersAreHealthy();
   }
@@ -164,7 +164,7 @@ class RedundantEtcdWatchersIT {
     assertThat(fleet.version(a, "key5")).isGreaterThan(version);
     put("key5", "{\"and\":\"one more\"}");
     fleet.awaitContents(expected);
-    second.awaitErr("the store was rebuilt");
+    second.awaitErr("the source was rebuilt");
     assertWatchersAreHealthy();
   }
 }

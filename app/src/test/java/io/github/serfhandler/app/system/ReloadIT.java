@@ -30,7 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class ReloadIT {
   private static final String RELOADED = "settings reloaded (SIGHUP); ";
-  private static final String REFUSED = "settings not reloaded, the old ones stay in effect: ";
+  private static final String REFUSED = "settings not reloaded, the previous settings stay in effect: ";
+
+  private static final String DEFERRED =
+      "waiting for running handlers and reloads before applying the new settings";
 
   @RegisterExtension final Programs programs = new Programs();
 
@@ -139,7 +142,7 @@ class ReloadIT {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String listen = "127.0.0.1:" + taken.getLocalPort();
       settings("products: q\npeer: {listen: '" + listen + "', secret: 0123456789abcdef}\n");
-      program.signal("HUP").awaitErr("the old settings are in effect again\n");
+      program.signal("HUP").awaitErr("the previous settings are in effect again\n");
     }
     assertThat(program.logged("ERROR")).hasSize(faults.size() + 3);
     conf.awaitNodes("p", "web", "fake");
@@ -185,7 +188,7 @@ class ReloadIT {
     agent.stop();
     agent.authKey("second");
     agent.restart();
-    program.awaitErr("settings reloaded (the Serf agent has a new key); changed: rpc.auth\n");
+    program.awaitErr("settings reloaded (the RPC key has changed); changed: rpc.auth\n");
     conf.awaitStatus("state", "following");
   }
 
@@ -199,7 +202,7 @@ class ReloadIT {
     int pushed = agent.push(user(1)) + agent.push(user(2));
     awaitRunning(program);
     settings(script("echo new $(cat) >>" + out));
-    program.signal("HUP").awaitErr("the new settings wait for running handlers and reloads");
+    program.signal("HUP").awaitErr(DEFERRED);
     pushed += agent.push(user(3));
     program.signal("HUP").signal("HUP");
     // A query from another node must not wait for this node's script.
@@ -248,7 +251,7 @@ class ReloadIT {
                     .formatted(out, go)));
     PackagedProgram program = start("agent");
     Waiting.until("the reload", () -> assertThat(out).hasContent("begin"));
-    program.signal("HUP").awaitErr("the new settings wait for running handlers and reloads");
+    program.signal("HUP").awaitErr(DEFERRED);
     Files.createFile(go);
     program.awaitErr(RELOADED + "none changed\n");
     assertThat(out).hasContent("begin\nend");
@@ -275,7 +278,7 @@ class ReloadIT {
         "{\"p\":\"p\",\"k\":\"db\",\"v\":1,\"c\":{}}".getBytes(StandardCharsets.US_ASCII);
     assertThat(agent.push(Records.user(1, "config_updated", update))).isEqualTo(1);
     Waiting.until("the command", () -> assertThat(out).hasContent("begin"));
-    program.signal("HUP").awaitErr("the new settings wait for running handlers and reloads");
+    program.signal("HUP").awaitErr(DEFERRED);
     assertThat(agent.push(user(2))).isEqualTo(1);
     Waiting.until("the event", () -> assertThat(out).hasContent("begin\n2"));
     Files.createFile(go);
@@ -290,7 +293,7 @@ class ReloadIT {
     agent.awaitStream("stream");
     assertThat(agent.push(user(1))).isEqualTo(1);
     awaitRunning(program);
-    program.signal("HUP").awaitErr("the new settings wait for running handlers and reloads");
+    program.signal("HUP").awaitErr(DEFERRED);
     program.signal("TERM").awaitErr("waiting up to 60 s for running handlers");
     Files.createFile(go);
     assertThat(program.status()).isZero();

@@ -149,7 +149,7 @@ class RenderIT {
     Run refused = once(folder);
     refused.assertFailed(
         1,
-        "the check rejected " + folder.file("out.txt") + ", the old file stays: /bin/sh",
+        "the check command rejected " + folder.file("out.txt") + ", the old file is kept: /bin/sh",
         "status 3",
         "it is bad");
     assertThat(folder.text("out.txt")).isEqualTo(before);
@@ -167,7 +167,7 @@ class RenderIT {
     Run first = once(folder);
     assertThat(first.status()).isZero(); // The program that reads the files may not be running yet.
     assertThat(first.err())
-        .contains("warning: the reload of out.env, out.txt failed: /bin/sh status 4")
+        .contains("warning: the reload command for out.env, out.txt failed: /bin/sh status 4")
         .contains("the next run retries")
         .contains("out of order");
     assertThat(folder.text("out.txt")).startsWith("p/web ");
@@ -241,6 +241,6 @@ class RenderIT {
     }
     Run both = Run.of(folder.options("render", node.rpcAddr(), "--once", "--dry-run"));
     assertThat(both.status()).isEqualTo(2);
-    assertThat(both.err()).contains("--dry-run and --once exclude each other");
+    assertThat(both.err()).contains("--dry-run and --once are mutually exclusive");
   }
 }

@@ -267,7 +267,7 @@ class RollingConfigIT {
             assertThat(daemon.process().children()).as("restart scripts").isEmpty();
           }
           assertThat(serverStates()).hasSize(4).allMatch(state -> state.matches("weight [1-9].*"));
-          assertThat(Run.of(on(lb, "services")).err()).doesNotContainPattern("[0-3] of 4 in use");
+          assertThat(Run.of(on(lb, "services")).err()).doesNotContainPattern("[0-3] of 4 in rotation");
         });
   }
 
@@ -280,8 +280,8 @@ class RollingConfigIT {
       PackagedProgram good = rollOut("{\"limit\": 2}");
       assertThat(good.status()).as(good.toString()).isZero();
       assertThat(good.out())
-          .containsPattern("turn 4 .*web\\d.* works after")
-          .contains("published shop/web version " + version + ": it works on 5 of 5 nodes");
+          .containsPattern("batch 4 .*web\\d.* healthy after")
+          .contains("published shop/web version " + version + ": healthy on 5 of 5 nodes");
       assertThat(restartsSince(before)).containsOnly(1);
       for (SerfNode node : all) {
         assertThat(directory(node).resolve("conf/shop/web.json"))
@@ -302,7 +302,7 @@ class RollingConfigIT {
       PackagedProgram bad = rollOut("{\"limit\": \"high\"}");
       assertThat(bad.status()).as(bad.toString()).isEqualTo(1);
       assertThat(bad.err())
-          .contains("shop/web version " + version + " was not published: it failed on web");
+          .contains("shop/web version " + version + " was not published: the update failed on web");
       for (SerfNode node : all) {
         assertThat(directory(node).resolve("conf/shop/web.json")).hasContent(published);
       }
@@ -334,7 +334,7 @@ class RollingConfigIT {
     // Commands read the state that the daemon saves shortly after it updates HAProxy.
     Waiting.until(
         "the same state for commands",
-        () -> assertThat(Run.of(on(lb, "services")).err()).contains("shop/web: 1 of 4 in use"));
+        () -> assertThat(Run.of(on(lb, "services")).err()).contains("shop/web: 1 of 4 in rotation"));
     Map<String, Integer> before = restarts();
     PackagedProgram refused = rollOut("{\"limit\": 3}");
     assertThat(refused.err())

@@ -164,12 +164,12 @@ class RolloutIT {
         "the end of one of them",
         () -> assertThat(List.of(one.isRunning(), other.isRunning())).contains(false));
     boolean isFirst = one.isRunning();
-    assertNotPublished(isFirst ? other : one, "is on its way");
+    assertNotPublished(isFirst ? other : one, "is in progress");
     awaitFirstTurn("two", isFirst ? "one" : "other");
     PackagedProgram rollback = rollback("two");
     done(rollback);
-    assertThat(rollback.out()).contains("version 2 was on its way and is taken back");
-    assertNotPublished(isFirst ? one : other, "somebody else ");
+    assertThat(rollback.out()).contains("version 2 was rolled back and its rolling update aborted");
+    assertNotPublished(isFirst ? one : other, "another publisher has ");
     awaitEnd("two", "old");
   }
 
@@ -219,10 +219,10 @@ class RolloutIT {
                     || (Files.exists(received) && Files.readString(received).contains(version)));
     Waiting.until("the version", () -> assertThat(received).content().contains(version));
     for (SerfNode node : nodes) {
-      assertThat(fleet.program(node).err()).contains("p/older version 2 is in use here before");
+      assertThat(fleet.program(node).err()).contains("staged p/older version 2 in batch");
     }
     done(rollout);
-    assertThat(rollout.out()).contains("it works on 3 of 4 nodes");
+    assertThat(rollout.out()).contains("healthy on 3 of 4 nodes");
   }
 
   @Test

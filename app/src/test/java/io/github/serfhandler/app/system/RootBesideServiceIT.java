@@ -108,7 +108,7 @@ class RootBesideServiceIT {
             "--rpc-addr=" + a.rpcAddr(),
             "--conf-dir=" + conf(a));
     assertThat(published.status()).as(published.toString()).isZero();
-    assertThat(published.out()).contains("announced");
+    assertThat(published.out()).contains("too large for gossip");
     Waiting.until("the file of the other node", () -> assertThat(there).exists());
     assertThat(Files.getAttribute(conf(a).resolve("p/db.json"), "unix:uid")).isEqualTo(SERVICE);
 
@@ -126,7 +126,7 @@ class RootBesideServiceIT {
           assertThat(status.status()).isEqualTo(1);
           assertThat(status.err()).contains("chown -R --reference=");
         });
-    agents.get(0).awaitErr("as root, run: chown -R --reference=" + conf(a));
+    agents.get(0).awaitErr("run as root: chown -R --reference=" + conf(a));
     // The API must report an error, because clients treat a 404 as a deleted key.
     for (String path : List.of("p/db", "p/?recurse", "?keys")) {
       awaitAnswer(a, path, "cannot read p");
@@ -171,7 +171,7 @@ class RootBesideServiceIT {
             "--rpc-addr=" + node.rpcAddr(),
             conf.option());
     assertThat(refused.status()).isEqualTo(1);
-    assertThat(refused.err().lines()).singleElement().asString().endsWith("; run it with sudo");
+    assertThat(refused.err().lines()).singleElement().asString().endsWith("; run the command with sudo");
 
     PackagedProgram back =
         programs.run(

@@ -97,7 +97,7 @@ class StopIT {
 
     PackagedProgram next = start();
     next.awaitErr(
-        "waiting for the end of the previous serf-handler agent, process " + old.process().pid());
+        "waiting for the previous daemon to exit, process " + old.process().pid());
     node.setTag("svc", "p/web:82");
     Waiting.until(
         "the old one writes", () -> assertThat(conf().text("services.json")).contains("82"));
@@ -140,7 +140,7 @@ class StopIT {
     assertThat(program.status()).isZero();
     assertThat(scripts).isNotEmpty().noneMatch(ProcessHandle::isAlive);
     assertThat(program.err())
-        .contains("1 events that waited for a handler are lost by the stop")
+        .contains("1 queued events were discarded at shutdown")
         .endsWith("stopped; files are kept\n");
   }
 

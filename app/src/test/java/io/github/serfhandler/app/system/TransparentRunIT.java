@@ -191,7 +191,7 @@ class TransparentRunIT {
             "--once",
             given);
 
-    assertThat(run.err()).contains("may not get variables with names such as \"a.b\"");
+    assertThat(run.err()).contains("may not receive variables with names such as \"a.b\"");
   }
 
   @ParameterizedTest

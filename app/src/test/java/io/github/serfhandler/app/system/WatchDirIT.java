@@ -112,7 +112,7 @@ class WatchDirIT {
     write("bad.json", "{\"secret\":");
     write("new.json", "{}");
     fleet.awaitContents(Map.of("db", "{\"n\":2}", "new", "{}"));
-    watcher.awaitErr("p/" + fleet.key("bad") + " is left out: not JSON");
+    watcher.awaitErr("p/" + fleet.key("bad") + " is skipped: not JSON");
     assertThat(watcher.err()).doesNotContain("secret");
     assertThat(fleet.version(a, "db")).isEqualTo(2);
   }
@@ -139,7 +139,7 @@ class WatchDirIT {
     fleet.awaitContents(Map.of("db", "{\"n\":1}", "untouched", "{}"));
 
     Path moved = Files.move(temp.resolve("tree"), temp.resolve("moved"));
-    watcher.awaitErr("trying again");
+    watcher.awaitErr("; retrying");
     Path unused = Files.move(moved, temp.resolve("tree"));
     write("db.json", "{\"n\":2}");
     fleet.awaitContents(Map.of("db", "{\"n\":2}", "untouched", "{}"));
@@ -172,7 +172,7 @@ class WatchDirIT {
       PackagedProgram program = programs.run(args.toArray(new String[0]));
       assertThat(program.status()).isEqualTo(1);
       assertThat(program.err())
-          .contains("a store is to be followed, but config.sync is off (" + off + ":1)")
+          .contains("a configuration source is set, but config.sync is off (" + off + ":1)")
           .doesNotContain("\tat ");
     }
   }
@@ -196,7 +196,7 @@ class WatchDirIT {
             secret,
             "--peer-listen=" + node.host() + ":7948");
     PackagedProgram unused =
-        watcher.awaitErr("another serf-handler of this node serves the peer port 7947");
+        watcher.awaitErr("another serf-handler process on this node serves the peer port 7947");
     fleet.awaitContents(Map.of("db", "{\"n\":1}"));
     assertThat(node.cli(List.of("members"))).contains("config_peer=7947");
   }

@@ -52,7 +52,7 @@ class WatchEtcdIT {
   }
 
   private static List<String> leftOut(PackagedProgram agent) {
-    return agent.logged("WARN").stream().filter(line -> line.contains("is left out")).toList();
+    return agent.logged("WARN").stream().filter(line -> line.contains("is skipped")).toList();
   }
 
   @Test
@@ -65,7 +65,7 @@ class WatchEtcdIT {
         new ConfigFleet(
             serf, programs, temp, "--endpoints=" + etcd.endpoint(), "--watch-dir=" + tree);
     SerfNode node = agents.start("a").get(0);
-    PackagedProgram agent = agents.program(node).awaitErr("following");
+    PackagedProgram agent = agents.program(node).awaitErr("watching; ");
     String secret = "s3cret";
     etcd.put("/p/text", secret);
     etcd.put("/p/list", "[\"" + secret + "\"]");
@@ -115,7 +115,7 @@ class WatchEtcdIT {
     etcd.put("/p/db", "{\"n\":1}");
     String endpoints = "--endpoints=" + etcd.endpoint();
     PackagedProgram unsigned = strict.watch(coordinator, "etcd", endpoints, trusted);
-    unsigned.awaitErr("p/db is left out: rejected on this node");
+    unsigned.awaitErr("p/db is skipped: rejected on this node");
     unsigned.signal("TERM");
     assertThat(unsigned.status()).isZero();
     PackagedProgram signed =

@@ -138,7 +138,7 @@ class WatchRollingIT {
     follower.awaitErr("shop/db version 2 is published");
     awaitEverywhere("\"n\": 2");
     assertThat(follower.err() + other.err())
-        .contains("before it is published, in turn 1", "before it is published, in turn 2");
+        .contains("in batch 1 of a rolling update", "in batch 2 of a rolling update");
     awaitLastRun(2);
     assertThat(runs()).contains(2);
   }
@@ -152,7 +152,7 @@ class WatchRollingIT {
     awaitLastRun(1);
 
     write("{\"n\": \"bad\"}");
-    String failure = "shop/db is left out: it failed on web";
+    String failure = "shop/db is skipped: the update failed on web";
     follower.awaitErr(failure);
     awaitEverywhere("\"n\": 1");
     awaitLastRun(1);
@@ -162,7 +162,7 @@ class WatchRollingIT {
         "the problem",
         () ->
             assertThat(status().out())
-                .contains("shop/db: it failed on web", "correct it in the store"));
+                .contains("shop/db: the update failed on web", "correct the value in the configuration source"));
 
     follower.signal("TERM");
     assertThat(follower.status()).isZero();
@@ -181,7 +181,7 @@ class WatchRollingIT {
    */
   private static int leader(List<PackagedProgram> followers) {
     for (int i = 0; i < 2; i++) {
-      String taken = NEXT + " is in use here before it is published, .* from web" + (i + 1);
+      String taken = "staged " + NEXT + " in batch .* started on web" + (i + 1);
       if (Pattern.compile(taken).matcher(followers.get(1 - i).err()).find()) {
         return i;
       }
@@ -200,7 +200,7 @@ class WatchRollingIT {
     // A node whose batch has not started would wait two minutes before taking over, because the
     // coordinator may just be slow.
     Waiting.until(
-        "the turn of the node that does not lead",
+        "the batch of the node that is not the coordinator",
         () -> assertThat(leader(followers)).isNotNegative());
     int leader = leader(followers);
     followers.get(leader).signal("KILL");

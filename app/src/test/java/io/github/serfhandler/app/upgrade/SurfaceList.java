@@ -37,7 +37,7 @@ final class SurfaceList {
     assertThat(missing)
         .as(
             """
-            Somebody may use these, and they do not work any more. Keep the old name beside the new \
+            These names were removed, but users may depend on them. Keep the old name beside the new \
             one: see "Backward compatibility" in CONTRIBUTING.md\
             """)
         .isEmpty();
@@ -49,7 +49,7 @@ final class SurfaceList {
       Files.write(FILE, all);
     } else {
       assertThat(added)
-          .as("These are new, and will stay for ever. Add them to the list: %s", COMMAND)
+          .as("These names are new and must be supported permanently. Add them to the list: %s", COMMAND)
           .isEmpty();
     }
   }

@@ -31,7 +31,7 @@ class UpgradeIT {
    * has exited and, because the data was moved, about addresses and services that are not running.
    */
   private static final String EXPECTED =
-      ".*(shop/(edited|broken|missing|unmanaged).json|shop/limits version 2 is not in use|etcd http|other nodes cannot reach the peer port|reaches 0 of).*";
+      ".*(shop/(edited|broken|missing|unmanaged).json|rolled back shop/limits version 2|etcd http|other nodes cannot reach the peer port|reaches 0 of).*";
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
