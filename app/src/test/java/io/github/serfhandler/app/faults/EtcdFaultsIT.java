@@ -102,7 +102,7 @@ class EtcdFaultsIT {
   @Fault("SIGKILL of etcd")
   void allNodesGetTheLastValuesWhenEtcdIsKilled(Trial trial) {
     Random random = trial.random();
-    PackagedProgram watcher = watch(coordinator).awaitErr("following");
+    PackagedProgram watcher = watch(coordinator).awaitErr("watching; ");
     int kills = trial.rounds(2, 15);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < kills; i++) {
@@ -123,7 +123,7 @@ class EtcdFaultsIT {
   @Fault("SIGSTOP of etcd")
   void allNodesGetTheLastValuesWhenEtcdIsStopped(Trial trial) {
     Random random = trial.random();
-    PackagedProgram watcher = watch(coordinator).awaitErr("following");
+    PackagedProgram watcher = watch(coordinator).awaitErr("watching; ");
     int stops = trial.rounds(2, 10);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < stops; i++) {
@@ -149,7 +149,7 @@ class EtcdFaultsIT {
   void allNodesGetTheLastValuesWhenAWatcherIsKilled(Trial trial) {
     Random random = trial.random();
     SerfNode[] places = {coordinator, fleet.coordinator("w2")};
-    PackagedProgram[] watchers = {watch(coordinator).awaitErr("following"), watch(places[1])};
+    PackagedProgram[] watchers = {watch(coordinator).awaitErr("watching; "), watch(places[1])};
     int kills = trial.rounds(2, 25);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < kills; i++) {

@@ -107,7 +107,7 @@ class FullDiskIT {
                 "doctor",
                 "--rpc-addr=" + full.rpcAddr(),
                 "--conf-dir=" + disk.inside("conf"));
-        assertThat(doctor.out()).contains("disk space: 0 MiB free", "make room");
+        assertThat(doctor.out()).contains("disk space: 0 MiB free", "free some space");
         // One line for each unwritable file, without repetition.
         List<String> errorLines =
             agent.logged("ERROR").subList(errors, agent.logged("ERROR").size());
@@ -205,7 +205,7 @@ class FullDiskIT {
         write(tree, "db.json", value);
         write(tree, "key" + round + ".json", value);
         // The same error is logged in every round, because writes succeeded in between.
-        filled.await("WARN", "cannot store p/", ", trying again", "No space left on device");
+        filled.await("WARN", "cannot store p/", ", retrying", "No space left on device");
         assertThat(watcher.isRunning()).isTrue();
         disk.free();
         int last = round;

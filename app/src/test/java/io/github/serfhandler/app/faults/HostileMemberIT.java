@@ -168,7 +168,7 @@ class HostileMemberIT {
     publish(other, publicKey, "staging", "--version=7");
     Waiting.until("the update for staging", () -> assertThat(seen).isNotEmptyFile());
     attacker.event("config_updated", read(seen));
-    agent.awaitErr("signed for another fleet");
+    agent.awaitErr("signed for another cluster");
     publish(node, publicKey, "newer");
     awaitValue("newer");
     assertThat(agent.err()).doesNotContain("version 7 applied");

@@ -127,7 +127,7 @@ class HostileUserIT {
       assertRejected(command, settings);
     }
     assertThat(programs.run("doctor", "--config=" + settings).out())
-        .contains(settings + " is writable for other users", "the other checks are left out");
+        .contains(settings + " is writable by other users", "the remaining checks were skipped");
     assertThat(attacker.isRunning()).isTrue();
     trial.report("rejected, with the command that fixes it");
   }

@@ -206,9 +206,9 @@ class OperatorFaultsIT {
     return new Named(
         ProblemCode.DAEMON_UNAVAILABLE,
         "critical web2: .*",
-        "it has ended, hangs, or Serf rejects its key",
+        "it has exited, it hangs, or Serf rejects its key",
         "start it if it was stopped, or give it the rpc_auth of its Serf agent",
-        "there: systemctl status serf-handler");
+        "run on that node: systemctl status serf-handler");
   }
 
   @Fault("serf-handler is stopped on a web server")
@@ -224,8 +224,8 @@ class OperatorFaultsIT {
                 () ->
                     assertThat(why())
                         .contains(
-                            "3 of 3 in use",
-                            "nobody checks it: serf-handler does not answer on web2")),
+                            "3 of 3 in rotation",
+                            "its health is unknown: serf-handler does not respond on web2")),
         web2.agent()::start);
   }
 
@@ -244,13 +244,13 @@ class OperatorFaultsIT {
                     ProblemCode.INSTANCE_UNHEALTHY,
                     "warning web2: .*shop/web.*",
                     "500",
-                    "2 of 3 in use",
+                    "2 of 3 in rotation",
                     "serf-handler why shop/web"))
             .and(
                 () -> {
-                  assertThat(why()).contains("shop/web: 2 of 3 in use");
+                  assertThat(why()).contains("shop/web: 2 of 3 in rotation");
                   assertThat(admin1.command("services").err())
-                      .isEqualTo("shop/web: 2 of 3 in use\n");
+                      .isEqualTo("shop/web: 2 of 3 in rotation\n");
                 }),
         () -> {
           web.installPrevious();
@@ -289,8 +289,8 @@ class OperatorFaultsIT {
             new Named(
                 ProblemCode.INSTANCE_UNHEALTHY,
                 "warning web2: .*shop/web.*",
-                "it works at localhost alone",
-                "2 of 3 in use")),
+                "the service listens only on localhost",
+                "2 of 3 in rotation")),
         () -> operated.listen(operated.web(2), "8080"));
   }
 
@@ -305,8 +305,8 @@ class OperatorFaultsIT {
             new Named(
                 ProblemCode.SERVICE_DOWN,
                 "critical " + WEB_SERVERS + ": .*shop/web.*",
-                "it works at localhost alone",
-                "3 of 3 still get requests")),
+                "the service listens only on localhost",
+                "3 of 3 stay in rotation (fail-open)")),
         () -> fleet.webs().forEach(web -> operated.listen(web, "8080")));
   }
 
@@ -336,12 +336,12 @@ class OperatorFaultsIT {
                   String[] undrain = {"undrain", "shop/web", "--wait", "--timeout=5s"};
                   Output back = web2.command(undrain);
                   assertThat(back.status()).as(back.toString()).isEqualTo(1);
-                  assertThat(back.err()).contains("lb1 does not reach shop/web", "firewall");
+                  assertThat(back.err()).contains("lb1 cannot reach shop/web", "firewall");
                   // A report from another node must not stop an application.
                   PackagedProgram inUnit =
                       web2.commandOf(operated.server(operated.web(2)), undrain);
                   assertThat(inUnit.status()).as(inUnit.err()).isZero();
-                  assertThat(inUnit.err()).contains("lb1: it does not reach shop/web");
+                  assertThat(inUnit.err()).contains("lb1: the consumer cannot reach shop/web");
                 }),
         () -> fleet.webs().forEach(web -> web.host().dropNothing()));
   }
@@ -366,9 +366,9 @@ class OperatorFaultsIT {
         new Reading(
             new Named(
                 ProblemCode.DISK_NEARLY_FULL,
-                "warning web2: the disk of .* is nearly full",
+                "warning web2: the file system of .* is nearly full",
                 " MiB are free",
-                "make room")),
+                "free some disk space")),
         () -> shell(web2, "rm conf/ballast"));
   }
 
@@ -422,7 +422,7 @@ class OperatorFaultsIT {
             new Named(
                 ProblemCode.SOURCE_UNREADABLE,
                 "critical admin1: etcd .*",
-                "no connection",
+                "cannot connect",
                 "etcd.endpoints")),
         fleet.etcd()::start);
   }
@@ -436,7 +436,7 @@ class OperatorFaultsIT {
         () -> restartSerf(web2, "\"encrypt_key\": \"" + "A".repeat(43) + "=\","),
         new Reading(
                 new Named(
-                    ProblemCode.NODE_FAILED, "warning web2: .*", "2 of 3 in use", "encrypt_key"))
+                    ProblemCode.NODE_FAILED, "warning web2: .*", "2 of 3 in rotation", "encrypt_key"))
             .on(web2, new Named(ProblemCode.NODE_ISOLATED, "critical web2: .*", "encrypt_key")),
         () -> restartSerf(web2, ""));
   }
@@ -515,12 +515,12 @@ class OperatorFaultsIT {
         new Reading(
                 new Named(
                     ProblemCode.CERT_EXPIRED,
-                    "critical admin1: the certificate of the API has expired",
+                    "critical admin1: the API certificate has expired",
                     admin1.here("renew FOLDER/api.pem")))
             .and(
                 () ->
                     assertThat(admin1.command("agent", "--check").err())
-                        .contains("api.pem has expired at ", "renew it")),
+                        .contains("api.pem expired at ", "renew it")),
         () -> {
           shell(admin1, request);
           admin1.agent().signal("HUP");
@@ -537,8 +537,8 @@ class OperatorFaultsIT {
                 new Named(
                     ProblemCode.NODE_FAILED,
                     "warning web2: .*",
-                    "2 of 3 in use",
-                    "start its Serf agent again"))
+                    "2 of 3 in rotation",
+                    "start the Serf agent on the failed node"))
             .on(
                 web2,
                 new Named(
@@ -587,9 +587,9 @@ class OperatorFaultsIT {
                 new Named(
                     ProblemCode.SERVICE_DRAINED,
                     "warning " + WEB_SERVERS + ": .*shop/web.*",
-                    "3 of 3 in use",
+                    "3 of 3 in rotation",
                     "serf-handler undrain shop/web"))
-            .and(() -> assertThat(why()).contains("shop/web: 3 of 3 in use")),
+            .and(() -> assertThat(why()).contains("shop/web: 3 of 3 in rotation")),
         () -> fleet.webs().forEach(web -> web.host().command("undrain", "shop/web").assertDone()));
   }
 
@@ -641,7 +641,7 @@ class OperatorFaultsIT {
           lb1.conf().awaitNodes("shop", "web", "web1", "web2", "web3", "web5");
           alarms.ask(host);
           alarms.ask(admin1);
-          Waiting.until("why", () -> assertThat(why()).contains("4 of 4 in use"));
+          Waiting.until("why", () -> assertThat(why()).contains("4 of 4 in rotation"));
           alarms.during("the removal");
           // Other nodes can only tell that the former name is gone while a node responds at its
           // address.
@@ -718,7 +718,7 @@ class OperatorFaultsIT {
   @Order(30)
   @FullRunOnly
   void rollsBackAValueWithLoopback(Trial trial) {
-    takesBack(trial, new Place("127.0.0.1:8080", "", 8080), "it works at localhost alone");
+    takesBack(trial, new Place("127.0.0.1:8080", "", 8080), "the service listens only on localhost");
     new Reading().await();
   }
 
@@ -749,7 +749,7 @@ class OperatorFaultsIT {
   private static void moves(Trial trial, Place bad) {
     operated.letRegister();
     try {
-      takesBack(trial, bad, "lb1 does not reach");
+      takesBack(trial, bad, "lb1 cannot reach");
     } finally {
       operated.stopRegistering();
     }

@@ -300,7 +300,7 @@ class RolloutFaultsIT {
       LogPoint filled = LogPoint.of(AGENTS.get(full.name()));
       disk.fill();
       command.signal("TERM");
-      filled.await("cannot go back to the published p/db", "No space left on device");
+      filled.await("cannot roll back p/db to the published version", "No space left on device");
       disk.free();
       assertThat(assertEqual(command, before)).isFalse();
       last = before;

@@ -240,7 +240,7 @@ final class RoutineFleet implements AutoCloseable {
     balancer.awaitMembers("alive", hosts.size() - 1);
     meanwhile.run();
     List.of(host.serf(), host.agent(), server).forEach(Unit::start);
-    host.agent().awaitLog("the agent at 127.0.0.1:7373 answers");
+    host.agent().awaitLog("the Serf agent at 127.0.0.1:7373 answers");
     host.awaitMembers("alive", hosts.size());
     host.command("undrain", "--wait").assertDone();
   }

@@ -128,7 +128,7 @@ class RoutineWorkIT {
 
   private static void restartAllSerfHandlers() {
     RoutineFleet.together(fleet.hosts(), host -> host.agent().restart());
-    fleet.hosts().forEach(host -> host.agent().awaitLog("the agent at 127.0.0.1:7373 answers"));
+    fleet.hosts().forEach(host -> host.agent().awaitLog("the Serf agent at 127.0.0.1:7373 answers"));
   }
 
   @Fault("serf-handler reads changed settings on all nodes at once")
@@ -495,7 +495,7 @@ class RoutineWorkIT {
         "a restart of serf-handler on " + host.name(),
         () -> {
           host.agent().restart();
-          host.agent().awaitLog("the agent at 127.0.0.1:7373 answers");
+          host.agent().awaitLog("the Serf agent at 127.0.0.1:7373 answers");
         });
     work.put(
         "a restart of Serf on " + host.name(),

@@ -148,7 +148,7 @@ class SlowHandlerIT {
               .isEqualTo(others);
           assertThat(count(conf, "stuck", "waiting")).isLessThanOrEqualTo(QUEUE);
         });
-    agent.awaitErr("stuck is too slow: 20 events wait for it");
+    agent.awaitErr("stuck is too slow: 20 events are queued for it");
     for (String ended : List.of("slow", "flood", "deaf")) {
       Waiting.until(
           ended + " is ended by its timeout",
