@@ -112,7 +112,7 @@ class ClockIT {
         .isGreaterThan(Duration.ofMinutes(59));
     assertThat(agent.terminate()).isZero();
     trial.report(
-        "%d jumps of up to 20 years, a version and a tag after each, on both nodes", count);
+        "%d jumps of up to 20 years; after each, both nodes received a new version and a tag change", count);
   }
 
   private static Instant time(String line) {
@@ -130,7 +130,7 @@ class ClockIT {
         "--log-level=debug");
   }
 
-  @Fault("the clock jumps while the guard holds instances")
+  @Fault("the clock jumps while the mass-loss guard retains instances")
   void holdsForTheSameTimeWhateverTheClockShows(Trial trial) {
     ShiftedClock clock = new ShiftedClock(temp);
     try (FakeAgent fake = FakeAgent.start()) {
@@ -164,7 +164,7 @@ class ClockIT {
         conf.awaitStatus("held", List.of());
       }
       assertThat(agent.isRunning()).isTrue();
-      trial.report("%d jumps, 3 instances held over each", jumps.size());
+      trial.report("%d jumps, 3 instances retained across each", jumps.size());
     }
   }
 

@@ -115,7 +115,7 @@ class EtcdFaultsIT {
       assertThat(watcher.isRunning()).isTrue();
       assertThat(watcher.logged("ERROR")).isEmpty();
       trial.report(
-          "%d kills, %d values put (%d failed tries), every last one on every node",
+          "%d kills, %d values written (%d failed attempts), all nodes received the final values",
           kills, puts.puts(), puts.failures());
     }
   }
@@ -140,7 +140,7 @@ class EtcdFaultsIT {
       assertThat(watcher.isRunning()).isTrue();
       assertThat(watcher.logged("ERROR")).isEmpty();
       trial.report(
-          "%d stops, %d values put (%d failed tries), every last one on every node",
+          "%d stops, %d values written (%d failed attempts), all nodes received the final values",
           stops, puts.puts(), puts.failures());
     }
   }
@@ -164,7 +164,7 @@ class EtcdFaultsIT {
         assertThat(watcher.isRunning()).isTrue();
         assertThat(watcher.logged("ERROR")).isEmpty();
       }
-      trial.report("%d kills, %d values put, every last one on every node", kills, puts.puts());
+      trial.report("%d kills, %d values written, all nodes received the final values", kills, puts.puts());
     }
   }
 }

@@ -45,7 +45,7 @@ class FullDiskIT {
     return ConfigFleet.update("key" + key, version, "x".repeat(300));
   }
 
-  @Fault("the disk of the files is full while the agent follows")
+  @Fault("the file system of the generated files fills up while the daemon runs")
   void keepsOldFilesAndUpdatesThemOnceThereIsSpace(Trial trial) {
     try (SmallDisk disk = new SmallDisk(temp.resolve("disk"), 1024)) {
       ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config-sync-max=5s");
@@ -122,7 +122,7 @@ class FullDiskIT {
       // The daemon also writes its state periodically, so a temporary file can exist briefly.
       Waiting.until("no temporary files", () -> assertThat(disk.temporaries()).isEmpty());
       trial.report(
-          "%d times full, %d of %d keys newest afterwards without a restart, no file incomplete",
+          "%d times full, %d of %d keys up to date afterwards without a restart, no file incomplete",
           rounds, keys, keys);
     }
   }
@@ -142,7 +142,7 @@ class FullDiskIT {
     }
   }
 
-  @Fault("the disk of .serf-handler is full when the agent starts")
+  @Fault("the file system of .serf-handler is full when the daemon starts")
   void writesTheFilesEvenIfItCannotSaveItsState(Trial trial) {
     ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config-sync-max=5s");
     SerfNode healthy = fleet.start("healthy").get(0);
@@ -175,11 +175,11 @@ class FullDiskIT {
               assertThat(new ConfDir(disk.conf("").folder()).text("status.json"))
                   .contains("following"));
       assertThat(agent.err()).doesNotContain("\tat ");
-      trial.report("files current all the time, the state and 1 key as soon as there was space");
+      trial.report("the service files stayed up to date; the state and 1 key were written once there was space");
     }
   }
 
-  @Fault("the disk of .serf-handler of watch dir is full")
+  @Fault("the file system of .serf-handler is full while watch dir runs")
   void publishesAllChangesOnceThereIsSpace(Trial trial) throws IOException {
     StoreFleet fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=5s");
     List<SerfNode> nodes = fleet.start("a", "b");

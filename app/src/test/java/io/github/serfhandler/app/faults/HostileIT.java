@@ -118,7 +118,7 @@ class HostileIT {
     assertThat(grown).as("KiB of additional heap").isLessThan(MAX_HEAP_GROWTH_KIB);
     assertThat(agent.terminate()).isZero();
     trial.report(
-        "%,d payloads and %d changes of tags (%,d more rejected by Serf), %d valid ones among them"
+        "%,d payloads and %d tag changes (%,d more rejected by Serf), %d valid ones among them"
             + " all arrived; heap %d KiB larger afterwards, %d KiB of log",
         sent, batches, refused, batches, grown, agent.err().length() / 1024);
   }
@@ -218,7 +218,7 @@ class HostileIT {
         .toList();
   }
 
-  @Fault("records that no Serf agent would send")
+  @Fault("malformed records in the Serf event stream")
   void recoversAfterFalseRecordsOfAnAgent(Trial trial) throws IOException {
     try (FakeAgent fake = FakeAgent.start()) {
       fake.members(FakeMember.named("fake").withTag("products", "p").withTag("svc", "p/web:80"));
@@ -260,7 +260,7 @@ class HostileIT {
       assertThat(grown).as("KiB of additional heap").isLessThan(MAX_HEAP_GROWTH_KIB);
       assertThat(agent.terminate()).isZero();
       trial.report(
-          "%,d false records, %,d new connections, %d valid updates among them all arrived; heap %d"
+          "%,d malformed records, %,d new connections, %d valid updates among them all arrived; heap %d"
               + " KiB larger afterwards, %d KiB of log",
           bad, again, rounds, grown, agent.err().length() / 1024);
     }

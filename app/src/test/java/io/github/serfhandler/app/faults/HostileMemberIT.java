@@ -133,7 +133,7 @@ class HostileMemberIT {
     trial.report("%d signed updates, the last one has version %d", rounds, rounds);
   }
 
-  @Fault("a member takes the highest version of a key before signatures are demanded")
+  @Fault("a member publishes the highest possible version of a key before signatures are required")
   void publishesAgainOnceSignaturesAreRequired(Trial trial) {
     SerfNode node = start(SerfOptions.named("attacker"));
     PackagedProgram open = agent(node);
@@ -150,7 +150,7 @@ class HostileMemberIT {
     trial.report("the unsigned version was removed, the signed update was accepted");
   }
 
-  @Fault("a member repeats an update that was signed for another fleet")
+  @Fault("a member replays an update that was signed for another cluster")
   void rejectsWhatWasSignedForAnotherCluster(Trial trial) {
     Path seen = temp.resolve("seen");
     SerfNode other =
@@ -172,10 +172,10 @@ class HostileMemberIT {
     publish(node, publicKey, "newer");
     awaitValue("newer");
     assertThat(agent.err()).doesNotContain("version 7 applied");
-    trial.report("rejected, the next update of the own fleet arrived");
+    trial.report("rejected; the next update for this cluster arrived");
   }
 
-  @Fault("a member names another machine as its peer port")
+  @Fault("a member advertises another machine's address as its peer port")
   void connectsOnlyToTheAddressesOfMembers(Trial trial) throws IOException {
     SerfNode node = start(SerfOptions.named("attacker"));
     SerfNode attacker = serf.nodes().get(1);
@@ -200,7 +200,7 @@ class HostileMemberIT {
       elsewhere.setSoTimeout(1);
       assertThat(isAsked(elsewhere)).as("a request to the other machine").isFalse();
     }
-    trial.report("the member itself was asked, the other machine was not");
+    trial.report("the member itself was contacted, the other machine was not");
   }
 
   /** Returns a digest that announces keys which the other nodes do not have. */
@@ -258,7 +258,7 @@ class HostileMemberIT {
     }
     assertThat(agent.isRunning()).isTrue();
     assertThat(agent.err()).doesNotContain("OutOfMemory", "heap space");
-    trial.report("%d such keys were rejected, as many valid ones arrived", rounds);
+    trial.report("%d such keys were rejected, and the same number of valid keys arrived", rounds);
   }
 
   private static String message(String key, String content) {

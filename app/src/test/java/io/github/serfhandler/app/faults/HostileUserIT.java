@@ -138,7 +138,7 @@ class HostileUserIT {
     assertThat(refused.err()).contains("refusing to run as root");
   }
 
-  @Fault("another user replaces files by links where root writes")
+  @Fault("another user replaces files with symbolic links in a directory that root writes to")
   void doesNotWriteThroughLinksOfAnotherUser(Trial trial) throws IOException {
     Path victim = Files.writeString(temp.resolve("victim"), "root:*:0\n");
     Files.setPosixFilePermissions(victim, PosixFilePermissions.fromString("rw-------"));
@@ -184,6 +184,6 @@ class HostileUserIT {
     assertThat(Files.getPosixFilePermissions(victim))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     assertThat(Files.getAttribute(victim, "unix:uid")).isEqualTo(0);
-    trial.report("%d changes, root's file stayed as it was", rounds);
+    trial.report("%d changes, root's file was not modified", rounds);
   }
 }

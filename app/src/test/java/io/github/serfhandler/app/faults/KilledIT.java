@@ -61,10 +61,9 @@ class KilledIT {
       fleet.assertConverged();
       left = sweep(fleet, nodes.subList(0, 2), random, watch);
       watch.assertNoErrors();
-      assertThat(receiving).as("kills of a program that received events").isPositive();
+      assertThat(receiving).as("kills while the daemon was receiving events").isPositive();
       trial.report(
-          "%d kills, %d of them of a program that received events; %d updates, none lost; %d reads"
-              + " of %d contents, none incomplete or older, no node missing; %s; %d crashes of"
+          "%d kills, %d of them while the daemon was receiving events; %d updates, none lost; %d reads of %d file versions, none incomplete or older, no node missing; %s; %d crashes of"
               + " Serf",
           kills,
           receiving,
@@ -139,7 +138,7 @@ class KilledIT {
       fleet.assertConverged();
       watch.assertNoErrors();
       trial.report(
-          "%d kills, %d updates, none lost; %d reads of %d contents, none incomplete or older",
+          "%d kills, %d updates, none lost; %d reads of %d file versions, none incomplete or older",
           kills, fleet.updates(), watch.reads(), watch.contents());
     }
   }
@@ -187,7 +186,7 @@ class KilledIT {
       assertThat(remains.temporary()).isEmpty();
       Waiting.until("a reader", watch::assertNoErrors);
       trial.report(
-          "%d kills in %d runs, the newest version was kept; %d contents read, none incomplete or"
+          "%d kills in %d runs, the newest version was kept; %d file versions read, none incomplete or"
               + " older; %s",
           kills, runs, watch.contents(), leftOvers(left, planted));
     }

@@ -179,7 +179,7 @@ class OperatorFaultsIT {
       long gone = new Reading().await();
       clients.awaitOnly(fleet.answers());
       trial.report(
-          "named on all nodes after %d s, gone %d s after the repair; %d of %d requests failed",
+          "reported on all nodes after %d s, cleared %d s after the repair; %d of %d requests failed",
           named, gone, clients.failures().size(), clients.count());
     }
   }
@@ -229,7 +229,7 @@ class OperatorFaultsIT {
         web2.agent()::start);
   }
 
-  @Fault("the application answers 500")
+  @Fault("the application responds with status 500")
   @Order(2)
   void namesAnApplicationThatFails(Trial trial) {
     WebHost web = operated.web(2);
@@ -258,7 +258,7 @@ class OperatorFaultsIT {
         });
   }
 
-  @Fault("there is no network between the load balancer and one web server")
+  @Fault("a network partition separates the load balancer from one web server")
   @Order(3)
   @FullRunOnly
   void reportsANetworkPartitionBetweenTwoMachines(Trial trial) {
@@ -278,7 +278,7 @@ class OperatorFaultsIT {
         () -> List.of(lb1, web2).forEach(Host::dropNothing));
   }
 
-  @Fault("the application listens on 127.0.0.1 alone on one server")
+  @Fault("the application listens only on 127.0.0.1 on one server")
   @Order(4)
   @FullRunOnly
   void namesLoopbackOnOneServer(Trial trial) {
@@ -294,7 +294,7 @@ class OperatorFaultsIT {
         () -> operated.listen(operated.web(2), "8080"));
   }
 
-  @Fault("the application listens on 127.0.0.1 alone on all servers")
+  @Fault("the application listens only on 127.0.0.1 on all servers")
   @Order(5)
   @FullRunOnly
   void namesLoopbackOnAllServers(Trial trial) {
@@ -310,7 +310,7 @@ class OperatorFaultsIT {
         () -> fleet.webs().forEach(web -> operated.listen(web, "8080")));
   }
 
-  @Fault("a firewall closes the port of the application on all servers")
+  @Fault("a firewall blocks the application's port on all servers")
   @Order(18)
   @FullRunOnly
   void namesAClosedPort(Trial trial) {
@@ -394,7 +394,7 @@ class OperatorFaultsIT {
         });
   }
 
-  @Fault("a template has a mistake")
+  @Fault("a template contains an error")
   @Order(9)
   @FullRunOnly
   void namesAMistakeInATemplate(Trial trial) {
@@ -411,7 +411,7 @@ class OperatorFaultsIT {
         () -> web2.write("peers.tmpl", OperatorFleet.TEMPLATE));
   }
 
-  @Fault("etcd is away")
+  @Fault("etcd is unavailable")
   @Order(10)
   @FullRunOnly
   void reportsThatEtcdIsUnavailable(Trial trial) {
@@ -427,7 +427,7 @@ class OperatorFaultsIT {
         fleet.etcd()::start);
   }
 
-  @Fault("one machine has another encrypt_key")
+  @Fault("one machine has a different encrypt_key")
   @Order(11)
   @FullRunOnly
   void namesAnotherEncryptKey(Trial trial) {
@@ -447,7 +447,7 @@ class OperatorFaultsIT {
     host.serf().start();
   }
 
-  @Fault("two machines have one name")
+  @Fault("two machines have the same node name")
   @Order(12)
   @FullRunOnly
   void namesTwoMachinesWithOneName(Trial trial) {
@@ -480,7 +480,7 @@ class OperatorFaultsIT {
     lb1.awaitMembers("alive", 5);
   }
 
-  @Fault("Serf has another RPC key than serf-handler on one machine")
+  @Fault("Serf and serf-handler have different RPC keys on one machine")
   @Order(13)
   @FullRunOnly
   void namesAWrongRpcKey(Trial trial) {
@@ -498,7 +498,7 @@ class OperatorFaultsIT {
         () -> restartSerf(web2, ""));
   }
 
-  @Fault("the certificate of the API has expired")
+  @Fault("the API certificate has expired")
   @Order(14)
   @FullRunOnly
   void namesAnExpiredCertificate(Trial trial) {
@@ -606,7 +606,7 @@ class OperatorFaultsIT {
       clients.finish();
       clients.assertNoneFailed();
       trial.report(
-          "no alarm in %d looks at all nodes; %d requests, none failed",
+          "no alarm in %d polls of all nodes; %d requests, none failed",
           alarms.looks(), clients.count());
     } catch (RuntimeException | AssertionError e) {
       e.addSuppressed(new AssertionError(fleet.logs()));
@@ -614,7 +614,7 @@ class OperatorFaultsIT {
     }
   }
 
-  @Fault("a machine starts, gets another name, and is taken away")
+  @Fault("a machine is started, renamed and removed")
   @Order(20)
   @FullRunOnly
   void isQuietWhileAMachineComesAndGoes(Trial trial) {
@@ -665,7 +665,7 @@ class OperatorFaultsIT {
         trial, alarms -> fleet.reboot(web, operated.server(web), () -> alarms.ask(admin1)));
   }
 
-  @Fault("a version is deployed, and a value is published in turns")
+  @Fault("a version is deployed, and a value is published with a rolling update")
   @Order(22)
   @FullRunOnly
   void isQuietDuringChanges(Trial trial) {
@@ -705,7 +705,7 @@ class OperatorFaultsIT {
           .singleElement()
           .satisfies(web -> assertThat(operated.restarts(web)).last().isNotEqualTo(bad.listen()));
       clients.assertNoneFailed();
-      trial.report("1 of 3 nodes had it; %d requests, none failed", clients.count());
+      trial.report("1 of 3 nodes applied the value; %d requests, none failed", clients.count());
     } catch (RuntimeException | AssertionError e) {
       e.addSuppressed(new AssertionError(fleet.logs()));
       throw e;
@@ -714,7 +714,7 @@ class OperatorFaultsIT {
     }
   }
 
-  @Fault("a value in turns lets the application listen on loopback")
+  @Fault("a rolling update makes the application listen only on loopback")
   @Order(30)
   @FullRunOnly
   void rollsBackAValueWithLoopback(Trial trial) {
@@ -722,7 +722,7 @@ class OperatorFaultsIT {
     new Reading().await();
   }
 
-  @Fault("a value in turns moves it to a port that the firewall closes")
+  @Fault("a rolling update moves the application to a port that the firewall blocks")
   @Order(31)
   @FullRunOnly
   void rollsBackAValueWithAClosedPort(Trial trial) {
@@ -734,7 +734,7 @@ class OperatorFaultsIT {
     }
   }
 
-  @Fault("a value in turns moves it to an address that only its own node reaches")
+  @Fault("a rolling update moves the application to an address that other nodes cannot reach")
   @Order(32)
   @FullRunOnly
   void rollsBackAValueWithAPrivateAddress(Trial trial) {

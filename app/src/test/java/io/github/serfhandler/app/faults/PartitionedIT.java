@@ -55,7 +55,7 @@ class PartitionedIT {
     }
   }
 
-  @Fault("the network between two halves of a fleet is cut, and both continue")
+  @Fault("a network partition splits the cluster in half, and both halves make changes")
   void allNodesAreInSyncAfterAPartition(Trial trial) {
     try (SplitNetwork network = new SplitNetwork(temp, programs)) {
       int each = trial.rounds(2, 3);
@@ -101,12 +101,12 @@ class PartitionedIT {
         node.conf().awaitStatus("held", List.of());
       }
       trial.report(
-          "%d cuts of %d nodes, %d keys published on both sides, all equal on all nodes",
+          "%d partitions of %d nodes, %d keys published on both sides, all equal on all nodes",
           rounds, 2 * each, keys(left.get(0)).size());
     }
   }
 
-  @Fault("the network is cut while a version goes from node to node")
+  @Fault("a network partition occurs during a rolling update")
   void bothHalvesEndWithTheSameVersion(Trial trial) throws IOException {
     try (SplitNetwork network = new SplitNetwork(temp, programs)) {
       ShiftedClock clock = new ShiftedClock(temp);
@@ -160,7 +160,7 @@ class PartitionedIT {
                             .status())
                     .isZero());
       }
-      trial.report("%d cuts, the same version on all 4 nodes after each", rounds);
+      trial.report("%d partitions, the same version on all 4 nodes after each", rounds);
     }
   }
 

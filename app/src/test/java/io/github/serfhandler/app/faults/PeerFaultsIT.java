@@ -104,8 +104,8 @@ class PeerFaultsIT {
       assertThat(fleet.program(node).logged("ERROR")).isEmpty();
     }
     trial.report(
-        "%,d clients that hang, at most %d and at least %d of them connected; %d replies of 256 KiB"
-            + " never read; %d contents of 300 KB fetched completely meanwhile",
+        "%,d hanging clients, at most %d and at least %d of them connected; %d responses of 256 KiB"
+            + " never read; %d values of 300 KB fetched completely meanwhile",
         count, maxOpen, minOpen, unread, rounds);
   }
 

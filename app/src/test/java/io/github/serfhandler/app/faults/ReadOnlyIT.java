@@ -30,7 +30,7 @@ class ReadOnlyIT {
 
   @TempDir Path temp;
 
-  @Fault("the file system of the files becomes read-only, and writable again")
+  @Fault("the file system of the generated files becomes read-only, then writable again")
   void recoversFromAReadOnlyFileSystem(Trial trial) {
     try (SmallDisk disk = new SmallDisk(temp.resolve("disk"), 4096)) {
       Namespaces inside = disk.enclosure();
@@ -51,7 +51,7 @@ class ReadOnlyIT {
     }
   }
 
-  @Fault("the directories of the files lose their write permission, and get it back")
+  @Fault("write permission on the output directories is removed and restored")
   void recoversFromMissingPermissions(Trial trial) throws IOException {
     try (Namespaces inside = Namespaces.ofMounts()) {
       Path conf = Files.createDirectories(temp.resolve("conf"));
@@ -149,7 +149,7 @@ class ReadOnlyIT {
     assertThat(agent.err()).doesNotContain("\tat ");
     assertThat(agent.terminate()).isZero();
     trial.report(
-        "%d times closed, %d updates meanwhile, all there afterwards without a restart",
+        "%d times unwritable, %d updates meanwhile, all applied afterwards without a restart",
         rounds, 2 * rounds);
   }
 

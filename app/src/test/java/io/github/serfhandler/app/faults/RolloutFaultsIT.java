@@ -222,7 +222,7 @@ class RolloutFaultsIT {
       }
     }
     trial.report(
-        "%d times, each in another turn; afterwards all nodes had the new version %d times, the old one %d times",
+        "%d times, each in a different batch; afterwards all nodes had the new version %d times, the old one %d times",
         turns.size(), published, turns.size() - published);
   }
 
@@ -231,7 +231,7 @@ class RolloutFaultsIT {
     assertEqualAfter(trial, (node, command) -> kill(command));
   }
 
-  @Fault("SIGKILL of serf-handler agent in a rollout")
+  @Fault("SIGKILL of serf-handler agent during a rolling update")
   void aProgramIsKilled(Trial trial) throws IOException {
     assertEqualAfter(
         trial,
@@ -241,7 +241,7 @@ class RolloutFaultsIT {
         });
   }
 
-  @Fault("SIGKILL of the Serf agent in a rollout")
+  @Fault("SIGKILL of the Serf agent during a rolling update")
   void aSerfAgentIsKilled(Trial trial) throws IOException {
     assertEqualAfter(
         trial,
@@ -259,7 +259,7 @@ class RolloutFaultsIT {
     return nodes.get(node.equals(nodes.get(0)) ? 1 : 0);
   }
 
-  @Fault("SIGSTOP of the Serf agent in a rollout")
+  @Fault("SIGSTOP of the Serf agent during a rolling update")
   void aSerfAgentHangs(Trial trial) throws IOException {
     assertEqualAfter(
         trial,
@@ -273,7 +273,7 @@ class RolloutFaultsIT {
         });
   }
 
-  @Fault("the power fails on a node in a rollout, and the command is killed")
+  @Fault("a node loses power during a rolling update, and the command is killed")
   void aNodeLosesItsPower(Trial trial) throws IOException {
     assertEqualAfter(
         trial,
@@ -288,7 +288,7 @@ class RolloutFaultsIT {
         });
   }
 
-  @Fault("the disk is full while a node goes back to the published version")
+  @Fault("the disk is full while a node rolls back to the published version")
   void aDiskIsFull(Trial trial) throws IOException {
     SerfNode full = nodes.get(NODES - 1);
     int rounds = trial.rounds(1, 3);

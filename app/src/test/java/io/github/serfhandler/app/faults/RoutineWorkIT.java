@@ -85,7 +85,7 @@ class RoutineWorkIT {
     repeat(
         trial,
         trial.rounds(1, 5),
-        "restarts of all",
+        "restarts on all nodes",
         () -> {
           RoutineFleet.together(fleet.hosts(), host -> host.serf().restart());
           awaitAllAlive();
@@ -93,13 +93,13 @@ class RoutineWorkIT {
   }
 
   @Fault(
-      "all Serf agents read their settings again, which erases the tags that were set at run time")
+      "all Serf agents reload their configuration, which erases the tags set at run time")
   @Order(2)
   void losesNoRequestWhenAllSerfAgentsReadTheirSettings(Trial trial) {
     repeat(
         trial,
         trial.rounds(2, 10),
-        "signals to all",
+        "reloads on all nodes",
         () -> RoutineFleet.together(fleet.hosts(), host -> host.serf().signal("HUP")));
   }
 
@@ -107,7 +107,7 @@ class RoutineWorkIT {
   @Order(3)
   @FullRunOnly
   void losesNoRequestWhenAllSerfHandlersAreRestarted(Trial trial) {
-    repeat(trial, 5, "restarts of all", RoutineWorkIT::restartAllSerfHandlers);
+    repeat(trial, 5, "restarts on all nodes", RoutineWorkIT::restartAllSerfHandlers);
   }
 
   @Fault("serf-handler is upgraded on all nodes at once")
@@ -116,7 +116,7 @@ class RoutineWorkIT {
     repeat(
         trial,
         trial.rounds(1, 3),
-        "upgrades of all",
+        "upgrades on all nodes",
         () -> {
           // Until the restart, the old program runs without its files.
           fleet.uninstall();
@@ -131,13 +131,13 @@ class RoutineWorkIT {
     fleet.hosts().forEach(host -> host.agent().awaitLog("the Serf agent at 127.0.0.1:7373 answers"));
   }
 
-  @Fault("serf-handler reads changed settings on all nodes at once")
+  @Fault("serf-handler reloads changed settings on all nodes at once")
   @Order(5)
   void losesNoRequestWhenAllSettingsChange(Trial trial) {
     repeat(
         trial,
         trial.rounds(1, 3),
-        "changes of all settings, each there and back",
+        "changes of the settings on all nodes, each reverted",
         () -> {
           for (String more : List.of("  - shop/metrics:9100\n", "")) {
             fleet.webs().forEach(web -> web.configure(WebHost.PORT, more));
@@ -196,7 +196,7 @@ class RoutineWorkIT {
         });
   }
 
-  @Fault("a new version is deployed on one node after the other")
+  @Fault("a new version is deployed one node at a time")
   @Order(8)
   void losesNoRequestDuringADeployment(Trial trial) {
     repeat(
@@ -233,7 +233,7 @@ class RoutineWorkIT {
     repeat(
         trial,
         1,
-        "deployment ended at the first node",
+        "deployment stopped at the first node",
         () -> {
           WebHost first = fleet.webs().get(0);
           first.installNext(health);
@@ -251,7 +251,7 @@ class RoutineWorkIT {
     repeat(
         trial,
         1,
-        "deployments on three nodes",
+        "deployment on three nodes",
         () -> {
           WebHost without = fleet.webs().get(1);
           without.host().serf().stop();
@@ -342,7 +342,7 @@ class RoutineWorkIT {
     repeat(
         trial,
         trial.rounds(1, 3),
-        "moves there and back",
+        "moves, each reverted",
         () -> {
           for (int port : new int[] {WebHost.OTHER_PORT, WebHost.PORT}) {
             fleet.webs().forEach(web -> web.configure(port, ""));
@@ -352,14 +352,14 @@ class RoutineWorkIT {
         });
   }
 
-  @Fault("a machine comes back with another address")
+  @Fault("a machine rejoins with a different address")
   @Order(22)
   @FullRunOnly
   void losesNoRequestWhenAMachineChangesItsAddress(Trial trial) {
     repeat(
         trial,
         1,
-        "change there and back",
+        "address change, then reverted",
         () -> {
           WebHost web = fleet.webs().get(2);
           String before = web.host().address();
@@ -378,7 +378,7 @@ class RoutineWorkIT {
         });
   }
 
-  @Fault("a living node is removed with serf force-leave")
+  @Fault("a running node is removed with serf force-leave")
   @Order(23)
   void losesNoRequestWhenALivingNodeIsRemoved(Trial trial) {
     repeat(
@@ -405,7 +405,7 @@ class RoutineWorkIT {
     repeat(
         trial,
         trial.rounds(1, 3),
-        "restarts of all",
+        "restarts on all nodes",
         () -> {
           RoutineFleet.together(fleet.hosts(), host -> host.serf().restart());
           restartAllSerfHandlers();
@@ -415,14 +415,14 @@ class RoutineWorkIT {
     returnServicesToSettings();
   }
 
-  @Fault("applications register themselves instead of the settings on all nodes at once")
+  @Fault("API registrations replace the services in the settings on all nodes at once")
   @Order(26)
   @FullRunOnly
   void losesNoRequestWhenRegistrationsReplaceTheSettings(Trial trial) {
     repeat(
         trial,
         3,
-        "changes there and back",
+        "changes, each reverted",
         () -> {
           removeServicesFromSettings();
           RoutineFleet.together(fleet.webs(), WebHost::register);
@@ -435,7 +435,7 @@ class RoutineWorkIT {
    * {@code -Dfaults.minutes=60} sets the duration of this test. Each kind of operation runs at
    * least once.
    */
-  @Fault("deployments and restarts go on for minutes")
+  @Fault("deployments and restarts continue for several minutes")
   @Order(19)
   @Timeout(value = 1, unit = TimeUnit.DAYS)
   @FullRunOnly
@@ -471,7 +471,7 @@ class RoutineWorkIT {
       alarms.assertNone();
       clients.finish();
       clients.assertNoneFailed();
-      trial.report("%s, none failed; no alarm in %d looks at all nodes", result, alarms.looks());
+      trial.report("%s, none failed; no alarm in %d polls of all nodes", result, alarms.looks());
     } catch (RuntimeException | AssertionError e) {
       e.addSuppressed(new AssertionError(fleet.logs()));
       throw e;

@@ -158,7 +158,7 @@ class ScriptFaultsIT {
     awaitCount("timedOut", stops);
     assertThat(program.isRunning()).isTrue();
     trial.report(
-        "%d stops, each ended by its timeout; %d later events, each handled once",
+        "%d stops, each script killed after its timeout; %d later events, each handled once",
         stops, sent.size());
   }
 

@@ -55,7 +55,7 @@ class StoppedIT {
       fleet.assertConverged();
       watch.assertNoErrors();
       trial.report(
-          "%d stops, %d updates, none lost; %d contents read, none incomplete or older, no node"
+          "%d stops, %d updates, none lost; %d file versions read, none incomplete or older, no node"
               + " missing",
           stops, fleet.updates(), watch.contents());
     }
@@ -170,8 +170,8 @@ class StoppedIT {
       fleet.assertConverged();
       watch.assertNoErrors();
       trial.report(
-          "%d stops, %d of them until the others called it failed; %d updates, none lost; %d"
-              + " contents read, none incomplete or older",
+          "%d stops, %d of them until the other nodes marked it as failed; %d updates, none lost; %d"
+              + " file versions read, none incomplete or older",
           stops, failures, fleet.updates(), watch.contents());
     }
   }

@@ -63,13 +63,13 @@ class StormIT {
       }
       watch.assertNoErrors();
       trial.report(
-          "%d storms of %d restarts, %d updates in and after them, none lost; %d contents read,"
+          "%d storms of %d restarts, %d updates in and after them, none lost; %d file versions read,"
               + " none incomplete; the same files on all nodes after each",
           storms, restarts, fleet.updates(), watch.contents());
     }
   }
 
-  @Fault("restart storm of all programs")
+  @Fault("restart storm of all serf-handler daemons")
   void allNodesAreInSyncAfterRestartsOfAllPrograms(Trial trial) {
     Random random = trial.random();
     FaultFleet fleet = FaultFleet.quick(serf, programs, temp);
@@ -106,7 +106,7 @@ class StormIT {
       fleet.assertConverged();
       watch.assertNoErrors();
       trial.report(
-          "%d storms of %d restarts, %d updates meanwhile, none lost; %d contents read, none"
+          "%d storms of %d restarts, %d updates meanwhile, none lost; %d file versions read, none"
               + " incomplete or older, no node missing; the same files on all nodes; %d crashes of"
               + " Serf",
           storms, restarts, fleet.updates(), watch.contents(), fleet.crashes());
