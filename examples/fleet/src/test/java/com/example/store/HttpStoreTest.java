@@ -94,7 +94,7 @@ class HttpStoreTest {
         .containsExactly(
             "shop/db revision 0 {\"port\":3306}",
             "shop/web revision 0 {\"threads\":8}",
-            "skipped note not of the pattern /PRODUCT/KEY");
+            "skipped note it does not match the pattern /PRODUCT/KEY");
   }
 
   @Test

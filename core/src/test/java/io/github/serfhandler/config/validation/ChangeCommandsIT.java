@@ -154,7 +154,7 @@ class ChangeCommandsIT {
       Awaitility.await().atMost(LONG).until(() -> log.lines(Level.INFO).size() == 2);
     }
     assertThat(folder.resolve("app")).hasContent("stopped\nstarted");
-    assertThat(log.lines(Level.INFO).get(0)).contains("takes longer than its timeout of 0.1 s");
+    assertThat(log.lines(Level.INFO).get(0)).contains("has exceeded its timeout of 0.1 s");
   }
 
   /** A short-lived process exits soon, so nothing would retry a command that it killed. */
@@ -198,7 +198,7 @@ class ChangeCommandsIT {
         .hasContent("[{\"change\":\"updated\",\"key\":\"db\",\"product\":\"shop\",\"version\":3}]");
     assertThat(folder.resolve("env")).hasContent("updated " + folder + "/shop/db.json");
     assertThat(folder.resolve("never")).doesNotExist();
-    assertThat(log.lines()).hasSize(1).first().asString().contains("failed: /bin/sh status 4");
+    assertThat(log.lines()).hasSize(1).first().asString().contains("failed: /bin/sh -c 'echo ...' exited with status 4");
   }
 
   private static Version version(long number) {

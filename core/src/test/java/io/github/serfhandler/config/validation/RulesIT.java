@@ -113,7 +113,7 @@ class RulesIT {
           .last()
           .asString()
           .contains("the check for shop/*: cannot start " + path)
-          .contains("check the path");
+          .contains("check that");
     }
     assertThat(candidates()).isEmpty();
     assertThat(log.lines()).noneMatch(line -> line.contains("5ecre7"));

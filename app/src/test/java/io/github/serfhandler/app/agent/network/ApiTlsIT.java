@@ -123,7 +123,7 @@ class ApiTlsIT {
           .write("GET /health/live HTTP/1.0\r\nHost: a\r\n\r\n".getBytes(US_ASCII));
       assertThat(new String(before.getInputStream().readAllBytes(), US_ASCII))
           .startsWith("HTTP/1.1 400 ")
-          .endsWith("\r\n\r\nthis port needs https\n");
+          .endsWith("\r\n\r\nthis port requires https\n");
     }
     // Reapply the settings, as SIGHUP does. Without that, the files are reread within a minute.
     unused = use(second.serverCertificate(), second.serverKey());

@@ -120,14 +120,14 @@ class RollingPublicationIT {
     PackagedProgram program = start("{\"port\": 1}", "--soak=1s");
     Waiting.until(
         "the first batch", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
-    answer("node2", new BatchResponse(State.RETURNED, true, 0, 1, "shop/web is critical: 500"));
+    answer("node2", new BatchResponse(State.RETURNED, true, 0, 1, "shop/web is unhealthy: 500"));
     Waiting.until("the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node10")) {
       answer(node, new BatchResponse(State.RETURNED, true, 0, 1, ""));
     }
     assertThat(program.status()).isEqualTo(1);
     assertThat(program.out())
-        .contains("node2  ", "failed: shop/web is critical: 500\n")
+        .contains("node2  ", "failed: shop/web is unhealthy: 500\n")
         .contains("node2 rolled back to version 12");
     assertThat(program.err())
         .containsPattern(
