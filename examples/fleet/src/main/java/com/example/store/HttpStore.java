@@ -68,7 +68,7 @@ public final class HttpStore implements ConfigSource {
       connection.setReadTimeout(TIMEOUT_MILLIS);
       int status = connection.getResponseCode();
       if (status != HttpURLConnection.HTTP_OK) {
-        throw new SourceException(name() + " answers with status " + status + "; look at its log");
+        throw new SourceException(name() + " responded with status " + status + "; see its log");
       }
       try (InputStream body = connection.getInputStream()) {
         byte[] bytes = body.readNBytes(MAX_BYTES + 1);
@@ -80,7 +80,7 @@ public final class HttpStore implements ConfigSource {
     } catch (IOException | JsonException e) {
       // Only selected messages: others contain the address, which may include a password.
       String why = e instanceof JsonException ? e.getMessage() : e.getClass().getSimpleName();
-      throw new SourceException(name() + " cannot be read: " + why + "; is it up?", e);
+      throw new SourceException(name() + " cannot be read: " + why + "; check that it is running", e);
     }
   }
 }

@@ -112,7 +112,8 @@ class ClockIT {
         .isGreaterThan(Duration.ofMinutes(59));
     assertThat(agent.terminate()).isZero();
     trial.report(
-        "%d jumps of up to 20 years; after each, both nodes received a new version and a tag change", count);
+        "%d jumps of up to 20 years; after each, both nodes received a new version and a tag change",
+        count);
   }
 
   private static Instant time(String line) {

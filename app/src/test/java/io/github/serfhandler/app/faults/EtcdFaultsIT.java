@@ -164,7 +164,8 @@ class EtcdFaultsIT {
         assertThat(watcher.isRunning()).isTrue();
         assertThat(watcher.logged("ERROR")).isEmpty();
       }
-      trial.report("%d kills, %d values written, all nodes received the final values", kills, puts.puts());
+      trial.report(
+          "%d kills, %d values written, all nodes received the final values", kills, puts.puts());
     }
   }
 }

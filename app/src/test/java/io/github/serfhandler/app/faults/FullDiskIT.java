@@ -175,7 +175,8 @@ class FullDiskIT {
               assertThat(new ConfDir(disk.conf("").folder()).text("status.json"))
                   .contains("following"));
       assertThat(agent.err()).doesNotContain("\tat ");
-      trial.report("the service files stayed up to date; the state and 1 key were written once there was space");
+      trial.report(
+          "the service files stayed up to date; the state and 1 key were written once there was space");
     }
   }
 

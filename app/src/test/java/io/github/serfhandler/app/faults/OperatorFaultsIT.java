@@ -436,7 +436,10 @@ class OperatorFaultsIT {
         () -> restartSerf(web2, "\"encrypt_key\": \"" + "A".repeat(43) + "=\","),
         new Reading(
                 new Named(
-                    ProblemCode.NODE_FAILED, "warning web2: .*", "2 of 3 in rotation", "encrypt_key"))
+                    ProblemCode.NODE_FAILED,
+                    "warning web2: .*",
+                    "2 of 3 in rotation",
+                    "encrypt_key"))
             .on(web2, new Named(ProblemCode.NODE_ISOLATED, "critical web2: .*", "encrypt_key")),
         () -> restartSerf(web2, ""));
   }
@@ -718,7 +721,8 @@ class OperatorFaultsIT {
   @Order(30)
   @FullRunOnly
   void rollsBackAValueWithLoopback(Trial trial) {
-    takesBack(trial, new Place("127.0.0.1:8080", "", 8080), "the service listens only on localhost");
+    takesBack(
+        trial, new Place("127.0.0.1:8080", "", 8080), "the service listens only on localhost");
     new Reading().await();
   }
 

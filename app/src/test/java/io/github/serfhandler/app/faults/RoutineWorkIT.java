@@ -92,8 +92,7 @@ class RoutineWorkIT {
         });
   }
 
-  @Fault(
-      "all Serf agents reload their configuration, which erases the tags set at run time")
+  @Fault("all Serf agents reload their configuration, which erases the tags set at run time")
   @Order(2)
   void losesNoRequestWhenAllSerfAgentsReadTheirSettings(Trial trial) {
     repeat(
@@ -128,7 +127,9 @@ class RoutineWorkIT {
 
   private static void restartAllSerfHandlers() {
     RoutineFleet.together(fleet.hosts(), host -> host.agent().restart());
-    fleet.hosts().forEach(host -> host.agent().awaitLog("the Serf agent at 127.0.0.1:7373 answers"));
+    fleet
+        .hosts()
+        .forEach(host -> host.agent().awaitLog("the Serf agent at 127.0.0.1:7373 answers"));
   }
 
   @Fault("serf-handler reloads changed settings on all nodes at once")

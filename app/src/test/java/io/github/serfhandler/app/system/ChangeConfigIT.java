@@ -86,7 +86,8 @@ class ChangeConfigIT {
                 Waiting.PATIENT));
     assertThat(set.status()).as(set.toString()).isZero();
     assertThat(set.out())
-        .startsWith("port: 5432 -> 5433\npool: new\npublished p/set version 2 (sent as a Serf query: ")
+        .startsWith(
+            "port: 5432 -> 5433\npool: new\npublished p/set version 2 (sent as a Serf query: ")
         .containsPattern("a +applied +-\nb +applied");
     assertThat(shown("set"))
         .contains("\"account\": 70000000023456781", "\"port\": 5433", "\"release\": 1.10")

@@ -133,7 +133,8 @@ class ConfigCommandsIT {
   @Test
   void deletesAKeyAndRollsBackTheDeletion() throws IOException {
     publishTwoVersions("gone");
-    assertThat(done(a, "delete p gone --wait")).startsWith("deleted p/gone version 3 (sent as a Serf query: ");
+    assertThat(done(a, "delete p gone --wait"))
+        .startsWith("deleted p/gone version 3 (sent as a Serf query: ");
     for (SerfNode node : nodes) {
       assertThat(fleet.files(node)).isEmpty();
     }
@@ -210,7 +211,8 @@ class ConfigCommandsIT {
     Files.writeString(temp.resolve("db.json"), "{\"port\": 5432}");
     programs
         .run(child -> child.directory(temp.toFile()), "config", "publish", "p", "db.json")
-        .assertFailed("the KEY argument is missing before the file; use: serf-handler config publish p KEY db");
+        .assertFailed(
+            "the KEY argument is missing before the file; use: serf-handler config publish p KEY db");
   }
 
   @Test

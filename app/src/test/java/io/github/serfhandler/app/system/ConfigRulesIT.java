@@ -91,7 +91,8 @@ class ConfigRulesIT {
     assertThat(fleet.conf(node).file("p/other.json")).doesNotExist();
     Run other = publish(fleet, node, "other", "{\"port\": \"any\"}", "--all-at-once");
     assertThat(other.status()).as(other.toString()).isZero();
-    assertThat(fleet.program(node).err()).contains("version 1 applied immediately, without a rolling update");
+    assertThat(fleet.program(node).err())
+        .contains("version 1 applied immediately, without a rolling update");
   }
 
   /** Other nodes resend a rejected version at increasing intervals. */

@@ -688,7 +688,7 @@ class DashboardIT {
       PackagedProgram agent = open(fake.rpcAddr(), "--config=" + settings);
       browser.awaitText("web.cfg is out of date", "unknown keyword", "s0:80", "s3:80 +14 more");
       browser.awaitText(
-          "shop/api 2 of 2 in rotation b c drained, but still in rotation (fail open)",
+          "shop/api 2 of 2 in rotation b c drained, but still in rotation (fail-open)",
           "shop/web 0 of 1 in rotation b drained");
       assertThat(browser.text()).doesNotContain("[NOTICE]", "[ALERT]", "found in configuration");
       browser.eval("document.querySelector('.local summary').click()");

@@ -134,7 +134,8 @@ class DevIT {
       conf.awaitNodes("shop", "web", "dev1");
       assertThat(programs.shell(temp, "serf leave -rpc-addr=" + rpc).status()).isZero();
       assertThat(program.status()).isEqualTo(1);
-      assertThat(program.err()).endsWith("because the Serf agent dev1 exited; run the command again\n");
+      assertThat(program.err())
+          .endsWith("because the Serf agent dev1 exited; run the command again\n");
     }
   }
 

@@ -117,7 +117,8 @@ class DrainIT {
       Run drained = run(nodes.get(0), "drain", "shop/web:80", "--wait");
       assertThat(drained.status()).as(drained.toString()).isZero();
       assertThat(drained.err())
-          .contains("b: serf-handler does not respond on that node; consumers there may get errors");
+          .contains(
+              "b: serf-handler does not respond on that node; consumers there may get errors");
       assertThat(used()).containsExactly("b");
     }
     Run back = run(nodes.get(0), "undrain", "shop/web", "--wait");
@@ -139,8 +140,10 @@ class DrainIT {
   @Test
   void namesTheNodesThatStillUseTheService() throws IOException {
     Files.createFile(folder.resolve("broken"));
-    awaitUse("this node is still in rotation on some nodes: user: the reload command for env failed:"
-            + " test status 1", "drain");
+    awaitUse(
+        "this node is still in rotation on some nodes: user: the reload command for env failed:"
+            + " test status 1",
+        "drain");
     Waiting.until( // Retried because gossip can lose the query.
         "the reason",
         () -> {
@@ -149,7 +152,9 @@ class DrainIT {
           assertThat(why.out())
               .startsWith("shop/web:81 on b is out of rotation (")
               .contains(
-                  "but the program that reads " + folder.resolve("env") + " may still have it in rotation: ");
+                  "but the program that reads "
+                      + folder.resolve("env")
+                      + " may still have it in rotation: ");
         });
   }
 

@@ -136,7 +136,9 @@ class EventByHandIT {
   void respondsThatTheHandlersCannotBeLoaded() {
     PackagedProgram program = run(query("load"), "--handlers=/nowhere.jar");
     assertThat(program.status()).as("Serf drops the answer of a failed process").isZero();
-    assertThat(program.out()).startsWith("error: load failed on ").endsWith("; see the log on that node");
+    assertThat(program.out())
+        .startsWith("error: load failed on ")
+        .endsWith("; see the log on that node");
     assertThat(program.err()).isEmpty();
     assertThat(log()).contains("ERROR event: /nowhere.jar (in handlers.jars) does not exist");
   }

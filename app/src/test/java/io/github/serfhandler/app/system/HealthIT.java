@@ -198,7 +198,8 @@ class HealthIT {
           assertThat(why.status()).isEqualTo(1);
           assertThat(why.out())
               .startsWith("shop/jobs:9 on a1 is out of rotation: drained since 2")
-              .endsWith("To put it back into rotation, run on a1: serf-handler undrain shop/jobs\n");
+              .endsWith(
+                  "To put it back into rotation, run on a1: serf-handler undrain shop/jobs\n");
         });
     Waiting.until(
         "the reasons",
@@ -299,7 +300,9 @@ class HealthIT {
       other.awaitNodes("shop", "stats");
       Run back = run("undrain", "--wait", Waiting.PATIENT);
       assertThat(back.status()).as(back.toString()).isZero();
-      assertThat(back.err()).contains("shop/db:5432 is a standby").doesNotContain("is not yet in rotation");
+      assertThat(back.err())
+          .contains("shop/db:5432 is a standby")
+          .doesNotContain("is not yet in rotation");
 
       put(otherApi, "check/fail/service:db", "");
       other.awaitNodes("shop", "db");

@@ -126,7 +126,8 @@ class KeptFilesIT {
     PackagedProgram agent = start("agent");
     agent.awaitErr("the reload command for out.txt failed: /bin/sh");
     agent.awaitErr(": out of order (retrying)");
-    awaitStanding("\"reloadPending\": true", "\"problem\": \"the reload command for out.txt failed");
+    awaitStanding(
+        "\"reloadPending\": true", "\"problem\": \"the reload command for out.txt failed");
     assertThat(agent.terminate()).isZero();
     assertThat(agent.err())
         .contains("the reload of out.txt is pending and will run soon, or at the next start");

@@ -194,7 +194,8 @@ class NginxFollowsIT {
     assertThat(Traffic.get(port, "/motto")).isEqualTo("none");
     String before = made.text("nginx.conf");
     nodes.get(0).setTag("motto", "\"; } } broken { return \"");
-    agent.awaitErr("the check command rejected " + made.file("nginx.conf") + ", the old file is kept: nginx");
+    agent.awaitErr(
+        "the check command rejected " + made.file("nginx.conf") + ", the old file is kept: nginx");
     awaitStanding(made, "\"state\": \"rejected\"");
     assertThat(Files.readString(made.file("nginx.conf"))).isEqualTo(before);
     assertThat(Traffic.get(port, "/motto")).isEqualTo("none");

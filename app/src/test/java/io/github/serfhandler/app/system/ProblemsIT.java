@@ -254,7 +254,8 @@ class ProblemsIT {
             "--signing-key=" + signingKey);
     assertThat(publish.status()).as(publish.toString()).isZero();
     awaitProblems(
-        Map.of(ProblemCode.KEY_MISSING, "shop/big"), "configure the same peer secret on both nodes");
+        Map.of(ProblemCode.KEY_MISSING, "shop/big"),
+        "configure the same peer secret on both nodes");
 
     write("secret", SECRET + 1);
     daemon.signal("HUP");
@@ -269,7 +270,8 @@ class ProblemsIT {
     PackagedProgram daemon = startDaemon("services: [{name: webserver, port: 80}]\n");
     awaitProblems(
         Map.of(
-            ProblemCode.SERVICE_NOT_ANNOUNCED, "some services of this node are not visible to other nodes"),
+            ProblemCode.SERVICE_NOT_ANNOUNCED,
+            "some services of this node are not visible to other nodes"),
         "cannot announce shop/webserver:80");
 
     faulty.setTag("notes", "");

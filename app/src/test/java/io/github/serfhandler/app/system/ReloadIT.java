@@ -30,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class ReloadIT {
   private static final String RELOADED = "settings reloaded (SIGHUP); ";
-  private static final String REFUSED = "settings not reloaded, the previous settings stay in effect: ";
+  private static final String REFUSED =
+      "settings not reloaded, the previous settings stay in effect: ";
 
   private static final String DEFERRED =
       "waiting for running handlers and reloads before applying the new settings";

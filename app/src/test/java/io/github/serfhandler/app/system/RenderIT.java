@@ -167,7 +167,8 @@ class RenderIT {
     Run first = once(folder);
     assertThat(first.status()).isZero(); // The program that reads the files may not be running yet.
     assertThat(first.err())
-        .contains("warning: the reload command for out.env, out.txt failed: /bin/sh exited with status 4")
+        .contains(
+            "warning: the reload command for out.env, out.txt failed: /bin/sh exited with status 4")
         .contains("the next run retries")
         .contains("out of order");
     assertThat(folder.text("out.txt")).startsWith("p/web ");

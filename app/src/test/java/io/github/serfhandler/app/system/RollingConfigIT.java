@@ -267,7 +267,8 @@ class RollingConfigIT {
             assertThat(daemon.process().children()).as("restart scripts").isEmpty();
           }
           assertThat(serverStates()).hasSize(4).allMatch(state -> state.matches("weight [1-9].*"));
-          assertThat(Run.of(on(lb, "services")).err()).doesNotContainPattern("[0-3] of 4 in rotation");
+          assertThat(Run.of(on(lb, "services")).err())
+              .doesNotContainPattern("[0-3] of 4 in rotation");
         });
   }
 
@@ -334,7 +335,8 @@ class RollingConfigIT {
     // Commands read the state that the daemon saves shortly after it updates HAProxy.
     Waiting.until(
         "the same state for commands",
-        () -> assertThat(Run.of(on(lb, "services")).err()).contains("shop/web: 1 of 4 in rotation"));
+        () ->
+            assertThat(Run.of(on(lb, "services")).err()).contains("shop/web: 1 of 4 in rotation"));
     Map<String, Integer> before = restarts();
     PackagedProgram refused = rollOut("{\"limit\": 3}");
     assertThat(refused.err())

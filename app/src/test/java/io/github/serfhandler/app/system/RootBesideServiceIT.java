@@ -171,7 +171,10 @@ class RootBesideServiceIT {
             "--rpc-addr=" + node.rpcAddr(),
             conf.option());
     assertThat(refused.status()).isEqualTo(1);
-    assertThat(refused.err().lines()).singleElement().asString().endsWith("; run the command with sudo");
+    assertThat(refused.err().lines())
+        .singleElement()
+        .asString()
+        .endsWith("; run the command with sudo");
 
     PackagedProgram back =
         programs.run(

@@ -96,8 +96,7 @@ class StopIT {
     Waiting.until("the new port in the API", () -> assertThat(service(port)).contains(":81,"));
 
     PackagedProgram next = start();
-    next.awaitErr(
-        "waiting for the previous daemon to exit, process " + old.process().pid());
+    next.awaitErr("waiting for the previous daemon to exit, process " + old.process().pid());
     node.setTag("svc", "p/web:82");
     Waiting.until(
         "the old one writes", () -> assertThat(conf().text("services.json")).contains("82"));

@@ -162,7 +162,9 @@ class WatchRollingIT {
         "the problem",
         () ->
             assertThat(status().out())
-                .contains("shop/db: the update failed on web", "correct the value in the configuration source"));
+                .contains(
+                    "shop/db: the update failed on web",
+                    "correct the value in the configuration source"));
 
     follower.signal("TERM");
     assertThat(follower.status()).isZero();

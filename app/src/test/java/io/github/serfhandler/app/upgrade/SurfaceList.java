@@ -49,7 +49,9 @@ final class SurfaceList {
       Files.write(FILE, all);
     } else {
       assertThat(added)
-          .as("These names are new and must be supported permanently. Add them to the list: %s", COMMAND)
+          .as(
+              "These names are new and must be supported permanently. Add them to the list: %s",
+              COMMAND)
           .isEmpty();
     }
   }

@@ -59,7 +59,8 @@ public enum InstanceState {
       return DRAINED;
     }
     // Earlier releases do not write this field.
-    boolean isActiveStandby = entry.member("active_standby").map(JsonValue::asBoolean).orElse(false);
+    boolean isActiveStandby =
+        entry.member("active_standby").map(JsonValue::asBoolean).orElse(false);
     return switch (entry.required("status").asText()) {
       case "passing", "warning" -> HEALTHY;
       case "pending" -> STARTING;

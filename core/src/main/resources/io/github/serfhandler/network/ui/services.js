@@ -26,7 +26,7 @@ const markOf = instance => instance.level || (instance.works ? 'fine' : 'out')
 
 /** Returns an instance's state and the consumers that cannot reach it; empty if it is healthy and reachable. */
 function finding({ works, isInUse, isBroken, word, why, unreached }) {
-  const kept = !isInUse ? '' : word === 'retained' ? ' in rotation by the mass-loss guard' : ', but still in rotation (fail open)'
+  const kept = !isInUse ? '' : word === 'retained' ? ' in rotation by the mass-loss guard' : ', but still in rotation (fail-open)'
   const own = works ? [] : [(isBroken && why ? `${word}: ${explanation(why)}` : word) + kept]
   const seen = [...grouped(unreached, one => one.why)].map(([reason, all]) =>
     `unreachable from ${safe(list([...new Set(all.map(({ user }) => user.node))]))}${reason && `: ${explanation(reason)}`}`)

@@ -198,7 +198,11 @@ class ChangeCommandsIT {
         .hasContent("[{\"change\":\"updated\",\"key\":\"db\",\"product\":\"shop\",\"version\":3}]");
     assertThat(folder.resolve("env")).hasContent("updated " + folder + "/shop/db.json");
     assertThat(folder.resolve("never")).doesNotExist();
-    assertThat(log.lines()).hasSize(1).first().asString().contains("failed: /bin/sh -c 'echo ...' exited with status 4");
+    assertThat(log.lines())
+        .hasSize(1)
+        .first()
+        .asString()
+        .contains("failed: /bin/sh -c 'echo ...' exited with status 4");
   }
 
   private static Version version(long number) {

@@ -71,8 +71,7 @@ record LocalInstance(String endpoint, String source, String state, List<Failure>
     }
     String endpoint = json.required("service").asText();
     String reason = json.required("reason").asText();
-    InstanceState state =
-        InstanceState.ofLocal(json);
+    InstanceState state = InstanceState.ofLocal(json);
     return new LocalInstance(
         endpoint,
         json.required("source").asText(),
