@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
@@ -25,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs each {@code sh} block of the documents as a reader would, in a folder where {@code
- * ./serf-handler} is the packaged program. To test another document, add it to the values of the
+ * ./serf-handler} is the packaged program, and checks the output of each {@code console} block. To test another document, add it to the values of the
  * test.
  *
  * <p>A listener at Serf's port 7373 represents the agent of the machine, which the documents must
@@ -108,9 +109,26 @@ class DocsIT {
       }
       run(script);
     }
+    MarkdownBlocks.of(Files.readString(ROOT.resolve(document)), "console").forEach(this::replay);
     Collections.reverse(residents);
     for (PackagedProgram resident : residents) {
       assertThat(resident.signal("INT").status()).as(resident.toString()).isZero();
+    }
+  }
+
+  /** Runs the commands of a transcript, and expects its output once the cluster has converged. */
+  private void replay(String transcript) {
+    for (String entry : transcript.substring("$ ".length()).split("(?m)^\\$ ", -1)) {
+      String[] commandAndOutput = entry.split("\n", 2);
+      await(commandAndOutput[0])
+          .pollInSameThread()
+          .untilAsserted(
+              () -> {
+                PackagedProgram program =
+                    programs.shell(this::terminal, asPrinted(commandAndOutput[0]));
+                assertThat(program.status()).as(program.toString()).isZero();
+                assertThat(program.out()).isEqualTo(commandAndOutput[1]);
+              });
     }
   }
 
