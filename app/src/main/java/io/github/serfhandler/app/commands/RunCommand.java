@@ -61,7 +61,7 @@ final class RunCommand {
           "--services",
           ValueTypes.texts("NAME[,NAME...]", ","),
           null,
-          "pass only these services, or none (default: all that this node sees)");
+          "services to pass to the program, or none (default: all that this node sees)");
 
   /** How long a program has to exit after SIGTERM before it is killed. */
   static final Setting<Duration> KILL_TIMEOUT =

@@ -90,7 +90,7 @@ public final class SettingsTable {
 
   public static final Setting<List<ServiceName>> USES =
       setting("uses", ValueTypes.serviceNames(), null)
-          .help("services that this node consumes (default: those listed in its files)");
+          .help("services that this node consumes (default: those in its load balancers and templates)");
 
   public static final Setting<Boolean> FILES_DEFAULTS =
       setting("files.defaults --default-files", onOff(), "on")
@@ -221,7 +221,7 @@ public final class SettingsTable {
 
   public static final Setting<List<String>> API_ALLOW =
       setting("api.allow", users(), "")
-          .help("users and %groups that may register services at api.socket without the token");
+          .help("users and %groups that may manage all services at api.socket without the token");
 
   public static final Setting<Secret> API_TOKEN =
       setting("api.token", new Secret.Type(1, 1), null)
@@ -240,7 +240,7 @@ public final class SettingsTable {
 
   public static final Setting<Boolean> API_NAMES =
       setting("api.names", oneOf(List.of("plain", "joined"), List.of(false, true)), "plain")
-          .help("service names in the HTTP API; joined lists all as PRODUCT-SERVICE");
+          .help("form of service names in the HTTP API; joined uses PRODUCT-SERVICE");
 
   public static final Setting<Boolean> API_KV =
       setting("api.kv", onOff(), "off")
@@ -263,11 +263,11 @@ public final class SettingsTable {
           .help("endpoints of the etcd cluster to sync configuration from");
 
   public static final Setting<String> ETCD_USER =
-      setting("etcd.user --user", text("USER"), null).help("etcd user name");
+      setting("etcd.user --user", text("USER"), null).help("user name for etcd");
 
   public static final Setting<Secret> ETCD_PASSWORD =
       setting("etcd.password --password", new Secret.Type(1, 1), null)
-          .help("etcd password; prefer --password-file");
+          .help("password for etcd; prefer --password-file");
 
   public static final Setting<Path> ETCD_PASSWORD_FILE =
       setting("etcd.password_file --password-file", path("FILE"), null)

@@ -143,7 +143,7 @@ public final class DnsServer implements AutoCloseable {
           udp.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
         }
       } catch (IOException e) { // For example, the client's port is 0 or its network unreachable.
-        log.log(Level.DEBUG, "cannot answer a DNS query: " + e);
+        log.log(Level.DEBUG, "cannot respond to a DNS query: " + e);
       } catch (RuntimeException | Error e) {
         log.log(Level.WARNING, "internal error in the DNS server; continuing: " + e);
       }
