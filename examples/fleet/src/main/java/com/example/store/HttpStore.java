@@ -73,7 +73,7 @@ public final class HttpStore implements ConfigSource {
       try (InputStream body = connection.getInputStream()) {
         byte[] bytes = body.readNBytes(MAX_BYTES + 1);
         if (bytes.length > MAX_BYTES) {
-          throw new SourceException(name() + " answers with more than " + MAX_BYTES + " bytes");
+          throw new SourceException(name() + " responded with more than " + MAX_BYTES + " bytes");
         }
         return JsonValue.parse(bytes).asObject().members();
       }
