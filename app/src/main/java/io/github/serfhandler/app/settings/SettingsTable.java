@@ -98,7 +98,7 @@ public final class SettingsTable {
 
   public static final Setting<List<FileSetting>> FILES_RENDER =
       setting("files.render --file", new ListType<>(new FilesType()), "")
-          .help("file to generate, such as haproxy, nginx, hosts or template; may be repeated");
+          .help("file to generate, such as haproxy, nginx or template; may be repeated");
 
   public static final Setting<Integer> HOSTS_SLOTS =
       setting("hosts.slots", integer(1, 256), "4")

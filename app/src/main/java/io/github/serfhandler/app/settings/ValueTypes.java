@@ -338,7 +338,7 @@ public final class ValueTypes {
         boolean isBracketed = host.startsWith("[") && host.endsWith("]");
         String name = isBracketed ? host.substring(1, host.length() - 1) : host;
         if (port < 1 || port > Addresses.MAX_PORT || !isHost(name, isBracketed)) {
-          String example = "for example 127.0.0.1:7373 or [::1]:7373";
+          String example = "an address such as 127.0.0.1:7373 or [::1]:7373";
           boolean isPortTooHigh = port > Addresses.MAX_PORT && colon > 0;
           throw new InvalidValueException(
               text,

@@ -100,7 +100,7 @@ class CliTest {
         "fake --fast=on | serf-handler: --fast takes no value; write --fast alone; see"
             + " serf-handler fake --help",
         "fake a b | serf-handler: unexpected argument \"b\"; see serf-handler fake --help",
-        "fake --rpc-addr=x | --rpc-addr: \"x\" is not HOST:PORT; use, for example, 127.0.0.1:7373 or [::1]:7373",
+        "fake --rpc-addr=x | --rpc-addr: \"x\" is not HOST:PORT; write an address such as 127.0.0.1:7373 or [::1]:7373",
       })
   void reportsWrongUsageWithOneLineAndStatusTwo(String line, String expected) {
     assertThat(run(line.trim().split(" ", -1))).isEqualTo(ExitStatus.USAGE);

@@ -308,7 +308,7 @@ class EtcdCommandTest {
               "--trusted=ops:7JS4ll4vyLQcJbHXky4_cmQLoNFRw46iD_KoJRuT6BQ")
           .assertFailed("cannot publish shop/db version 1: not signed", "--signing-key=FILE");
       run(v2("set", "/shop/db", "1", "{}"), fleet.option(), "--keys=/config/PRODUCT/KEY")
-          .assertIgnored("not of the pattern /config/PRODUCT/KEY");
+          .assertIgnored("does not match the pattern /config/PRODUCT/KEY");
       fleet.assertNothingSent();
     }
   }

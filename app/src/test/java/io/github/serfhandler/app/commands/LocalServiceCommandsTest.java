@@ -119,10 +119,10 @@ class LocalServiceCommandsTest {
         folder.resolve("problems.json"),
         "{\"pid\": %d, \"problems\": []}".formatted(ProcessHandle.current().pid()));
     String[] doctor = {"doctor", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()};
-    assertThat(Run.of(doctor).out()).contains(" ended unexpectedly; its state was following");
+    assertThat(Run.of(doctor).out()).contains(" exited unexpectedly; its state was following");
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
       assertThat(lock).isNotNull();
-      assertThat(Run.of(doctor).out()).contains(" follows a:1 since 2026, 6 instances");
+      assertThat(Run.of(doctor).out()).contains(" has been connected to a:1 since 2026, 6 instances");
     }
   }
 
@@ -467,14 +467,14 @@ class LocalServiceCommandsTest {
     answerNext();
     answerNext("lb1={\"products\":[]}");
     answerNext("lb1=error: not a question for a status");
-    assertThat(waiting("drain", "shop/web", "1m").err()).contains("lb1: its serf-handler does not");
+    assertThat(waiting("drain", "shop/web", "1m").err()).contains("lb1: the node runs an older serf-handler");
     assertThat(agent.requests("query")).hasSize(4);
   }
 
   private void assertDrainWaitsForLb1() {
     Run drain = waiting("drain", "shop/web", "1s");
     assertThat(drain.status()).as(drain.toString()).isEqualTo(1);
-    assertThat(drain.err()).contains("lb1: HAProxy uses it").doesNotContain("older versions");
+    assertThat(drain.err()).contains("lb1: HAProxy uses it").doesNotContain("older serf-handler");
   }
 
   /**
@@ -522,7 +522,7 @@ class LocalServiceCommandsTest {
         FakeMember.named("fake").withTag("svc", "shop/web:80"),
         FakeMember.named("lb1").withTag("products", "shop"));
     answerNext("fake=ok");
-    assertThat(waiting("drain", "shop/web", "1m").err()).contains("lb1: no serf-handler answers");
+    assertThat(waiting("drain", "shop/web", "1m").err()).contains("lb1: serf-handler does not respond");
     assertThat(agent.requests("query")).hasSize(1);
     answerNext("lb1=not yet: HAProxy uses it", "fake=ok");
     answerNext("fake=ok", "lb1=ok");

@@ -51,7 +51,7 @@ class ProgramCommandsTest {
   @Test
   void aJobMovesOnlyWhenItsNodeFails() {
     agent.members(node("a"), node("b"), node("c"), FakeMember.named("other"));
-    String chosen = once(" --dry-run").out().replaceAll("(?s).* on (.),.*", "$1");
+    String chosen = once(" --dry-run").out().replaceAll("(?s).* on (.) \\(candidates.*", "$1");
     List<String> others = Stream.of("a", "b", "c").filter(name -> !name.equals(chosen)).toList();
     assertThat(others).hasSize(2);
 
@@ -83,9 +83,9 @@ class ProgramCommandsTest {
   @Test
   void explainsWhatIsWrong() throws IOException {
     run("shop/app -- no-such-program")
-        .assertFailed(127, "cannot start no-such-program: it is not in the PATH");
+        .assertFailed(127, "cannot start no-such-program: it was not found in the PATH");
     run("shop/app -- " + Files.createFile(folder.resolve("text")))
-        .assertFailed(126, "may not execute");
+        .assertFailed(126, "no permission to execute");
     Files.writeString(folder.resolve("services.json"), "{}");
     run("shop/app --once -- true").assertFailed(1, "there is no shop/app in");
     run("shop/app java -jar x").assertFailed(2, "write -- before the program");

@@ -142,8 +142,8 @@ class ChecksTest {
     assertThat(texts(found(found -> SocketChecks.run(settings, found))))
         .satisfiesExactly(
             user ->
-                assertThat(user).contains("names nobodyy, which does not exist on this machine"),
-            group -> assertThat(group).contains("names %nogroupp, which"),
+                assertThat(user).contains("contains nobodyy, which does not exist on this machine"),
+            group -> assertThat(group).contains("contains %nogroupp, which"),
             answer ->
                 assertThat(answer).startsWith("warn api socket: serf-handler does not respond"));
     Path unused =
@@ -441,7 +441,7 @@ class ChecksTest {
         .hasToString("ok own tags: 460 of 512 bytes");
     Map<String, String> compact = Map.of("a", "x".repeat(460), "svc", "p/web:80");
     assertThat(tagChecks(compact, List.of()).get(0).remedy())
-        .isEqualTo("remove tags that nobody needs, or use shorter names");
+        .isEqualTo("remove unused tags, or use shorter names");
     Map<String, String> longForm =
         Map.of(
             "a",

@@ -61,9 +61,9 @@ class MissingProgramsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "#!/bin/sh\\r\\necho\\r\\n|has the line ends of Windows (CR LF); convert them: sed -i",
-        "#!/opt/no/ruby -w\\n|needs /opt/no/ruby, which does not exist on this machine",
-        "#!/usr/bin/env no-python2\\n|needs no-python2, which does not exist on this machine",
+        "#!/bin/sh\\r\\necho\\r\\n|has Windows line endings (CRLF); convert them: sed -i",
+        "#!/opt/no/ruby -w\\n|needs /opt/no/ruby, which is not installed",
+        "#!/usr/bin/env no-python2\\n|needs no-python2, which is not installed",
         "\ufeff#!/bin/sh\\n|begins with a byte order mark",
       })
   void saysWhyAScriptThatExistsDoesNotStart(String text, String problem) throws IOException {

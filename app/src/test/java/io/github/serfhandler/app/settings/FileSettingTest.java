@@ -168,7 +168,7 @@ class FileSettingTest {
     assertThat(result.failures())
         .singleElement()
         .asString()
-        .contains("the check rejected " + temp.resolve("6"))
+        .contains("the check command rejected " + temp.resolve("6"))
         .doesNotContain("hunter2");
     assertThat(result.updated())
         .extracting(file -> PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))

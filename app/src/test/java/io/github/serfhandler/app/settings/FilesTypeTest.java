@@ -215,13 +215,13 @@ class FilesTypeTest {
         "template: /x\\npath: /y|4: files.render: format: is missing; use, for example, format: template",
         "format: env\\ncheck: x {}|5: files.render: check: must be a list of the program and its",
         "format: env\\nwait: soon|5: files.render: wait: \"soon\"",
-        "format: env\\nwait: 9s:2s|5: files.render: wait: a wait is two times, the second not",
+        "format: env\\nwait: 9s:2s|5: files.render: wait: wait must be MIN:MAX, where MAX is at least MIN",
         "format: env\\nwait: [2s]|5: files.render: wait: must be a single value",
         "format: env\\nrelaod: [x]|5: files.render: relaod: unknown key; did you mean reload?",
         "format: haproxy\\n" + "balance: static-rr|5: files.render: balance: \"static-rr\"",
         "format: haproxy\\nbalance: static-rr|roundrobin",
         "format: haproxy\\n"
-            + "bind: 'web=*:80'|5: files.render: bind: web=*:80 is not a bind; write"
+            + "bind: 'web=*:80'|5: files.render: bind: web=*:80 is not a valid bind; use"
             + " PRODUCT/SERVICE=ADDR:PORT",
         "format: env\\nproduct: a,b|5: files.render: product: \"a,b\"",
         "format: haproxy\\nsocket: s.sock|5: files.render: socket: HAProxy's socket must be an",
@@ -231,7 +231,7 @@ class FilesTypeTest {
         "format: haproxy\\nservices: {a/b: {x: 1}}|5: files.render: services: x: unknown key",
         "format: haproxy\\nservices: {a/b: 1}|5: files.render: services: each name needs a mapping",
         "format: env\\nservices: [a/b]|5: files.render: services: does not apply to the format env",
-        "config: db\\npath: /a.env|4: files.render: config: not PRODUCT/KEY: \"db\"",
+        "config: db\\npath: /a.env|4: files.render: config: expected PRODUCT/KEY, found \"db\"",
         "config: a/b|4: files.render: path: is missing; use, for example, path: /etc/app/db.env",
         "config: a/b\\npath: /x.conf|5: files.render: path: does not specify a format for configuration",
         "format: haproxy\\nslots: 1001|5: files.render: slots: \"1001\"",

@@ -96,7 +96,7 @@ class ScriptsTypeTest {
                         one ->
                             assertThat(one)
                                 .contains(
-                                    ":9: handlers.scripts: on: ", "'joins' is no kind of event"),
+                                    ":9: handlers.scripts: on: ", "'joins' is not an event type"),
                         one -> assertThat(one).contains(":10: ", "contains a colon")));
   }
 
@@ -109,7 +109,7 @@ class ScriptsTypeTest {
         "- !x /x|YAML tags",
         "- {run: /x, run: /y}|run: is set twice",
         "- {run: {a: b}}|run: must be a list of the program and",
-        "- {run: []}|run: there is nothing to run",
+        "- {run: []}|run: the command is empty",
         "- {run: [[a]]}|an entry is not a string",
         "- {}|run: is missing",
         "- user:x=echo a: b|a string that contains a colon must be quoted",

@@ -241,16 +241,16 @@ class ServicesTypeTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "web.hcl | service {\\n name = \"web\"\\n} | web.hcl: is HCL, which only Consul reads; write it",
-        "web.json | service = { name = \"web\" } | web.json: is HCL",
+        "web.hcl | service {\\n name = \"web\"\\n} | web.hcl: is in HCL format, which is not supported; write it",
+        "web.json | service = { name = \"web\" } | web.json: is in HCL format",
         "web.json | {\"service\": {\"name\": \"web\" \"port\": 80}} | web.json: ",
         "web.json | {\"service\": {\"port\": 80}} | web.json: ",
-        "web.json | {\"service\": {\"name\": \"a\", \"address\": \"db.lan\"}} | write an IP address",
+        "web.json | {\"service\": {\"name\": \"a\", \"address\": \"db.lan\"}} | use an IP address",
         "web.json | {\"service\": 5} | web.json: ",
-        "web.json | {\"name\": \"web\", \"port\": 80} | has a name, but no service; write",
+        "web.json | {\"name\": \"web\", \"port\": 80} | has a field \"name\", but no \"service\" object; write",
         "web.json | {\"service\": {\"name\": \"a\", \"chek\": {}}} | service \"a\": chek: unknown key; did you mean check?",
         "web.json | {\"service\": {\"name\": \"a\", \"check\": {\"tcp\": \"a:1\", \"intervall\": \"1s\"}}} | service \"a\": intervall: unknown key",
-        "web.json | {\"service\": {\"name\": \"a\"},,} | expected a member name",
+        "web.json | {\"service\": {\"name\": \"a\"},,} | expected a field name",
         "web.json | {\"check\": {\"service_id\": \"a\", \"ttl\": \"5s\"}} | no service with the ID \"a\"",
       })
   void namesTheFileThatIsWrong(String name, String text, String reason) throws IOException {
@@ -281,13 +281,13 @@ class ServicesTypeTest {
     String place = ":2: services_dir: " + folder.resolve("consul.d/web.json") + ": ";
     assertThat(settings.failures().stream().map(line -> line.split(place, 2)[1]))
         .containsExactly(
-            "service \"b\": Port: expected a number, found a text",
-            "service \"a\": there is another service with the ID \"a\"; give one of them another id",
+            "service \"b\": Port: expected a number, found a string",
+            "service \"a\": there is another service with the ID \"a\"; give one of them a different id",
             "service 4: expected an object, found a number",
-            "service \"api\": api:81 is also in the setting services; remove it there or here",
-            "service \"c\": Kind is not supported: serf-handler has no service mesh; leave it out",
-            "check 2: Invalid TTL: invalid duration \"soon\"; write for example 10s or 1m30s",
-            "check \"of b\": there is no service with the ID \"b\"; correct service_id, or that service");
+            "service \"api\": api:81 is also defined in the setting services; remove one of the definitions",
+            "service \"c\": Kind is not supported: serf-handler has no service mesh; omit this field",
+            "check 2: Invalid TTL: invalid duration \"soon\"; use a value such as 10s or 1m30s",
+            "check \"of b\": there is no service with the ID \"b\"; correct service_id, or the definition of that service");
   }
 
   @Test
@@ -327,8 +327,8 @@ class ServicesTypeTest {
         "name: web, checks: [{udp: a}] | is not HOST:PORT",
         "name: web, checks: [{}] | exactly one of http, tcp, udp, grpc, run and ttl",
         "name: web, checks: [{ttl: 5s, tcp: \"a:1\"}] | exactly one of http, tcp, udp, grpc, run and ttl",
-        "name: web, checks: [{http: \"127.0.0.1:80\"}] | \"127.0.0.1:80\" is not a URL; write",
-        "name: web, checks: [{tcp: \"127.0.0.1\"}] | \"127.0.0.1\" is not HOST:PORT; write",
+        "name: web, checks: [{http: \"127.0.0.1:80\"}] | \"127.0.0.1:80\" is not a URL; use",
+        "name: web, checks: [{tcp: \"127.0.0.1\"}] | \"127.0.0.1\" is not HOST:PORT; use",
         "name: web, checks: [{run: ok}] | run: must be a list of the program and its arguments",
         "name: web, checks: [{ttl: 5s, interval: 100ms}] | interval: \"100ms\""
       })

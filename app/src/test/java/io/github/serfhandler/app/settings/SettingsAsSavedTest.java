@@ -89,16 +89,16 @@ class SettingsAsSavedTest {
         Arguments.of("# S", "```yaml\n# S", "1: invalid YAML: line 1 has ``` as in Markdown"),
         Arguments.of("conf_dir: ", "conf_dir:\u00a0", "U+00A0"),
         Arguments.of(
-            "  minimum", "\tminimum", "9: invalid YAML: line 9 has a tab, which cannot indent"),
+            "  minimum", "\tminimum", "9: invalid YAML: line 9 has a tab, which is not allowed as indentation"),
         Arguments.of(
-            "conf_dir: ", "conf_dir = ", "3: invalid YAML: line 2 has no colon with a blank"),
+            "conf_dir: ", "conf_dir = ", "3: invalid YAML: line 2 has no colon and space"),
         Arguments.of(
-            "conf_dir: ", "conf_dir:", "3: invalid YAML: line 2 has no colon with a blank"),
+            "conf_dir: ", "conf_dir:", "3: invalid YAML: line 2 has no colon and space"),
         Arguments.of(
             "/srv/conf", "{{ conf_dir }}", "2: a key is a mapping or a list; expand any template"),
-        Arguments.of("/srv/conf", "C:\\conf", "\"C:\\\\conf\" is a path of Windows"),
+        Arguments.of("/srv/conf", "C:\\conf", "\"C:\\\\conf\" is a Windows path"),
         Arguments.of("/srv/conf", "\u201c/srv/conf\u201d", "U+201C"),
-        Arguments.of("/srv/conf", "'/srv/conf '", "begins or ends with a quote, a blank or an"),
+        Arguments.of("/srv/conf", "'/srv/conf '", "begins or ends with a quote, a space or an"),
         Arguments.of("products:", "\ufeffproducts:", "it has an invisible character (U+FEFF)"),
         Arguments.of("products:", "Products:", "Products: unknown key; did you mean products?"),
         Arguments.of("info", "info.", "debug; did you mean info?"),
@@ -110,7 +110,7 @@ class SettingsAsSavedTest {
             "0.5", "0,5", "is not a fraction; write a number from 0 to below 1, for example 0.5"),
         Arguments.of("  minimum", "minimum", "9: minimum: unknown key"),
         Arguments.of(
-            "events", "<<<<<<< HEAD\nevents", "a conflict in git that nobody has resolved"));
+            "events", "<<<<<<< HEAD\nevents", "an unresolved git merge conflict"));
   }
 
   @ParameterizedTest
@@ -139,7 +139,7 @@ class SettingsAsSavedTest {
           .isEqualTo(Path.of("/srv/conf"));
     } else {
       assertThatThrownBy(() -> SettingsLoader.load(variables, Map.of()))
-          .hasMessageContaining("begins or ends with a quote, a blank");
+          .hasMessageContaining("begins or ends with a quote, a space");
     }
   }
 }

@@ -152,10 +152,10 @@ class SettingsFileTest {
         mistake("products: [[a]]\n", "1: products: an entry is a list; use a string"),
         mistake(
             "a: &x [1]\nconf_dir: *y\n",
-            "2: invalid YAML: an alias (*) without its anchor (&); put quotes around a text that begins with *"),
+            "2: invalid YAML: an alias (*) without its anchor (&); quote a string that begins with *"),
         mistake(
             "rpc:\n\taddr: a:1\n",
-            "2: invalid YAML: line 2 has a tab, which cannot indent, in column 1"),
+            "2: invalid YAML: line 2 has a tab, which is not allowed as indentation, in column 1"),
         mistake(
             "conf_dir: !!python/object:os.system x\n",
             "1: YAML tags (!) are not supported; quote the value or remove the tag"),
@@ -172,13 +172,13 @@ class SettingsFileTest {
         mistake("confDir: x\n", "1: confDir: unknown key; did you mean conf_dir?"),
         mistake(
             "\u00a0conf_dir: x\n",
-            "1: \u00a0conf_dir: unknown key; it has a no-break or other special blank (U+00A0)"),
+            "1: \u00a0conf_dir: unknown key; it has a no-break or other special space (U+00A0)"),
         mistake(
             "conf_dir: \u201c/x\u201d\n",
-            "1: conf_dir: \"\u201c/x\u201d\" does not exist, and begins or ends with a quote, a blank or an invisible character; remove it; it has a typographic quote (U+201C)"),
+            "1: conf_dir: \"\u201c/x\u201d\" does not exist, and begins or ends with a quote, a space or an invisible character; remove it; it has a typographic quote (U+201C)"),
         mistake(
             "conf_dir: C:\\conf\n",
-            "1: conf_dir: \"C:\\\\conf\" is a path of Windows; write one of this machine, as /srv/conf"),
+            "1: conf_dir: \"C:\\\\conf\" is a Windows path; use a path on this machine, such as /srv/conf"),
         mistake(
             "products:\n  shop:\n",
             "1: products: expected a list, but found a mapping; start each entry with a dash and a space, and remove the colon"),
@@ -187,7 +187,7 @@ class SettingsFileTest {
             "1: the settings must be a mapping; use, for example, conf_dir: conf, with a space after the colon"),
         mistake(
             "conf_dir: '/x\nevents: on\n",
-            "3: invalid YAML: the quote of line 1, column 11 has no end"),
+            "3: invalid YAML: the quote of line 1, column 11 is not closed"),
         mistake(
             "hello\n",
             "1: the settings must be a mapping; use, for example, conf_dir: conf, with a space after the colon"));

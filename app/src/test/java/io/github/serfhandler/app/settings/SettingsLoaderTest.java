@@ -360,7 +360,7 @@ class SettingsLoaderTest {
       assertThat(problems(Map.of(), Map.of("--conf-dir", path)))
           .singleElement()
           .asString()
-          .contains("\"" + path + "\" has a ~ or ${...}, which only a shell replaces");
+          .contains("\"" + path + "\" has a ~ or ${...}, which only a shell expands");
     }
     Files.createDirectories(directory.resolve("${X}"));
     for (String path : List.of(directory + "/${X}/conf", directory + "/~/conf", "a~b")) {

@@ -199,7 +199,7 @@ class ValueTypesTest {
   void rejectsInvalidEndpointsWithAnExample(String text) {
     assertThatThrownBy(() -> ValueTypes.endpoints().parse(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("for example http://127.0.0.1:2379")
+        .hasMessageContaining("for example, http://127.0.0.1:2379")
         .hasMessageNotContaining("hunter2");
   }
 
@@ -289,7 +289,7 @@ class ValueTypesTest {
   void requiresEachPlaceholderOfAPatternOnce(String text) {
     assertThatThrownBy(() -> ValueTypes.keyLayouts().parse(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("needs the words PRODUCT and KEY, each once");
+        .hasMessageContaining("must contain PRODUCT and KEY exactly once each");
   }
 
   @ParameterizedTest
@@ -297,7 +297,7 @@ class ValueTypesTest {
   void rejectsAmbiguousPatterns(String text) {
     assertThatThrownBy(() -> ValueTypes.keyLayouts().parse(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("needs something between PRODUCT and KEY");
+        .hasMessageContaining("must separate PRODUCT and KEY");
   }
 
   @Test
@@ -363,7 +363,7 @@ class ValueTypesTest {
         "*:53|127.0.0.1:53, or 0.0.0.0:53 for all addresses",
         "http://h:1/|h:1",
         "::1:7373|[::1]:7373",
-        "h|for example 127.0.0.1:7373 or [::1]:7373"
+        "h|an address such as 127.0.0.1:7373 or [::1]:7373"
       })
   void namesTheAddressThatIsMeant(String text, String meant) {
     assertThatThrownBy(() -> ADDRESS.parse(text))
@@ -394,6 +394,6 @@ class ValueTypesTest {
   void rejectsInvalidPublicKeys(String text) {
     assertThatThrownBy(() -> ValueTypes.publicKeys().parse(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("NAME:KEY as `config keygen` prints it");
+        .hasMessageContaining("NAME:KEY, as printed by `config keygen`");
   }
 }

@@ -349,7 +349,7 @@ class PublishCommandTest {
 
   @Test
   void doesNotTakeAnOptionForTheMessage() throws IOException {
-    publish("-m", "--dry-run").assertFailed(2, "--message needs a value");
+    publish("-m", "--dry-run").assertFailed(2, "--message requires a value");
   }
 
   @Test
@@ -365,7 +365,7 @@ class PublishCommandTest {
             fleet.option(),
             conf(),
             "--version=1");
-    assertThat(run.err()).contains("db.YML: two readings are possible", "line 1");
+    assertThat(run.err()).contains("db.YML: the YAML is ambiguous", "line 1");
     assertThat(FakeFleet.message(fleet.event()).update().content())
         .contains(JsonValue.parse("{\"zip\":\"01067\",\"port\":5432}").asObject());
   }

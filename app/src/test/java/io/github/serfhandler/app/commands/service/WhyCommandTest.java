@@ -249,7 +249,7 @@ class WhyCommandTest {
 
   @Test
   void rejectsWhatIsNoService() {
-    run("why shop/a:b").assertFailed(2, "shop/a:b", "write for example shop/web:8080");
+    run("why shop/a:b").assertFailed(2, "shop/a:b", "use a value such as shop/web:8080");
     run("why web1").assertFailed(2, "web1 is a node", "serf-handler why shop/web web1");
     agent.close();
     run("why shop/web").assertFailed(1, "cannot reach the Serf agent at ");

@@ -70,7 +70,7 @@ class PathOverlapsTest {
         "conf-dir=/tree_conf watch-dir=/link|published as configuration of the product conf",
         "watch-dir=/conf_shop|serf-handler writes the configuration of the product shop",
         "watch-dir=/tree file=json=/link_shop_db.json|would be published as the configuration key shop/db",
-        "watch-dir=/tree file=template=/tree_shop_db.yml:/x|as the configuration shop/db",
+        "watch-dir=/tree file=template=/tree_shop_db.yml:/x|as the configuration key shop/db",
         "file=env=/conf_shop_db.json|is where conf_dir stores the configuration key shop/db",
       })
   void warnsOfWhatNobodyExpects(String flags, String warning) {
