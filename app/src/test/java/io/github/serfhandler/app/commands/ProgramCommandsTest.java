@@ -87,7 +87,7 @@ class ProgramCommandsTest {
     run("shop/app -- " + Files.createFile(folder.resolve("text")))
         .assertFailed(126, "no permission to execute");
     Files.writeString(folder.resolve("services.json"), "{}");
-    run("shop/app --once -- true").assertFailed(1, "there is no shop/app in");
+    run("shop/app --once -- true").assertFailed(1, "key shop/app was not found in");
     run("shop/app java -jar x").assertFailed(2, "write -- before the program");
     run("shop/app --").assertFailed(2, "the program is missing");
     run("shop -- true").assertFailed(2, "write PRODUCT/KEY before --");
