@@ -46,7 +46,7 @@ public record PassResult(
    * probably healthy.
    */
   public static final String CUT_OFF_REMEDY =
-      "check that node's network and the encryption key (encrypt_key) of its Serf agent";
+      "check this node's network and the encryption key (encrypt_key) of its Serf agent";
 
   private static final int MAX_LISTED = 20;
 

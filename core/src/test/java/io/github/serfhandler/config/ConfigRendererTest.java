@@ -216,7 +216,7 @@ class ConfigRendererTest {
     ManagedFile other = new ManagedFile(spec, files, files.originals(folder.resolve("other")));
     assertThatThrownBy(() -> other.update(subscribed("bank"), buffer, batch))
         .hasMessageStartingWith("cannot update " + copy + ": this node no longer belongs to")
-        .hasMessageEndingWith("remove it if nobody needs it");
+        .hasMessageEndingWith("remove it if it is not needed");
     assertThat(copy).exists();
   }
 

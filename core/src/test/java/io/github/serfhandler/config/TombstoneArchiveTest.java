@@ -127,7 +127,7 @@ class TombstoneArchiveTest {
         .startsWith(
             "this node stores 16 keys and will reject new keys at its limit of 20; delete unused keys");
     assertThat(store().limit().warning().orElse(""))
-        .startsWith("this node keeps 20 keys, and will");
+        .startsWith("this node stores 20 keys and will reject");
     for (int i = 0; i < 5; i++) {
       store().apply(Update.ofDeletion(new Key("branches", "k" + i), 2), "test");
     }

@@ -173,7 +173,7 @@ class ConfigHandlerTest {
         .filteredOn(line -> line.startsWith("WARNING"))
         .singleElement()
         .asString()
-        .contains("product1/security version 1 has two contents");
+        .contains("product1/security version 1 exists with two different contents");
     assertThat(lines).noneMatch(line -> line.contains("hunter"));
   }
 

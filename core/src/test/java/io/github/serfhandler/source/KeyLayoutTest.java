@@ -56,7 +56,7 @@ class KeyLayoutTest {
   void rejectsAPatternWithoutPlaceholders(String pattern) {
     assertThatThrownBy(() -> KeyLayout.parse(pattern))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageStartingWith("needs ")
+        .hasMessageMatching("must (contain|separate) PRODUCT and KEY .*")
         .message()
         .hasLineCount(1);
   }

@@ -306,10 +306,10 @@ class ValueFormatTest {
             + "{}|/password has data encrypted with SOPS (run sops -d)",
         "JSON|{\"db\": [\"x\", \"ENC[AES256_GCM,data:b=]\"]}|/db/1 has data encrypted with SOPS",
         "YAML|key: >-\\n  $ANSIBLE_VAULT;1.1;AES256\\n  30|/key has data encrypted with Ansible Vault",
-        "TEXT|\ufeff$ANSIBLE_VAULT;1.1;AES256\\n30|the text has data encrypted with Ansible Vault",
-        "TEXT|version https://git-lfs.github.com/spec/v1\\noid|the text has a Git LFS pointer",
+        "TEXT|\ufeff$ANSIBLE_VAULT;1.1;AES256\\n30|the string has data encrypted with Ansible Vault",
+        "TEXT|version https://git-lfs.github.com/spec/v1\\noid|the string has a Git LFS pointer",
         "JSON|{\"a\": \"version https://git-lfs.github.com/spec/v1\"}|/a has a Git LFS pointer",
-        "TEXT|a\\n<<<<<<< HEAD\\nb\\n=======\\nc\\n>>>>>>> 1a2b\\n|the text has <<<<<<<, an unresolved git merge conflict",
+        "TEXT|a\\n<<<<<<< HEAD\\nb\\n=======\\nc\\n>>>>>>> 1a2b\\n|the string has <<<<<<<, an unresolved git merge conflict",
         "YAML|kind: SealedSecret\\nspec: {encryptedData: {a: Ag}}|a SealedSecret, which only its",
       })
   void rejectsWhatAToolMustProcessFirst(ValueFormat format, String written, String expected) {
@@ -496,7 +496,7 @@ class ValueFormatTest {
       strings = {"{a: 1}", "{\"a\": 1,,}", "[1]", "1", "{\"a\": 1} x", "{\"a\":1,\"a\":1}"})
   void staysStrictWithJson(String text) {
     assertThat(reason(ValueFormat.JSON, text.getBytes(UTF_8)))
-        .matches("not JSON: .*|contains .*; a JSON object is expected.*");
+        .matches("not JSON: .*|contains .*; expected a JSON object.*");
   }
 
   /** The test uses a class loader without the YAML library. */

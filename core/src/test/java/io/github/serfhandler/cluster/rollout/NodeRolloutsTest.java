@@ -226,7 +226,7 @@ class NodeRolloutsTest {
     node.step();
     BatchResponse answer = sendJointly(both, NOBODY);
     assertThat(answer.state()).isEqualTo(State.RETURNED);
-    assertThat(answer.reason()).isEqualTo("db: shop/web:8080 is critical: says CRITICAL");
+    assertThat(answer.reason()).isEqualTo("db: shop/web:8080 is unhealthy: says CRITICAL");
     assertThat(answer.isFaulty()).as("each may work alone").isFalse();
     assertShows(1);
     assertThat(web.file(folder)).hasContent("{\n    \"_version\": 1\n}");
@@ -244,7 +244,7 @@ class NodeRolloutsTest {
     assertShows(1);
     BatchResponse answer = send(2, ALL);
     assertThat(answer.state()).isEqualTo(State.RETURNED);
-    assertThat(answer.reason()).isEqualTo("shop/web:8080 is critical: says CRITICAL");
+    assertThat(answer.reason()).isEqualTo("shop/web:8080 is unhealthy: says CRITICAL");
     assertThat(answer.seconds()).isEqualTo(-1);
     assertShows(1);
     assertThat(log.visibleLines()).hasSize(2);
@@ -270,7 +270,7 @@ class NodeRolloutsTest {
     Files.delete(lock);
     node.step();
     assertShows(1);
-    assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 is critical: says CRITICAL");
+    assertThat(send(2, ALL).reason()).isEqualTo("shop/web:8080 is unhealthy: says CRITICAL");
   }
 
   private void sendProgress(long number, Window window, long having) throws InterruptedException {

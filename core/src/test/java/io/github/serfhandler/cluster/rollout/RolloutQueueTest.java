@@ -155,7 +155,7 @@ class RolloutQueueTest {
     assertThat(web1.results)
         .singleElement()
         .asString()
-        .matches("FAILED the update failed on node.: node0 does not reach shop/web: no answer.*");
+        .matches("FAILED the update failed on node.: node0 cannot reach shop/web: no answer.*");
     assertShown(OLD);
   }
 
@@ -170,7 +170,7 @@ class RolloutQueueTest {
         .singleElement()
         .asString()
         .matches(
-            "FAILED the update failed on node.: .+; node0 does not reach shop/web: no answer.*");
+            "FAILED the update failed on node.: .+; node0 cannot reach shop/web: no answer.*");
   }
 
   @Test

@@ -87,8 +87,8 @@ class ClusterProblemsTest {
         .singleElement()
         .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
         .hasToString(
-            "web1: this node cannot reach any other node: web2, web3 failed; check its"
-                + " own network, or the key (encrypt_key) of its Serf agent");
+            "web1: this node cannot reach any other node: web2, web3 failed; check this node's"
+                + " network and the encryption key (encrypt_key) of its Serf agent");
   }
 
   @Test

@@ -102,7 +102,7 @@ class ConfigMessageTest {
         "[]|not a JSON object with p, k, v and c",
         "{}|p is missing",
         "{\"p\":1}|p is not a string",
-        "{\"p\":\"\"}|product \"\": not a legal name",
+        "{\"p\":\"\"}|product \"\": not a valid name",
         "{\"p\":\"p\",\"v\":1,\"c\":{}}|k is missing",
         "{\"p\":\"p\",\"k\":{},\"v\":1,\"c\":{}}|k is not a string",
         "{\"p\":\"p\",\"k\":\"k\",\"c\":{}}|v is missing",
@@ -111,12 +111,12 @@ class ConfigMessageTest {
         "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":[]}|c is not an object",
         "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":\"{}\"}|c is not an object",
         "{\"p\":\"p\",\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":{}}|not JSON: line 1, column 10:"
-            + " expected each member",
+            + " expected each field name only once",
         "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":{\"a\":1,\"a\":2}}|not JSON: line 1, column 35:"
-            + " expected each member",
+            + " expected each field name only once",
         "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":{\"_version\":1}}|the content has a field _version",
         "{\"p\":\"p\",\"k\":\"k\",\"v\":1,\"c\":{\"a\":\"\\ud800\"}}|not JSON: line 1, column 34:"
-            + " expected the escapes",
+            + " expected surrogate escapes in pairs",
       })
   void explainsTheError(String text, String reason) {
     assertThatThrownBy(() -> update(text))
@@ -152,7 +152,7 @@ class ConfigMessageTest {
         }) {
       assertThatThrownBy(() -> update(form.replace("%", name)))
           .isInstanceOf(RejectedException.class)
-          .hasMessageContaining("not a legal name")
+          .hasMessageContaining("not a valid name")
           .hasMessageMatching("[ -~é]{1,400}");
     }
   }
@@ -172,7 +172,7 @@ class ConfigMessageTest {
         .hasMessageContaining("deeper than 64 levels of arrays and objects");
     assertThatThrownBy(() -> update(open + "[".repeat(200)))
         .isInstanceOf(RejectedException.class)
-        .hasMessageContaining("at most 128 arrays and objects");
+        .hasMessageContaining("at most 128 levels of nested arrays and objects");
     assertThatThrownBy(() -> update(open + "\"" + "x".repeat(1024 * 1024) + "\"}}"))
         .isInstanceOf(RejectedException.class)
         .hasMessageStartingWith("not JSON: expected at most 65536 bytes of JSON");

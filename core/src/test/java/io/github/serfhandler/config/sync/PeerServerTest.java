@@ -168,7 +168,7 @@ class PeerServerTest {
       InetSocketAddress address = (InetSocketAddress) silent.getLocalSocketAddress();
       assertThatThrownBy(() -> shortTimeout.keys(address, "shop", ""))
           .isInstanceOf(PeerException.class)
-          .hasMessageContaining("no reply within");
+          .hasMessageContaining("no response within");
       CompletableFuture<Throwable> thrown = new CompletableFuture<>();
       Thread waiting =
           new Thread(

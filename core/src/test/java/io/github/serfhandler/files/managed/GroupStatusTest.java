@@ -86,6 +86,6 @@ class GroupStatusTest {
         .singleElement()
         .asString()
         .startsWith(
-            "haproxy_cannot_check HAProxy cannot check shop/web: web1: it answers 400; set host");
+            "haproxy_cannot_check HAProxy cannot check shop/web: web1: the instance responds 400; set host");
   }
 }

@@ -226,7 +226,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
           .singleElement()
           .extracting(Problem::reason)
           .isEqualTo(
-              "shop/db: it failed on web2: shop/web is critical; correct the value in the configuration source, or retry the same value: serf-handler config publish shop db FILE --rolling");
+              "shop/db: the update failed on web2: shop/web is critical; correct the value in the configuration source, or retry the same value: serf-handler config publish shop db FILE --rolling");
       int before = queries;
       node.list();
       node.settle();

@@ -297,7 +297,7 @@ class KeyWriterTest {
     assertThat(put("shop/db", "{'_version': 1, 'a': 2}")).isEqualTo("true");
     assertThat(put("shop/db", "{'_version': 1, 'a': 3}"))
         .contains("was rejected: the _version in the value is out of date");
-    assertThat(put("shop/db", "{'_version': 'x'}")).contains("_version is not a version");
+    assertThat(put("shop/db", "{'_version': 'x'}")).contains("_version is not a valid version");
   }
 
   @Test
@@ -308,16 +308,16 @@ class KeyWriterTest {
     assertThat(put("config/shop/db", "'test'")).endsWith(object);
     assertThat(put("shop/db", "")).endsWith(object);
     assertThat(put("shop/db", "{'key': 'ENC[AES256_GCM,data:b'}"))
-        .startsWith("400 shop/db: /key has what SOPS has encrypted (run sops -d)");
+        .startsWith("400 shop/db: /key has data encrypted with SOPS (run sops -d)");
     assertThat(put("shop/db", "{'port': 1}"))
         .isEqualTo("400 shop/db was rejected: port is not allowed\n");
     assertThat(put("", "{}")).startsWith("400 Missing key name");
     assertThat(put("a".repeat(600), "{}")).startsWith("400 a key must have at most 512");
     assertThat(put("a?flags=-1", "")).startsWith("400 Invalid flags");
     assertThat(put("blog/db", "{}"))
-        .startsWith("400 blog/db was rejected: this node does not keep ")
+        .startsWith("400 blog/db was rejected: this node does not store ")
         .contains("blog");
-    assertThat(put("shop/db?flags=42", "{}")).startsWith("400 shop/db: flags are not kept");
+    assertThat(put("shop/db?flags=42", "{}")).startsWith("400 shop/db: flags cannot be stored");
     assertThat(put("shop/db?acquire=1", "{}")).startsWith("501 ");
     assertThat(put("shop/db?cas=x", "{}")).startsWith("400 Invalid cas");
     assertThat(put("shop/db", "{'a': '" + "1".repeat(Update.MAX_FILE_BYTES) + "'}"))
