@@ -38,7 +38,7 @@ public record DebounceDelay(Duration min, Duration max, boolean firstAtOnce) {
   public DebounceDelay {
     if (min.isNegative() || max.compareTo(min) < 0 || max.compareTo(LONGEST) > 0) {
       throw new IllegalArgumentException(
-          "wait must be MIN:MAX, where MAX is at least MIN and at most 1h; use "
+          "must be MIN:MAX, where MAX is at least MIN and at most 1h; use "
               + "a value such as 2s:10s");
     }
   }

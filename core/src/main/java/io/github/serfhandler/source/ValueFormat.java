@@ -79,7 +79,7 @@ public enum ValueFormat {
       return JsonObject.builder().put(TEXT_MEMBER, asItIs).build();
     }
     if (text.isBlank()) {
-      throw new RejectedException("is empty; write for example \"name: value\"");
+      throw new RejectedException("is empty; add a field such as \"name: value\"");
     }
     // A separate class, so that the YAML library is loaded only when it is needed.
     YamlReader reader = new YamlReader(text);

@@ -108,7 +108,7 @@ class YamlReader {
         "not a YAML mapping"
             + YamlMistakes.confusingNear(text, 0)
                 .map(found -> "; " + found)
-                .orElse("; write for example \"name: value\""));
+                .orElse("; use a mapping such as \"name: value\""));
   }
 
   private JsonValue value(Node node, int depth) {

@@ -90,7 +90,7 @@ public final class SettingsTable {
 
   public static final Setting<List<ServiceName>> USES =
       setting("uses", ValueTypes.serviceNames(), null)
-          .help("services that this node consumes (default: those in its load balancers and templates)");
+          .help("services that this node consumes (default: detected automatically)");
 
   public static final Setting<Boolean> FILES_DEFAULTS =
       setting("files.defaults --default-files", onOff(), "on")
@@ -221,7 +221,7 @@ public final class SettingsTable {
 
   public static final Setting<List<String>> API_ALLOW =
       setting("api.allow", users(), "")
-          .help("users and %groups that may manage all services at api.socket without the token");
+          .help("users and %groups that may manage services at api.socket without a token");
 
   public static final Setting<Secret> API_TOKEN =
       setting("api.token", new Secret.Type(1, 1), null)

@@ -215,7 +215,7 @@ class FilesTypeTest {
         "template: /x\\npath: /y|4: files.render: format: is missing; use, for example, format: template",
         "format: env\\ncheck: x {}|5: files.render: check: must be a list of the program and its",
         "format: env\\nwait: soon|5: files.render: wait: \"soon\"",
-        "format: env\\nwait: 9s:2s|5: files.render: wait: wait must be MIN:MAX, where MAX is at least MIN",
+        "format: env\\nwait: 9s:2s|5: files.render: wait: must be MIN:MAX, where MAX is at least MIN",
         "format: env\\nwait: [2s]|5: files.render: wait: must be a single value",
         "format: env\\nrelaod: [x]|5: files.render: relaod: unknown key; did you mean reload?",
         "format: haproxy\\n" + "balance: static-rr|5: files.render: balance: \"static-rr\"",
