@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Thrown for an invalid value. The message contains the value, the reason and the remedy: {@code
- * "30" is not a duration; write for example 30s}.
+ * "30" is not a duration; use, for example, 30s}.
  */
 public final class InvalidValueException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
