@@ -43,11 +43,11 @@ _serf-handler() {
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--services-dir=[directory of Consul service definitions in JSON]:DIR:_files')
   [[ $command == ('agent'|'doctor') ]] &&
-    flags+=('*--uses=[services that this node consumes (default\: those listed in its files)]:PRODUCT/SERVICE\[,...\]:()')
+    flags+=('*--uses=[services that this node consumes (default\: detected automatically)]:PRODUCT/SERVICE\[,...\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--default-files=[generate services.json, services.yml and fakedhosts.txt (default on)]:on|off:(on off)')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
-    flags+=('*--file=[file to generate, such as haproxy, nginx, hosts or template; may be repeated]:FORMAT\[=PATH\]:()')
+    flags+=('*--file=[file to generate, such as haproxy, nginx or template; may be repeated]:FORMAT\[=PATH\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--hosts-slots=[number of host names per service in fakedhosts.txt (default 4)]:N:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
@@ -107,7 +107,7 @@ _serf-handler() {
   [[ $command == ('agent'|'why'|'doctor') ]] &&
     flags+=('*--api-socket=[Unix socket of the HTTP API, which identifies clients by their user]:SOCKET:()')
   [[ $command == ('agent'|'doctor') ]] &&
-    flags+=('*--api-allow=[users and %groups that may register services at api.socket without the token]:USER\[,%GROUP...\]:()')
+    flags+=('*--api-allow=[users and %groups that may manage services at api.socket without a token]:USER\[,%GROUP...\]:()')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--api-token=[token that HTTP API clients must send; prefer --api-token-file]:KEY:()')
   [[ $command == ('agent'|'doctor') ]] &&
@@ -117,7 +117,7 @@ _serf-handler() {
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--api-key-file=[TLS private key of the HTTP API (unencrypted PEM)]:FILE:_files')
   [[ $command == ('agent'|'doctor') ]] &&
-    flags+=('*--api-names=[service names in the HTTP API; joined lists all as PRODUCT-SERVICE (default plain)]:plain|joined:(plain joined)')
+    flags+=('*--api-names=[form of service names in the HTTP API; joined uses PRODUCT-SERVICE (default plain)]:plain|joined:(plain joined)')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--api-kv=[expose published configuration through Consul'\''s key-value API (default off)]:on|off:(on off)')
   [[ $command == ('agent'|'why'|'dns setup'|'doctor') ]] &&
@@ -131,9 +131,9 @@ _serf-handler() {
   [[ $command == ('agent'|'watch etcd'|'doctor') ]] &&
     flags+=('*--endpoints=[endpoints of the etcd cluster to sync configuration from]:URL\[,URL...\]:()')
   [[ $command == ('agent'|'watch etcd'|'doctor') ]] &&
-    flags+=('*--user=[etcd user name]:USER:()')
+    flags+=('*--user=[user name for etcd]:USER:()')
   [[ $command == ('agent'|'watch etcd'|'doctor') ]] &&
-    flags+=('*--password=[etcd password; prefer --password-file]:KEY:()')
+    flags+=('*--password=[password for etcd; prefer --password-file]:KEY:()')
   [[ $command == ('agent'|'watch etcd'|'doctor') ]] &&
     flags+=('*--password-file=[file containing the etcd password]:FILE:_files')
   [[ $command == ('agent'|'watch etcd'|'doctor') ]] &&
@@ -181,7 +181,7 @@ _serf-handler() {
   [[ $command == ('run') ]] &&
     flags+=('*--spread=[stagger the restarts of all nodes over this period]:DURATION:()')
   [[ $command == ('run') ]] &&
-    flags+=('*--services=[pass only these services, or none (default\: all that this node sees)]:NAME\[,NAME...\]:()')
+    flags+=('*--services=[services to pass to the program, or none (default\: all that this node sees)]:NAME\[,NAME...\]:()')
   [[ $command == ('run'|'once') ]] &&
     flags+=('*--kill-timeout=[grace period between SIGTERM and SIGKILL (default 30s)]:DURATION:()')
   [[ $command == (''|'help') ]] &&
@@ -229,7 +229,7 @@ _serf-handler() {
   [[ $command == ('config'|'help config') ]] &&
     choices+=('publish:publishes a new version of a key')
   [[ $command == ('config publish'|'config set'|'config delete'|'config import') ]] &&
-    flags+=('*--dry-run[show the diff, which nodes accept it and what restarts; change nothing]')
+    flags+=('*--dry-run[only print the diff, the nodes that would accept it, and what would restart]')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
     flags+=('*--message=[reason for the change; config history shows its first line (short\: -m)]:TEXT:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&

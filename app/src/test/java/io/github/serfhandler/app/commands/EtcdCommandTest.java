@@ -413,7 +413,9 @@ class EtcdCommandTest {
       agent.on("event", x -> x.error("user event exceeds limit of 400 bytes"));
       Run tooLong = run(v2("set", "/shop/db", "12", OK), "--rpc-addr=" + agent.rpcAddr());
       assertThat(tooLong.out()).isEqualTo("ignored\n");
-      assertThat(tooLong.err()).contains("exceeds limit of 400 bytes").doesNotContain("retrying", "again");
+      assertThat(tooLong.err())
+          .contains("exceeds limit of 400 bytes")
+          .doesNotContain("retrying", "again");
     }
   }
 

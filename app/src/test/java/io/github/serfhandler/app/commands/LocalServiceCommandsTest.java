@@ -122,7 +122,8 @@ class LocalServiceCommandsTest {
     assertThat(Run.of(doctor).out()).contains(" exited unexpectedly; its state was following");
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
       assertThat(lock).isNotNull();
-      assertThat(Run.of(doctor).out()).contains(" has been connected to a:1 since 2026, 6 instances");
+      assertThat(Run.of(doctor).out())
+          .contains(" has been connected to a:1 since 2026, 6 instances");
     }
   }
 
@@ -467,7 +468,8 @@ class LocalServiceCommandsTest {
     answerNext();
     answerNext("lb1={\"products\":[]}");
     answerNext("lb1=error: not a question for a status");
-    assertThat(waiting("drain", "shop/web", "1m").err()).contains("lb1: the node runs an older serf-handler");
+    assertThat(waiting("drain", "shop/web", "1m").err())
+        .contains("lb1: the node runs an older serf-handler");
     assertThat(agent.requests("query")).hasSize(4);
   }
 
@@ -522,7 +524,8 @@ class LocalServiceCommandsTest {
         FakeMember.named("fake").withTag("svc", "shop/web:80"),
         FakeMember.named("lb1").withTag("products", "shop"));
     answerNext("fake=ok");
-    assertThat(waiting("drain", "shop/web", "1m").err()).contains("lb1: serf-handler does not respond");
+    assertThat(waiting("drain", "shop/web", "1m").err())
+        .contains("lb1: serf-handler does not respond");
     assertThat(agent.requests("query")).hasSize(1);
     answerNext("lb1=not yet: HAProxy uses it", "fake=ok");
     answerNext("fake=ok", "lb1=ok");

@@ -57,6 +57,9 @@ class SettingsCheckTest {
     assertThat(SettingsCheck.missingOwners(List.of(file.build())))
         .singleElement()
         .asString()
-        .startsWith("cannot write " + folder.resolve("db.env") + ": there is no group no-app on this machine");
+        .startsWith(
+            "cannot write "
+                + folder.resolve("db.env")
+                + ": there is no group no-app on this machine");
   }
 }

@@ -89,11 +89,11 @@ class SettingsAsSavedTest {
         Arguments.of("# S", "```yaml\n# S", "1: invalid YAML: line 1 has ``` as in Markdown"),
         Arguments.of("conf_dir: ", "conf_dir:\u00a0", "U+00A0"),
         Arguments.of(
-            "  minimum", "\tminimum", "9: invalid YAML: line 9 has a tab, which is not allowed as indentation"),
-        Arguments.of(
-            "conf_dir: ", "conf_dir = ", "3: invalid YAML: line 2 has no colon and space"),
-        Arguments.of(
-            "conf_dir: ", "conf_dir:", "3: invalid YAML: line 2 has no colon and space"),
+            "  minimum",
+            "\tminimum",
+            "9: invalid YAML: line 9 has a tab, which is not allowed as indentation"),
+        Arguments.of("conf_dir: ", "conf_dir = ", "3: invalid YAML: line 2 has no colon and space"),
+        Arguments.of("conf_dir: ", "conf_dir:", "3: invalid YAML: line 2 has no colon and space"),
         Arguments.of(
             "/srv/conf", "{{ conf_dir }}", "2: a key is a mapping or a list; expand any template"),
         Arguments.of("/srv/conf", "C:\\conf", "\"C:\\\\conf\" is a Windows path"),
@@ -109,8 +109,7 @@ class SettingsAsSavedTest {
         Arguments.of(
             "0.5", "0,5", "is not a fraction; write a number from 0 to below 1, for example 0.5"),
         Arguments.of("  minimum", "minimum", "9: minimum: unknown key"),
-        Arguments.of(
-            "events", "<<<<<<< HEAD\nevents", "an unresolved git merge conflict"));
+        Arguments.of("events", "<<<<<<< HEAD\nevents", "an unresolved git merge conflict"));
   }
 
   @ParameterizedTest

@@ -95,7 +95,7 @@ class DashboardIT {
                           default -> options[i - 5];
                         })
                 .toArray(String[]::new))
-        .awaitErr("api listens")
+        .awaitErr("HTTP API listening at")
         .awaitErr("listening to user events and queries");
   }
 
@@ -141,9 +141,9 @@ class DashboardIT {
     open(nodes.get(0).rpcAddr());
     browser.awaitText("All is well", "shop/db 1 of 1 in rotation");
     nodes.get(2).kill();
-    browser.awaitText("db1: no instance of shop/db is in service", "db1 failed");
+    browser.awaitText("db1: no instance of shop/db is healthy", "db1 failed");
     nodes.get(0).kill();
-    browser.awaitText("the Serf agent does not answer", "Nodes, as of", "web1 no response");
+    browser.awaitText("the Serf agent does not respond", "Nodes, as of", "web1 no response");
     // Otherwise web2 could immediately tell the restarted Serf agent about the other members.
     nodes.get(1).pause();
     nodes.get(0).restart();
@@ -263,7 +263,7 @@ class DashboardIT {
     nodes.get(2).kill();
     browser.awaitText("web3: node failed", "serf force-leave web3");
     assertThat(other.terminate()).isZero();
-    browser.awaitText("web2: serf-handler does not answer");
+    browser.awaitText("web2: serf-handler does not respond");
   }
 
   /**
@@ -554,9 +554,9 @@ class DashboardIT {
     browser.awaitText("All is well", "web1");
 
     node.kill();
-    browser.awaitText("the Serf agent does not answer", "web:8080");
+    browser.awaitText("the Serf agent does not respond", "web:8080");
     node.restart();
-    browser.awaitText("All is well", "the Serf agent does not answer – resolved");
+    browser.awaitText("All is well", "the Serf agent does not respond – resolved");
 
     assertThat(agent.terminate()).isZero();
     browser.awaitText("serf-handler does not respond", "All was well", "web:8080");
@@ -600,7 +600,7 @@ class DashboardIT {
               .withStatus("failed")
               .withTag("svc", "shop/db:10.9.0.1:1"));
       open(fake.rpcAddr());
-      browser.awaitText("a: this node sees no other", "2 nodes, 1 failed, 1 also in search");
+      browser.awaitText("a: this node cannot reach any other node", "2 nodes, 1 failed, 1 also in search");
       browser.type("input", "db\n");
       Waiting.until(
           "the address of the service, not that of its node",

@@ -26,8 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs each {@code sh} block of the documents as a reader would, in a folder where {@code
- * ./serf-handler} is the packaged program, and checks the output of each {@code console} block. To test another document, add it to the values of the
- * test.
+ * ./serf-handler} is the packaged program, and checks the output of each {@code console} block. To
+ * test another document, add it to the values of the test.
  *
  * <p>A listener at Serf's port 7373 represents the agent of the machine, which the documents must
  * not use. The ports of the private agents are those that --dev printed, because another test may

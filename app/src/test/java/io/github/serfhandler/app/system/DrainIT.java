@@ -142,7 +142,7 @@ class DrainIT {
     Files.createFile(folder.resolve("broken"));
     awaitUse(
         "this node is still in rotation on some nodes: user: the reload command for env failed:"
-            + " test status 1",
+            + " test exited with status 1",
         "drain");
     Waiting.until( // Retried because gossip can lose the query.
         "the reason",

@@ -164,7 +164,7 @@ class WatchRollingIT {
             assertThat(status().out())
                 .contains(
                     "shop/db: the update failed on web",
-                    "correct the value in the configuration source"));
+                    "in the configuration source"));
 
     follower.signal("TERM");
     assertThat(follower.status()).isZero();

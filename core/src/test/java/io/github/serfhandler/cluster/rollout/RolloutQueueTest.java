@@ -169,8 +169,7 @@ class RolloutQueueTest {
     assertThat(web1.results)
         .singleElement()
         .asString()
-        .matches(
-            "FAILED the update failed on node.: .+; node0 cannot reach shop/web: no answer.*");
+        .matches("FAILED the update failed on node.: .+; node0 cannot reach shop/web: no answer.*");
   }
 
   @Test

@@ -35,7 +35,8 @@ import java.util.TreeMap;
 final class DryRun {
   static final Setting<Boolean> OPTION =
       Setting.ofSwitch(
-          "--dry-run", "only print the diff, the nodes that would accept it, and what would restart");
+          "--dry-run",
+          "only print the diff, the nodes that would accept it, and what would restart");
 
   private static final String REJECTS = "rejects";
 
