@@ -151,7 +151,7 @@ class DashboardIT {
     nodes.get(1).resume();
     nodes.get(0).join(nodes.get(1));
     browser.awaitText(
-        "web2 rejoined", "db1 failed", "db1 node failed", "shop/web 2 of 2 in rotation");
+        "web2 rejoined", "3 nodes, 1 failed", "db1 failed db:1", "shop/web 2 of 2 in rotation");
   }
 
   @Test
