@@ -188,7 +188,8 @@ class ConfigRulesIT {
     assertThat(status.out()).containsPattern("a +1 +\\w+ +newest +.*test");
     Run all = Run.of("config", "status", Waiting.PATIENT, "--rpc-addr=" + node.rpcAddr());
     assertThat(all.status()).isEqualTo(1);
-    assertThat(all.out()).containsPattern("a +p +1 .* not applied +db: .*test exited with status 1");
+    assertThat(all.out())
+        .containsPattern("a +p +1 .* not applied +db: .*test exited with status 1");
     Files.createFile(ready);
     Run again = publish(fleet, node, "db", "{\"port\": 5432}");
     assertThat(again.status()).as(again.toString()).isZero();

@@ -600,7 +600,8 @@ class DashboardIT {
               .withStatus("failed")
               .withTag("svc", "shop/db:10.9.0.1:1"));
       open(fake.rpcAddr());
-      browser.awaitText("a: this node cannot reach any other node", "2 nodes, 1 failed, 1 also in search");
+      browser.awaitText(
+          "a: this node cannot reach any other node", "2 nodes, 1 failed, 1 also in search");
       browser.type("input", "db\n");
       Waiting.until(
           "the address of the service, not that of its node",

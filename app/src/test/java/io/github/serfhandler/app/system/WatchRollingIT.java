@@ -162,9 +162,7 @@ class WatchRollingIT {
         "the problem",
         () ->
             assertThat(status().out())
-                .contains(
-                    "shop/db: the update failed on web",
-                    "in the configuration source"));
+                .contains("shop/db: the update failed on web", "in the configuration source"));
 
     follower.signal("TERM");
     assertThat(follower.status()).isZero();
