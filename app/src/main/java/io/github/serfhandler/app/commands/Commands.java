@@ -14,6 +14,7 @@ import io.github.serfhandler.app.commands.service.ChecksCommand;
 import io.github.serfhandler.app.commands.service.DrainCommands;
 import io.github.serfhandler.app.commands.service.TagsCommands;
 import io.github.serfhandler.app.commands.service.WhyCommand;
+import io.github.serfhandler.app.commands.setup.HaproxySetupCommand;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.IOException;
 import java.io.InputStream;
@@ -60,6 +61,7 @@ public final class Commands implements CommandTable {
           "watch etcd",
           "watch dir",
           "watch store",
+          "haproxy setup",
           "dns setup",
           "ui",
           "doctor",
@@ -111,6 +113,7 @@ public final class Commands implements CommandTable {
       case "config" ->
           Optional.of("shows and changes the configuration that is published to nodes");
       case "watch" -> Optional.of("syncs configuration from etcd, a directory or a custom source");
+      case "haproxy" -> Optional.of("sets up HAProxy on this machine as a load balancer");
       case "dns" -> Optional.of("helps to set up DNS forwarding on this machine");
       case "tags" -> Optional.of("shows and changes the services that this node announces");
       default -> Optional.empty();
@@ -150,6 +153,7 @@ public final class Commands implements CommandTable {
           case "watch etcd" -> WatchCommands.etcd();
           case "watch dir" -> WatchCommands.directory();
           case "watch store" -> WatchCommands.store();
+          case "haproxy setup" -> HaproxySetupCommand.command();
           case "dns setup" -> DnsSetupCommand.command();
           case "ui" -> DashboardCommand.command();
           case "doctor" -> DoctorCommand.command();

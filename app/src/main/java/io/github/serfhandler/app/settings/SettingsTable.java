@@ -68,6 +68,10 @@ public final class SettingsTable {
       setting("rpc.timeout", duration("10ms", "1h"), "10s")
           .help("timeout for connections and requests to the Serf agent");
 
+  public static final Setting<Path> KEYRING_FILE =
+      setting("keyring_file", path("FILE"), null)
+          .help("keyring of the Serf agent; written by init and join");
+
   public static final Setting<Path> CONF_DIR =
       setting("conf_dir", path("DIR"), "conf")
           .help("directory for generated files, configuration and state");

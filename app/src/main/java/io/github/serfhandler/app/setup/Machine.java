@@ -1,0 +1,112 @@
+package io.github.serfhandler.app.setup;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.settings.FilePermissions;
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.exec.ProgramResult;
+import io.github.serfhandler.exec.ProgramRunner;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The machine that a setup command configures: its file system and its programs. Immutable. {@link
+ * Transaction} makes the changes.
+ *
+ * @param root the root directory, which tests replace
+ * @param isRoot whether this process runs as root
+ */
+public record Machine(Path root, boolean isRoot, Programs programs) {
+  /** Longer than the time that the service serf-handler may take to stop. */
+  private static final Duration PROGRAM_TIMEOUT = Duration.ofMinutes(3);
+
+  private static final int LOG_LINES = 3;
+
+  /** Runs programs on a machine. */
+  @FunctionalInterface
+  public interface Programs {
+    ProgramResult run(List<String> argv) throws InterruptedException;
+  }
+
+  /** Returns the machine on which this process runs. */
+  public static Machine local() {
+    return new Machine(
+        Path.of("/"),
+        FilePermissions.isRoot(),
+        argv -> new ProgramRunner().run(Program.of(argv, PROGRAM_TIMEOUT), ProgramRunner.NO_INPUT));
+  }
+
+  /** Resolves an absolute path, such as {@code /etc/serf}, against the root directory. */
+  public Path path(String absolute) {
+    return root.resolve(absolute.substring(1));
+  }
+
+  /** Returns the content of a text file; empty if it does not exist. */
+  public Optional<String> read(String file) throws IOException {
+    try {
+      return Optional.of(new String(Files.readAllBytes(path(file)), StandardCharsets.UTF_8));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Fails unless this process runs as root. */
+  public void requireRoot(String command) {
+    if (!isRoot) {
+      throw new FailedException(
+          "%s needs root permissions; run it again with sudo".formatted(command));
+    }
+  }
+
+  /** Fails unless systemd manages this machine. */
+  public void requireSystemd(String command) {
+    if (!Files.isDirectory(path("/run/systemd/system"))) {
+      throw new FailedException(
+          "%s needs systemd, which is not running on this machine; set it up manually, as described in \"Use an existing Serf cluster\" in the manual"
+              .formatted(command));
+    }
+  }
+
+  /** Returns whether a unit is running or about to be restarted. */
+  public boolean isActive(String unit) throws InterruptedException {
+    List<String> state = programs.run(List.of("systemctl", "is-active", unit)).output();
+    return state.stream().anyMatch(List.of("active", "activating", "reloading")::contains);
+  }
+
+  /** Returns whether a unit starts at boot. */
+  public boolean isEnabled(String unit) throws InterruptedException {
+    return programs.run(List.of("systemctl", "is-enabled", unit)).output().contains("enabled");
+  }
+
+  /** Returns the last lines that the processes of a unit have logged, joined into one line. */
+  public String lastLog(String unit) throws InterruptedException {
+    List<String> lines =
+        programs
+            .run(
+                List.of(
+                    "journalctl",
+                    "--quiet",
+                    "--output=cat",
+                    "--lines=" + LOG_LINES,
+                    "_SYSTEMD_UNIT=" + unit + ".service"))
+            .output();
+    return String.join("; ", lines.stream().map(String::strip).toList());
+  }
+
+  /** Runs {@code systemctl}, and throws a {@link FailedException} with its output if it fails. */
+  void systemctl(String... arguments) throws InterruptedException {
+    List<String> argv = new ArrayList<>(List.of("systemctl"));
+    argv.addAll(List.of(arguments));
+    ProgramResult result = programs.run(argv);
+    if (!result.succeeded()) {
+      String output = result.output().isEmpty() ? result.reason() : String.join(" ", result.output());
+      throw new FailedException(String.join(" ", argv) + " failed: " + output);
+    }
+  }
+}
