@@ -65,6 +65,7 @@ class ArchitectureTest {
                   "source",
                   "service",
                   "cluster",
+                  "membership",
                   "handler",
                   "network"))
           .layer("app")

@@ -37,7 +37,8 @@ import java.util.function.BiPredicate;
  * sides stay split after the network recovers.
  *
  * <p>A missing node is reported for a week, provided that serf-handler has responded there before
- * and Serf is running there now. Otherwise it was probably decommissioned. If only serf-handler was
+ * and Serf is running there now. Otherwise it was probably decommissioned. A node that is alone
+ * does not forget the others, because it needs their addresses to rejoin. If only serf-handler was
  * uninstalled, the node has the tag {@value #REMOVED_TAG}.
  *
  * @param self the name of this node
@@ -131,6 +132,15 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       return !isListed && failedAt > 0 && since - failedAt >= MIN_REAP_MILLIS;
     }
 
+    private boolean isAlive() {
+      return isListed && status == MemberStatus.ALIVE;
+    }
+
+    /** Returns whether the node has disappeared without leaving. */
+    private boolean isLost() {
+      return !isListed && (!hasLeft() || wasReaped());
+    }
+
     private boolean isOutdated(long now) {
       return since > 0 && now - since > MAX_MISSING_MILLIS;
     }
@@ -189,7 +199,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
 
     /** Returns whether the node is alive and has never responded to a query. */
     boolean isSilent() {
-      return isListed && status == MemberStatus.ALIVE && !hasHandler && !hasAnswered;
+      return isAlive() && !hasHandler && !hasAnswered;
     }
 
     private JsonObject json() {
@@ -258,12 +268,13 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       }
     }
     next.remove(agent);
+    boolean isAlone = next.values().stream().noneMatch(Known::isAlive);
     // Serf agents on loopback addresses are experiments, unless the local agent is on one too.
     next.values()
         .removeIf(
             known ->
                 known.address.isEmpty()
-                    || known.isOutdated(now)
+                    || (known.isOutdated(now) && !(isAlone && known.isLost()))
                     || (isLoopback(known.address) && !isLoopback(here)));
     if (next.values().stream().anyMatch(Known::isAbsent)) {
       Set<String> used = new HashSet<>();
@@ -293,11 +304,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   }
 
   public static String addressOf(Node node) {
-    if (node.addr() == null) {
-      return "";
-    }
-    String host = Addresses.text(node.addr());
-    return (host.contains(":") ? "[" + host + "]" : host) + ":" + node.member().port();
+    return node.addr() == null
+        ? ""
+        : Addresses.text(new InetSocketAddress(node.addr(), node.member().port()));
   }
 
   private static boolean isLoopback(String address) {
@@ -365,6 +374,17 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
             known.hasHandler && (known.isGone(now) || known.hasFailed() || !known.isListed));
   }
 
+  /** Returns the addresses, by name, of a random sample of the nodes that have been lost. */
+  public Map<String, InetSocketAddress> addressesToRejoin() {
+    return socketAddresses((name, known) -> known.isLost());
+  }
+
+  /** Returns a copy without a node. */
+  public KnownNodes without(String name) {
+    SortedMap<String, Known> next = new TreeMap<>(nodes);
+    return next.remove(name) == null ? this : new KnownNodes(self, address, next);
+  }
+
   /**
    * Returns the addresses, by name, of those given nodes on which serf-handler has responded
    * before.
@@ -417,9 +437,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   public Map<String, String> lost() {
     return addresses(
         (name, known) ->
-            !known.isListed
-                && (!known.hasLeft() || known.wasReaped())
-                && (known.port == Port.OPEN || !isLoopback(known.address)));
+            known.isLost() && (known.port == Port.OPEN || !isLoopback(known.address)));
   }
 
   private Map<String, String> addresses(BiPredicate<String, Known> filter) {

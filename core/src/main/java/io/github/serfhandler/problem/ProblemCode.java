@@ -114,7 +114,9 @@ public enum ProblemCode {
   HANDLER_STUCK(99, Kind.HANDLER),
   HANDLER_TOO_SLOW(100, Kind.HANDLER),
   TAG_INVALID(101, Kind.TAGS),
-  GUARD_ACTIVE(102, Kind.GUARD);
+  GUARD_ACTIVE(102, Kind.GUARD),
+  KEYRING_UNREADABLE(103, Kind.MACHINE),
+  KEY_ROTATION_INCOMPLETE(104, Kind.MACHINE);
 
   private final int number;
   private final Kind kind;

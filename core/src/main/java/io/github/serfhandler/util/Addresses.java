@@ -2,6 +2,7 @@ package io.github.serfhandler.util;
 
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,12 @@ public final class Addresses {
 
   private static int group(byte[] bytes, int index) {
     return (bytes[2 * index] & 0xff) << 8 | (bytes[2 * index + 1] & 0xff);
+  }
+
+  /** Returns an address with its port, as {@code 10.0.0.1:7946} or {@code [::1]:7946}. */
+  public static String text(InetSocketAddress address) {
+    String host = text(address.getAddress());
+    return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
   }
 
   /**

@@ -26,8 +26,12 @@ public record BlockingHttpClient(int maxBodyBytes, Duration timeout) {
     /** Whether the status is 403. */
     public final boolean isForbidden;
 
+    /** Whether the status is 429. */
+    public final boolean isRateLimited;
+
     StatusException(String start) {
       super(start);
+      this.isRateLimited = start.startsWith("HTTP/1.1 429 ");
       this.isForbidden = start.startsWith("HTTP/1.1 403 ");
     }
   }

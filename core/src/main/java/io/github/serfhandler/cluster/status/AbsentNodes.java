@@ -105,7 +105,7 @@ public final class AbsentNodes {
                       + " minutes")
               .because("the node has been unavailable for longer than a reboot should take")
               .fix(
-                  "start the machine; if it was removed permanently, run: serf force-leave "
+                  "start the machine; if it was removed permanently, run: serf-handler remove "
                       + ClusterStatus.name(overdue))
               .on(overdue));
     }

@@ -355,8 +355,14 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     }
   }
 
-  private synchronized KnownNodes known() {
+  /** Returns the other nodes that this node has seen. */
+  public synchronized KnownNodes known() {
     return known;
+  }
+
+  /** Forgets a node that has been removed from the cluster. */
+  public synchronized void forget(String node) {
+    known = known.without(node);
   }
 
   /**

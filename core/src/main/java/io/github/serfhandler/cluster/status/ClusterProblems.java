@@ -212,7 +212,7 @@ public final class ClusterProblems {
   }
 
   private static String join(Map<String, String> nodes) {
-    return "serf join " + nodes.values().iterator().next();
+    return "serf-handler join " + nodes.values().iterator().next();
   }
 
   private void addSplitOff() {
@@ -391,12 +391,12 @@ public final class ClusterProblems {
     if (!running.isEmpty()) {
       return "the Serf agent is running on "
           + Names.of(running)
-          + ": check that its encrypt_key matches the cluster's and that its UDP port is"
+          + ": check that it has the cluster's gossip encryption key and that its UDP port is"
           + " open; if it hangs, restart it";
     }
     if (isMajority()) {
-      return "check the network between this node and the failed nodes, and compare the"
-          + " encryption keys: serf keys -list";
+      return "check the network between this node and the failed nodes, and that all of"
+          + " them have the same gossip encryption key";
     }
     List<String> seen =
         nodes.stream()
@@ -408,7 +408,7 @@ public final class ClusterProblems {
           + ", which other nodes can reach";
     }
     if (nodes.size() > 1) {
-      // Do not suggest force-leave: Serf does not reconnect to removed nodes, so a partition would
+      // Do not suggest removing them: Serf does not reconnect to removed nodes, so a partition would
       // never heal.
       return "check the network between this node and the failed nodes; if they are"
           + " reachable, start their Serf agents";
@@ -416,7 +416,7 @@ public final class ClusterProblems {
     String name = nodes.iterator().next();
     return "start the Serf agent on the failed node"
         + (evidence.isFailedForOthers.containsKey(name)
-            ? "; if it was removed permanently, run: serf force-leave "
+            ? "; if it was removed permanently, run: serf-handler remove "
                 + (NameRules.isLegal(name) ? name : "NAME")
             : "");
   }

@@ -315,8 +315,8 @@ public record ClusterStatus(
                         "%s reports it as failed; the local Serf agent has restarted and no longer lists it"
                             .formatted(node))
                     .fix(
-                        "start the Serf agent on the failed node; if it was removed permanently, run on %s: serf force-leave %s"
-                            .formatted(node, name(names)))
+                        "start the Serf agent on the failed node; if it was removed permanently, run: serf-handler remove "
+                            + name(names))
                     .on(names)));
   }
 

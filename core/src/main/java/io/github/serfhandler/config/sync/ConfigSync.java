@@ -168,6 +168,13 @@ public final class ConfigSync
     replica.useIndex(index);
   }
 
+  /** Adds a route to the peer port, if this node has one. */
+  public void route(String path, int maxBytes, PeerRoute route) {
+    if (server != null) {
+      server.route(path, maxBytes, route);
+    }
+  }
+
   // Called by the thread that polls the Serf agent.
 
   @Override

@@ -6,6 +6,7 @@ import io.github.serfhandler.util.Sha256;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
@@ -38,19 +39,25 @@ public final class MessageCipher {
     }
   }
 
-  private final List<Keys> keys;
+  private final Supplier<List<Keys>> keys;
   private final SecureRandom random = new SecureRandom();
 
   MessageCipher(PeerSecret secret) {
-    this(
-        secret.secrets().stream()
-            .map(s -> s.getBytes(UTF_8))
-            .map(s -> new Keys(mac(s, REQUEST), mac(s, REPLY)))
-            .toList());
+    this.keys = () -> secret.secrets().stream().map(one -> derive(one.getBytes(UTF_8))).toList();
   }
 
   public MessageCipher(List<Keys> keys) {
-    this.keys = List.copyOf(keys);
+    List<Keys> fixed = List.copyOf(keys);
+    this.keys = () -> fixed;
+  }
+
+  /** Returns a cipher that sends with the first of some secrets, and accepts all of them. */
+  public static MessageCipher derivedFrom(List<byte[]> secrets) {
+    return new MessageCipher(secrets.stream().map(MessageCipher::derive).toList());
+  }
+
+  private static Keys derive(byte[] secret) {
+    return new Keys(mac(secret, REQUEST), mac(secret, REPLY));
   }
 
   /** Returns the HMAC with SHA-256. */
@@ -65,8 +72,13 @@ public final class MessageCipher {
   }
 
   /** Encrypts a request. */
-  byte[] request(byte[] content) {
-    return encrypt(keys.get(0).request(), content, REQUEST);
+  public byte[] request(byte[] content) {
+    return encrypt(keys.get().get(0).request(), content, REQUEST);
+  }
+
+  /** Decrypts a request that needs no response; returns null if it is not authentic. */
+  public byte @Nullable [] openRequest(byte[] request) {
+    return decrypt(keys.get().get(0).request(), request, REQUEST);
   }
 
   /**
@@ -74,8 +86,8 @@ public final class MessageCipher {
    *
    * @return the response; null if the request was not encrypted with one of the secrets
    */
-  byte @Nullable [] answer(byte[] request, UnaryOperator<byte[]> handler) {
-    for (Keys one : keys) {
+  public byte @Nullable [] answer(byte[] request, UnaryOperator<byte[]> handler) {
+    for (Keys one : keys.get()) {
       byte[] content = decrypt(one.request(), request, REQUEST);
       if (content != null) {
         return encrypt(one.reply(), handler.apply(content), Sha256.of(request));
@@ -85,8 +97,16 @@ public final class MessageCipher {
   }
 
   /** Decrypts the response to a request; returns null if it is not authentic. */
-  byte @Nullable [] openReply(byte[] reply, byte[] request) {
-    return decrypt(keys.get(0).reply(), reply, Sha256.of(request));
+  public byte @Nullable [] openReply(byte[] reply, byte[] request) {
+    byte[] bound = Sha256.of(request);
+    // Try all keys, because a rotation may have changed their order since the request.
+    for (Keys one : keys.get()) {
+      byte[] content = decrypt(one.reply(), reply, bound);
+      if (content != null) {
+        return content;
+      }
+    }
+    return null;
   }
 
   private byte[] encrypt(SecretKeySpec key, byte[] content, byte[] bound) {

@@ -285,7 +285,7 @@ public final class PeerClient {
     try {
       reply = with.openReply(http.send(peer, text(peer), "POST", PATH, request), request);
     } catch (BlockingHttpClient.StatusException e) {
-      throw e.isForbidden
+      throw e.isForbidden || e.isRateLimited
           ? new ForbiddenException()
           : new ProtocolException("the address is not a serf-handler peer port");
     }

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * for gossip, and all newer keys of a product. Thread-safe; the work runs on one thread, {@code
  * config-fetch}. Work that fails or exceeds a limit is repeated after the next digest that differs.
  */
-final class PeerFetcher implements AutoCloseable {
+public final class PeerFetcher implements AutoCloseable {
   /**
    * The tag that announces a member's peer port at the member's Serf address. Nodes that use the
    * legacy format include that address in the tag. A tag with any other address is ignored, so that
@@ -164,7 +164,7 @@ final class PeerFetcher implements AutoCloseable {
   }
 
   /** Returns the address of a member's peer port; null if it has none. */
-  static @Nullable InetSocketAddress address(Member member) {
+  public static @Nullable InetSocketAddress address(Member member) {
     InetAddress own = member.addr();
     Matcher place = ENDPOINT.matcher(member.tag(TAG));
     if (own == null || !place.matches() || Integer.parseInt(place.group(2)) > Addresses.MAX_PORT) {

@@ -4,9 +4,10 @@ import io.github.serfhandler.config.legacy.LegacyPeerFormat;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
- * The shared secrets of the nodes that may fetch from each other. Immutable; never printed.
+ * The shared secrets of the nodes that may fetch from each other. Thread-safe; never printed.
  *
  * <p>A node encrypts requests with its first secret and accepts requests under any of its secrets.
  * A secret can therefore be rotated without interruption: add the new secret as the last line on
@@ -18,11 +19,11 @@ public final class PeerSecret {
   private static final int MAX_SECRETS = 4;
   private static final int RANDOM_BYTES = 32;
 
-  private final List<String> secrets;
+  private final Supplier<List<String>> secrets;
   private final String text;
 
-  private PeerSecret(List<String> secrets, String text) {
-    this.secrets = List.copyOf(secrets);
+  private PeerSecret(Supplier<List<String>> secrets, String text) {
+    this.secrets = secrets;
     this.text = text;
   }
 
@@ -45,7 +46,13 @@ public final class PeerSecret {
       throw new IllegalArgumentException(
           secrets.size() + " peer secrets; 1 to " + MAX_SECRETS + " are allowed, one per line");
     }
-    return new PeerSecret(secrets, text.strip());
+    return new PeerSecret(() -> secrets, text.strip());
+  }
+
+  /** Returns secrets that change over time. The supplier must always return at least one. */
+  public static PeerSecret changing(Supplier<List<String>> secrets) {
+    // No node that uses the legacy format has these secrets, so its secret is one that nobody has.
+    return new PeerSecret(secrets, generate());
   }
 
   /** Returns a new secret of 256 random bits. */
@@ -56,7 +63,7 @@ public final class PeerSecret {
   }
 
   List<String> secrets() {
-    return secrets;
+    return secrets.get();
   }
 
   /** Returns the whole text, which {@link LegacyPeerFormat} uses as a single secret. */

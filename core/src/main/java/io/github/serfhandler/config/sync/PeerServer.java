@@ -28,8 +28,8 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The peer port: sends the configuration of this node to nodes with the same secret. Thread-safe.
@@ -53,6 +53,7 @@ final class PeerServer implements AutoCloseable {
   private final Logger log;
   private final HttpServer http;
   private final InetSocketAddress address;
+  private final RejectionLimiter rejections = new RejectionLimiter();
 
   @GuardedBy("this")
   private final Set<InetAddress> rejectedClients = new HashSet<>();
@@ -87,7 +88,7 @@ final class PeerServer implements AutoCloseable {
                 HttpServer.TIMEOUT,
                 Optional.empty()),
             log);
-    http.route("POST", PeerClient.PATH, this::answer);
+    route(PeerClient.PATH, MAX_REQUEST_BYTES, this::answer);
     try {
       http.start();
       this.address = http.address(); // Saved because a closed server has no address.
@@ -104,30 +105,42 @@ final class PeerServer implements AutoCloseable {
     return address;
   }
 
-  private CompletionStage<ServerResponse> answer(ServerRequest request) {
-    byte[] reply =
-        cipher.answer(request.body(), in -> reply(in, this::writeReply, PeerServer::error));
-    if (reply == null) {
-      reply =
-          legacyCipher.answer(
-              request.body(), in -> reply(in, this::writeLegacyReply, LegacyPeerFormat::error));
+  /** Adds a route. A request that is not authentic gets an empty response with status 403. */
+  void route(String path, int maxBytes, PeerRoute route) {
+    http.route("POST", path, maxBytes, request -> respond(request, route).now());
+  }
+
+  private ServerResponse respond(ServerRequest request, PeerRoute route) {
+    if (rejections.isLimited(request.client(), System.nanoTime())) {
+      return response(429, new byte[0]);
     }
+    byte[] reply = route.respond(request.body(), request.client());
     if (reply == null) {
+      rejections.rejected(request.client(), System.nanoTime());
       logRejected(request.client());
+      return response(403, new byte[0]);
     }
+    return response(200, reply);
+  }
+
+  private static ServerResponse response(int status, byte[] body) {
     return new ServerResponse(
-            reply == null ? 403 : 200,
-            "application/octet-stream",
-            Map.of("Connection", "close"),
-            reply == null ? new byte[0] : reply)
-        .now();
+        status, "application/octet-stream", Map.of("Connection", "close"), body);
+  }
+
+  private byte @Nullable [] answer(byte[] request, InetAddress client) {
+    byte[] reply = cipher.answer(request, in -> reply(in, this::writeReply, PeerServer::error));
+    return reply != null
+        ? reply
+        : legacyCipher.answer(
+            request, in -> reply(in, this::writeLegacyReply, LegacyPeerFormat::error));
   }
 
   private synchronized void logRejected(InetAddress client) {
     if (rejectedClients.size() < MAX_LOGGED_CLIENTS && rejectedClients.add(client)) {
       log.log(
           Level.WARNING,
-          "rejected a request to the peer port from %s, which does not have this node's peer secret (logged once per address). Configure the same secret on both nodes, or block other hosts from this port"
+          "rejected a request to the peer port from %s, which does not have this node's peer secret or a valid join token (logged once per address). Configure the same secret on both nodes, or block other hosts from this port"
               .formatted(client.getHostAddress()));
     }
   }

@@ -285,7 +285,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
                     "service changes propagate slowly because direct messages fail")
                 .because(reason + "; nodes may know only the services that fit in the Serf tags")
                 .fix(
-                    "allow TCP and UDP from this machine to its own Serf port, and check: serf keys -list"));
+                    "allow TCP and UDP from this machine to its own Serf port, and check: serf-handler doctor"));
   }
 
   /**

@@ -95,7 +95,16 @@ final class SerfMessage {
 
   /** Encodes memberlist's TCP ping. The Serf agent encrypts its response with its primary key. */
   static byte[] ping(byte[] key) {
-    return framed(start(PING, 1).string("SeqNo").unsigned(0).toByteArray(), key);
+    return framed(ping(), key);
+  }
+
+  private static byte[] ping() {
+    return start(PING, 1).string("SeqNo").unsigned(0).toByteArray();
+  }
+
+  /** Encodes memberlist's UDP ping for an encrypted cluster. */
+  static byte[] pingPacket(byte[] key) {
+    return encrypted(ping(), key, new byte[0]);
   }
 
   /** Starts a message with its type, which takes one byte, and the head of its map. */

@@ -1,0 +1,260 @@
+package io.github.serfhandler.membership;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.config.sync.MessageCipher;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.JoinEndpoint.Refusal;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.BlockingHttpClient;
+import io.github.serfhandler.util.ConnectProbe;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.time.Clock;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * A new machine's side of a join: exchanges a {@link JoinToken} for the cluster's keys. Immutable.
+ *
+ * <p>A request is the header of the token, followed by JSON that is encrypted with the key of the
+ * token. The response is encrypted in the same way. Both contain the sender's {@code time}.
+ *
+ * <pre>{@code
+ * {"name":"web2","public_key":"…"}
+ *     {"public_key":"…","keyring":"…","member":{…},"namesake":{…}}    see EphemeralKey
+ * {"probe":{"address":"10.0.0.2","port":7946,"peer_port":7947}}
+ *     {"blocked":["7946/udp"]}
+ * }</pre>
+ *
+ * <p>Either response may be {@code {"refusal":"EXPIRED"}} instead.
+ */
+public final class JoinClient {
+  private static final String NEW_TOKEN = "create a new token on any member: serf-handler invite";
+  private static final int MAX_RESPONSE_BYTES = 16 * 1024;
+
+  /** Longer than a member needs to probe blocked ports. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+  /**
+   * What a member has handed over.
+   *
+   * @param peerPort the peer port of that member
+   * @param namesake the member that already has the requested name, in any state
+   */
+  public record Handover(
+      Keyring keyring, Member member, InetSocketAddress peerPort, Optional<Member> namesake) {
+    /** Returns the gossip port of the member. */
+    public InetSocketAddress serfPort() {
+      return new InetSocketAddress(member.addr(), member.port());
+    }
+  }
+
+  private final JoinToken token;
+  private final Clock clock;
+
+  public JoinClient(JoinToken token, Clock clock) {
+    this.token = token;
+    this.clock = clock;
+  }
+
+  /**
+   * Asks the token's members in turn for the keys, until one hands them over.
+   *
+   * @param name the node name of this machine
+   */
+  public Handover requestKeys(String name) throws JoinException, InterruptedException {
+    Map<InetSocketAddress, String> unreachable =
+        ConnectProbe.failures(
+            token.members().stream().distinct().collect(Collectors.toMap(one -> one, one -> one)),
+            PortCheck.TIMEOUT);
+    List<JoinException> failures = new ArrayList<>();
+    for (InetSocketAddress member : token.members()) {
+      if (!unreachable.containsKey(member)) {
+        try {
+          return requestKeys(member, name);
+        } catch (JoinException e) {
+          failures.add(e);
+        }
+      }
+    }
+    // An address may belong to another cluster by now, so a temporary failure takes precedence.
+    throw failures.stream()
+        .filter(JoinException::isTemporary)
+        .findFirst()
+        .or(() -> failures.stream().findFirst())
+        .orElseGet(() -> noMember(unreachable));
+  }
+
+  private JoinException noMember(Map<InetSocketAddress, String> unreachable) {
+    String reasons =
+        token.members().stream()
+            .map(
+                member ->
+                    "%s port %d/tcp (%s)"
+                        .formatted(host(member), member.getPort(), unreachable.get(member)))
+            .collect(Collectors.joining(", "));
+    return clock.instant().isAfter(token.expiry())
+        ? new JoinException(
+            "the token expired at %s by this machine's clock, and no member responds at %s; %s"
+                .formatted(token.expiry(), reasons, NEW_TOKEN),
+            /* isTemporary= */ false)
+        : new JoinException(
+            "cannot connect to a member at %s; open this port in the firewall and check that serf-handler is running there, or %s"
+                .formatted(reasons, NEW_TOKEN),
+            /* isTemporary= */ true);
+  }
+
+  private Handover requestKeys(InetSocketAddress member, String name)
+      throws JoinException, InterruptedException {
+    EphemeralKey own = new EphemeralKey();
+    return send(
+        member,
+        JsonObject.builder().put("name", name).put("public_key", own.publicKey()),
+        response -> {
+          byte[] content =
+              own.sharedWith(response.required("public_key").asText())
+                  .openRequest(Base64.getDecoder().decode(response.required("keyring").asText()));
+          Keyring keyring = Keyring.parse(content == null ? "" : new String(content, UTF_8));
+          // Another holder of the token could pose as a member, but does not know the gossip key.
+          if (keyring.isRotating() || !token.isIssuedBy(keyring)) {
+            throw new IllegalArgumentException("the keys do not match the token");
+          }
+          return new Handover(
+              keyring,
+              member(response.required("member")),
+              member,
+              response.member("namesake").map(JoinClient::member));
+        });
+  }
+
+  private static Member member(JsonValue json) {
+    return new Member(
+        json.required("name").asText(),
+        Addresses.parse(json.required("address").asText()),
+        (int) json.required("port").asLong(),
+        Map.of(),
+        MemberStatus.ofWord(json.required("status").asText()));
+  }
+
+  /**
+   * Asks a member which ports of this machine it cannot reach; see {@link PortCheck#blocked}.
+   *
+   * @param member the peer port of the member
+   */
+  public List<String> blockedFrom(InetSocketAddress member, InetSocketAddress serf, int peerPort)
+      throws JoinException, InterruptedException {
+    JsonObject target =
+        JsonObject.builder()
+            .put("address", host(serf))
+            .put("port", serf.getPort())
+            .put("peer_port", peerPort)
+            .build();
+    return send(
+        member,
+        JsonObject.builder().put("probe", target),
+        response -> {
+          List<String> ports = new ArrayList<>();
+          response.required("blocked").asArray().forEach(port -> ports.add(port.asText()));
+          return ports;
+        });
+  }
+
+  private <T> T send(
+      InetSocketAddress member, JsonObject.Builder request, Function<JsonValue, T> parser)
+      throws JoinException, InterruptedException {
+    MessageCipher cipher = token.cipher();
+    byte[] sealed =
+        cipher.request(request.put("time", clock.instant().getEpochSecond()).build().line());
+    byte[] content = cipher.openReply(post(member, sealed), sealed);
+    try {
+      if (content == null) {
+        throw new IllegalArgumentException("it is not encrypted with the token");
+      }
+      JsonValue response = JsonValue.parse(content);
+      Optional<JsonValue> refusal = response.member("refusal");
+      if (refusal.isPresent()) {
+        Instant time = Instant.ofEpochSecond(response.required("time").asLong());
+        throw refused(Refusal.valueOf(refusal.get().asText()), host(member), time);
+      }
+      return parser.apply(response);
+    } catch (JsonException | IllegalArgumentException | DateTimeException e) {
+      throw new JoinException(
+          "invalid response from %s: %s; %s".formatted(host(member), e.getMessage(), NEW_TOKEN),
+          /* isTemporary= */ false);
+    }
+  }
+
+  private byte[] post(InetSocketAddress member, byte[] sealed)
+      throws JoinException, InterruptedException {
+    byte[] body =
+        ByteBuffer.allocate(JoinToken.HEADER_BYTES + sealed.length)
+            .put(token.header())
+            .put(sealed)
+            .array();
+    try {
+      return new BlockingHttpClient(MAX_RESPONSE_BYTES, TIMEOUT)
+          .send(member, Addresses.text(member), "POST", JoinEndpoint.PATH, body);
+    } catch (BlockingHttpClient.StatusException e) {
+      if (e.isForbidden) {
+        throw new JoinException(
+            "the member at %s rejected the token: it is for another cluster, or the keys have been rotated since it was created; %s"
+                .formatted(host(member), NEW_TOKEN),
+            /* isTemporary= */ false);
+      }
+      throw new JoinException(
+          e.isRateLimited
+              ? "the member at %s has rejected too many requests from this address; try again in a minute"
+                  .formatted(host(member))
+              : "the program at %s port %d/tcp does not accept join tokens; %s"
+                  .formatted(host(member), member.getPort(), NEW_TOKEN),
+          /* isTemporary= */ true);
+    } catch (IOException e) {
+      throw new JoinException(
+          "no response from the member at %s port %d/tcp: %s; check the firewall and the MTU of the network"
+              .formatted(host(member), member.getPort(), e.getMessage()),
+          /* isTemporary= */ true);
+    }
+  }
+
+  private JoinException refused(Refusal refusal, String member, Instant memberTime) {
+    Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+    String message =
+        switch (refusal) {
+          case EXPIRED ->
+              "the token expired at %s, and the clock of the member at %s shows %s; %s"
+                  .formatted(token.expiry(), member, memberTime, NEW_TOKEN);
+          case CLOCK ->
+              "this machine's clock shows %s, but that of the member at %s shows %s, and they may differ by at most %d minutes; synchronise the clocks, for example with systemd-timesyncd"
+                  .formatted(now, member, memberTime, JoinEndpoint.MAX_SKEW.toMinutes());
+          case ROTATING ->
+              "a key rotation is in progress or was interrupted; complete it on a member with serf-handler rotate-keys, then "
+                  + NEW_TOKEN;
+          case NOT_READY ->
+              "the Serf agent of the member at %s does not respond; run serf-handler status there"
+                  .formatted(member);
+          case INVALID ->
+              "the member at %s did not understand the request; install the same version of serf-handler on both machines"
+                  .formatted(member);
+        };
+    return new JoinException(message, refusal == Refusal.NOT_READY);
+  }
+
+  private static String host(InetSocketAddress address) {
+    return Addresses.text(address.getAddress());
+  }
+}

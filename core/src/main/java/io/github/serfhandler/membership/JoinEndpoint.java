@@ -1,0 +1,169 @@
+package io.github.serfhandler.membership;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Addresses;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A member's side of a join: gives the cluster's keys to the holder of a {@link JoinToken}.
+ * Thread-safe. {@link JoinClient} describes the messages.
+ */
+public final class JoinEndpoint {
+  /** The path of the route at the peer port. */
+  public static final String PATH = "/join";
+
+  /** The maximum size of a request. */
+  public static final int MAX_BYTES = 2048;
+
+  /** The largest accepted difference between two clocks. It also limits replays of a request. */
+  static final Duration MAX_SKEW = Duration.ofMinutes(5);
+
+  /** Why a member refuses a request that is authentic. */
+  enum Refusal {
+    CLOCK,
+    EXPIRED,
+    ROTATING,
+    NOT_READY,
+    INVALID
+  }
+
+  private record Members(Member self, List<Member> all) {}
+
+  private final Supplier<Keyring> keyring;
+  private final Clock clock;
+  private final Logger log;
+
+  /** Null while the Serf agent is unavailable. */
+  private volatile @Nullable Members members;
+
+  public JoinEndpoint(Supplier<Keyring> keyring, Clock clock, Logger log) {
+    this.keyring = keyring;
+    this.clock = clock;
+    this.log = log;
+  }
+
+  /** Sets the current members; an empty list while the Serf agent is unavailable. */
+  public void members(String self, List<Member> all) {
+    members =
+        all.stream()
+            .filter(member -> member.name().equals(self))
+            .findAny()
+            .map(own -> new Members(own, all))
+            .orElse(null);
+  }
+
+  /** Returns the encrypted response to a request; null if the request is not authentic. */
+  public byte @Nullable [] respond(byte[] request, InetAddress client) {
+    if (request.length <= JoinToken.HEADER_BYTES) {
+      return null;
+    }
+    Keyring keys = keyring.get();
+    byte[] header = Arrays.copyOf(request, JoinToken.HEADER_BYTES);
+    return JoinToken.cipher(keys, header)
+        .answer(
+            Arrays.copyOfRange(request, header.length, request.length),
+            content ->
+                respond(content, JoinToken.expiryOf(header), keys, client)
+                    .put("time", clock.instant().getEpochSecond())
+                    .build()
+                    .line());
+  }
+
+  private JsonObject.Builder respond(byte[] content, long expiry, Keyring keys, InetAddress client) {
+    long now = clock.instant().getEpochSecond();
+    Members current = members;
+    try {
+      JsonValue request = JsonValue.parse(content);
+      long time = request.required("time").asLong();
+      if (now > expiry) {
+        return refuse(Refusal.EXPIRED, client);
+      } else if (time < now - MAX_SKEW.toSeconds() || time > now + MAX_SKEW.toSeconds()) {
+        return refuse(Refusal.CLOCK, client);
+      } else if (keys.isRotating()) {
+        // Otherwise a token of the old key would obtain the new key.
+        return refuse(Refusal.ROTATING, client);
+      } else if (current == null) {
+        return refuse(Refusal.NOT_READY, client);
+      }
+      Optional<JsonValue> probe = request.member("probe");
+      if (probe.isPresent()) {
+        return probe(probe.get(), keys);
+      }
+      JsonObject.Builder response = handOver(request, keys, current);
+      log.log(
+          Level.INFO,
+          "sent the cluster's keys to %s at %s, whose join token expires at %s"
+              .formatted(
+                  SafeText.quote(request.required("name").asText()),
+                  Addresses.text(client),
+                  Instant.ofEpochSecond(expiry)));
+      return response;
+    } catch (JsonException | IllegalArgumentException | ArithmeticException e) {
+      return refuse(Refusal.INVALID, client);
+    }
+  }
+
+  private JsonObject.Builder refuse(Refusal refusal, InetAddress client) {
+    // Only DEBUG, because an expired token or a recorded request could otherwise flood the log.
+    log.log(Level.DEBUG, "refused a join from " + Addresses.text(client) + ": " + refusal);
+    return JsonObject.builder().put("refusal", refusal.name());
+  }
+
+  private static JsonObject.Builder handOver(JsonValue request, Keyring keys, Members members) {
+    String name = request.required("name").asText();
+    EphemeralKey own = new EphemeralKey();
+    byte[] sealed =
+        own.sharedWith(request.required("public_key").asText())
+            .request(keys.json().getBytes(UTF_8));
+    JsonObject.Builder response =
+        JsonObject.builder()
+            .put("public_key", own.publicKey())
+            .put("keyring", Base64.getEncoder().encodeToString(sealed))
+            .put("member", json(members.self));
+    members.all.stream()
+        .filter(member -> member.name().equals(name))
+        .findAny()
+        .ifPresent(namesake -> response.put("namesake", json(namesake)));
+    return response;
+  }
+
+  private static JsonObject json(Member member) {
+    InetAddress address = member.addr();
+    return JsonObject.builder()
+        .put("name", member.name())
+        .put("address", address == null ? "" : Addresses.text(address))
+        .put("port", member.port())
+        .put("status", member.status().word())
+        .build();
+  }
+
+  private static JsonObject.Builder probe(JsonValue target, Keyring keys) {
+    InetAddress address = Addresses.parse(target.required("address").asText());
+    if (!Addresses.isUsable(address)) {
+      throw new IllegalArgumentException("invalid address");
+    }
+    var serf = new InetSocketAddress(address, Math.toIntExact(target.required("port").asLong()));
+    int peerPort = Math.toIntExact(target.required("peer_port").asLong());
+    return JsonObject.builder()
+        .put("blocked", JsonArray.ofTexts(PortCheck.blocked(serf, peerPort, keys)));
+  }
+}

@@ -1,0 +1,215 @@
+package io.github.serfhandler.membership;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.config.sync.MessageCipher;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32;
+
+/**
+ * A credential with which a machine obtains the cluster's keys from any member. Immutable.
+ *
+ * <p>No node stores tokens. The key of a token is an HMAC of its header, which is the cluster ID
+ * and the expiry, under the gossip key. A member that receives the header can thus compute the same
+ * key, until the gossip key is rotated. The text form is {@value #PREFIX} followed by the Base64url
+ * of the header, the key, the members, the products and a CRC-32 that detects typing errors.
+ */
+public final class JoinToken {
+  /** The start of every token, which includes the version of the format. */
+  public static final String PREFIX = "shj1.";
+
+  /** The maximum number of members in a token. */
+  public static final int MAX_MEMBERS = 5;
+
+  static final int HEADER_BYTES = 2 * Long.BYTES;
+
+  private static final int KEY_BYTES = 16;
+  private static final byte[] KEY_LABEL = "serf-handler join token 1".getBytes(UTF_8);
+  private static final Pattern TEXT = Pattern.compile(Pattern.quote(PREFIX) + "([\\w-]*)");
+
+  private final long clusterId;
+  private final Instant expiry;
+  private final byte[] key;
+  private final List<InetSocketAddress> members;
+  private final List<String> products;
+
+  private JoinToken(
+      long clusterId,
+      Instant expiry,
+      byte[] key,
+      List<InetSocketAddress> members,
+      List<String> products) {
+    this.clusterId = clusterId;
+    this.expiry = expiry;
+    this.key = key;
+    this.members = List.copyOf(members);
+    this.products = List.copyOf(products);
+  }
+
+  /**
+   * Creates a token.
+   *
+   * @param members the peer ports of some members; only the first {@value #MAX_MEMBERS} are used
+   * @param products the default products of a machine that joins
+   */
+  public static JoinToken issue(
+      Keyring keyring,
+      long clusterId,
+      Instant expiry,
+      List<InetSocketAddress> members,
+      List<String> products) {
+    return new JoinToken(
+        clusterId,
+        Instant.ofEpochSecond(expiry.getEpochSecond()),
+        key(keyring.primary(), header(clusterId, expiry)),
+        members.stream().limit(MAX_MEMBERS).toList(),
+        products);
+  }
+
+  /**
+   * Parses the first token in a text, such as the line that {@code invite} prints.
+   *
+   * @throws IllegalArgumentException if there is no valid token; the message does not quote it
+   */
+  public static JoinToken parse(String text) {
+    Matcher found = TEXT.matcher(text);
+    if (!found.find()) {
+      throw new IllegalArgumentException("a join token starts with " + PREFIX);
+    }
+    try {
+      byte[] bytes = Base64.getUrlDecoder().decode(found.group(1));
+      int length = bytes.length - Integer.BYTES;
+      if (length < 0 || ByteBuffer.wrap(bytes).getInt(length) != checksum(bytes, length)) {
+        throw new IOException("wrong checksum");
+      }
+      return read(new DataInputStream(new ByteArrayInputStream(bytes, 0, length)));
+    } catch (IOException | IllegalArgumentException | DateTimeException e) {
+      throw new IllegalArgumentException("the token is incomplete or mistyped", e);
+    }
+  }
+
+  private static JoinToken read(DataInputStream in) throws IOException {
+    long clusterId = in.readLong();
+    Instant expiry = Instant.ofEpochSecond(in.readLong());
+    byte[] key = in.readNBytes(KEY_BYTES);
+    List<InetSocketAddress> members = new ArrayList<>();
+    for (int count = in.readUnsignedByte(); count > 0; count--) {
+      InetAddress address = InetAddress.getByAddress(in.readNBytes(in.readUnsignedByte()));
+      members.add(new InetSocketAddress(address, in.readUnsignedShort()));
+    }
+    if (members.isEmpty() || members.size() > MAX_MEMBERS) {
+      throw new IOException(members.size() + " members");
+    }
+    List<String> products = NameRules.parts(in.readUTF());
+    products.forEach(product -> NameRules.requireLegal("product", product));
+    return new JoinToken(clusterId, expiry, key, members, products);
+  }
+
+  /** Returns the text form, which is a secret. */
+  public String text() {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      out.write(header());
+      out.write(key);
+      out.writeByte(members.size());
+      for (InetSocketAddress member : members) {
+        byte[] address = member.getAddress().getAddress();
+        out.writeByte(address.length);
+        out.write(address);
+        out.writeShort(member.getPort());
+      }
+      out.writeUTF(String.join(":", products));
+      out.writeInt(checksum(bytes.toByteArray(), bytes.size()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+  }
+
+  private static int checksum(byte[] bytes, int length) {
+    CRC32 crc = new CRC32();
+    crc.update(bytes, 0, length);
+    return (int) crc.getValue();
+  }
+
+  /** Returns the random number that identifies the cluster across key rotations. */
+  public long clusterId() {
+    return clusterId;
+  }
+
+  public Instant expiry() {
+    return expiry;
+  }
+
+  /** Returns the peer ports of the members to ask, the inviter first. */
+  public List<InetSocketAddress> members() {
+    return members;
+  }
+
+  public List<String> products() {
+    return products;
+  }
+
+  /** Returns whether this token was issued with one of the keys of a keyring. */
+  public boolean isIssuedBy(Keyring keyring) {
+    return keyring.decoded().stream()
+        .anyMatch(gossipKey -> MessageDigest.isEqual(key, key(gossipKey, header())));
+  }
+
+  /** Returns the part of the token that is sent to a member unencrypted. */
+  byte[] header() {
+    return header(clusterId, expiry);
+  }
+
+  private static byte[] header(long clusterId, Instant expiry) {
+    return ByteBuffer.allocate(HEADER_BYTES)
+        .putLong(clusterId)
+        .putLong(expiry.getEpochSecond())
+        .array();
+  }
+
+  /** Returns the expiry in a header, in seconds since the epoch. */
+  static long expiryOf(byte[] header) {
+    return ByteBuffer.wrap(header).getLong(Long.BYTES);
+  }
+
+  /** Returns the cipher for messages between the holder of this token and a member. */
+  MessageCipher cipher() {
+    return MessageCipher.derivedFrom(List.of(key));
+  }
+
+  /** Returns a member's cipher for the token that has this header. */
+  static MessageCipher cipher(Keyring keyring, byte[] header) {
+    return MessageCipher.derivedFrom(
+        keyring.decoded().stream().map(gossipKey -> key(gossipKey, header)).toList());
+  }
+
+  private static byte[] key(byte[] gossipKey, byte[] header) {
+    byte[] message =
+        ByteBuffer.allocate(KEY_LABEL.length + header.length).put(KEY_LABEL).put(header).array();
+    return Arrays.copyOf(MessageCipher.mac(gossipKey, message), KEY_BYTES);
+  }
+
+  @Override
+  public String toString() {
+    return "a join token";
+  }
+}

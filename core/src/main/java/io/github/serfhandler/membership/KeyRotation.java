@@ -1,0 +1,117 @@
+package io.github.serfhandler.membership;
+
+import io.github.serfhandler.client.KeyResponse;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfKeyException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Replaces the gossip key on all members without interrupting their communication. Confined to one
+ * thread.
+ *
+ * <p>Every member first installs the new key, then encrypts with it, and finally removes all other
+ * keys. A step starts only after all members have confirmed the previous one, so they can decrypt
+ * each other's messages wherever the rotation stops. Another rotation then removes what is left.
+ */
+public final class KeyRotation {
+  /** Each step is a gossip query, which a member can miss. */
+  private static final int ATTEMPTS = 3;
+
+  private static final int MAX_MESSAGES = 3;
+
+  /** A rotation has stopped. The message is one line with the reason and the remedy. */
+  public static final class IncompleteException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    IncompleteException(String message) {
+      super(message);
+    }
+  }
+
+  private final SerfClient client;
+  private final Duration overlap;
+  private final Consumer<String> progress;
+
+  /**
+   * Creates a rotation.
+   *
+   * @param overlap how long the old key stays valid for messages that are already in transit
+   * @param progress receives one line for each completed step
+   */
+  public KeyRotation(SerfClient client, Duration overlap, Consumer<String> progress) {
+    this.client = client;
+    this.overlap = overlap;
+    this.progress = progress;
+  }
+
+  public void run() throws IncompleteException, InterruptedException {
+    Set<String> old = onAllMembers("list the keys", client::listKeys).keys().keySet();
+    String key = Keyring.generate().keys().get(0);
+    KeyResponse installed = onAllMembers("install the new key", () -> client.installKey(key));
+    progress.accept("installed the new key on " + nodes(installed));
+    KeyResponse used = onAllMembers("switch to the new key", () -> client.useKey(key));
+    progress.accept("switched to the new key on " + nodes(used));
+    Thread.sleep(overlap.toMillis());
+    for (String found : onAllMembers("list the keys", client::listKeys).keys().keySet()) {
+      if (!found.equals(key) && !old.contains(found)) {
+        // Each rotation would remove a key that the other has just put into use.
+        throw new IncompleteException(
+            "another key rotation is in progress; wait until it has ended, then run: serf-handler rotate-keys");
+      }
+    }
+    // A rotation that started just before this one may have switched some members to its key.
+    KeyResponse confirmed = onAllMembers("switch to the new key", () -> client.useKey(key));
+    for (String previous : old) {
+      confirmed = onAllMembers("remove the old key", () -> client.removeKey(previous));
+    }
+    progress.accept("removed the old key from " + nodes(confirmed));
+  }
+
+  private static String nodes(KeyResponse response) {
+    return response.nodes() + (response.nodes() == 1 ? " node" : " nodes");
+  }
+
+  private static KeyResponse onAllMembers(String operation, Supplier<KeyResponse> step)
+      throws IncompleteException {
+    for (int attempt = 1; ; attempt++) {
+      KeyResponse response = attempt(step);
+      if (response.complete()) {
+        return response;
+      }
+      if (attempt == ATTEMPTS) {
+        throw new IncompleteException(
+            "cannot %s on all nodes: %s; correct the problems that serf-handler status shows, then run: serf-handler rotate-keys"
+                .formatted(operation, failures(response)));
+      }
+    }
+  }
+
+  private static KeyResponse attempt(Supplier<KeyResponse> step) {
+    try {
+      return step.get();
+    } catch (SerfKeyException e) {
+      return e.response();
+    }
+  }
+
+  private static String failures(KeyResponse response) {
+    if (response.errors() == 0) {
+      return "%d of %d responded".formatted(response.responses(), response.nodes());
+    }
+    return new TreeMap<>(response.messages())
+        .entrySet().stream()
+            .limit(MAX_MESSAGES)
+            .map(KeyRotation::failure)
+            .collect(Collectors.joining(", "));
+  }
+
+  private static String failure(Map.Entry<String, String> message) {
+    return message.getKey() + " (" + message.getValue() + ")";
+  }
+}

@@ -1,0 +1,89 @@
+package io.github.serfhandler.membership;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The keyring file of the local Serf agent, which rewrites it whenever its keys change.
+ * Thread-safe.
+ *
+ * <p>Serf neither replaces the file atomically nor flushes it to disk. This class therefore keeps
+ * the last valid content, and flushes the file when it sees new keys.
+ */
+public final class KeyringFile {
+  private static final int MAX_BYTES = 64 * 1024;
+
+  private final Path path;
+
+  @GuardedBy("this")
+  private Keyring keyring;
+
+  @GuardedBy("this")
+  private String error = "";
+
+  private KeyringFile(Path path, Keyring keyring) {
+    this.path = path;
+    this.keyring = keyring;
+  }
+
+  /**
+   * Reads a keyring file for the first time.
+   *
+   * @throws IOException if it is unreadable or invalid; the message contains its path
+   */
+  public static KeyringFile open(Path path) throws IOException {
+    try (FileInputStream in = new FileInputStream(path.toFile())) {
+      return new KeyringFile(path, parse(in, path));
+    }
+  }
+
+  private static Keyring parse(FileInputStream in, Path path) throws IOException {
+    try {
+      return Keyring.parse(new String(in.readNBytes(MAX_BYTES), UTF_8));
+    } catch (IllegalArgumentException e) {
+      throw new IOException(path + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Reads the file again, and returns its keys or else the last valid ones. */
+  public synchronized Keyring current() {
+    try (FileInputStream in = new FileInputStream(path.toFile())) {
+      Keyring read = parse(in, path);
+      if (!read.equals(keyring)) {
+        keyring = read;
+        in.getFD().sync();
+      }
+      error = "";
+    } catch (IOException e) {
+      error = String.valueOf(e.getMessage());
+    }
+    return keyring;
+  }
+
+  /** Returns a problem if the last attempt to read the file failed. */
+  public synchronized List<Problem> readProblems() {
+    return error.isEmpty()
+        ? List.of()
+        : List.of(
+            Problem.critical(ProblemCode.KEYRING_UNREADABLE, "cannot read the gossip keyring")
+                .because(error + "; the Serf agent may be unable to restart")
+                .fix("restore it with a new token from another node: serf-handler join TOKEN"));
+  }
+
+  /** Returns a problem while the keyring has several keys. */
+  public synchronized List<Problem> rotationProblems() {
+    return keyring.isRotating()
+        ? List.of(
+            Problem.warning(ProblemCode.KEY_ROTATION_INCOMPLETE, "a key rotation is incomplete")
+                .because("the old gossip key is still valid, and no machine can join")
+                .fix("run it again: serf-handler rotate-keys"))
+        : List.of();
+  }
+}

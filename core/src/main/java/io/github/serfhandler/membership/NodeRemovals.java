@@ -1,0 +1,111 @@
+package io.github.serfhandler.membership;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Makes this node forget the nodes that were removed with {@code remove} or {@code leave}.
+ * Thread-safe.
+ *
+ * <p>Serf's own removal is not enough: it works only on an agent that lists the node, and each
+ * daemon also has its {@link KnownNodes}. So the commands send the user event {@value #EVENT}. A
+ * daemon that receives it removes the node from Serf if it is still listed as failed, and forgets
+ * it once it has left. The event has no effect on a node that stays alive.
+ */
+public final class NodeRemovals implements AutoCloseable {
+  /** The name of the user event, whose payload is the name of the node. */
+  public static final String EVENT = "node_remove";
+
+  /** How long a node may take to leave after the event. */
+  private static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  private final Supplier<SerfClient> clients;
+  private final Consumer<String> forget;
+  private final Logger log;
+  private final WorkerThread worker = new WorkerThread();
+
+  /** The {@code nanoTime} of each event whose node is not forgotten yet, by node name. */
+  private final Map<String, Long> pending = new ConcurrentHashMap<>();
+
+  /**
+   * Creates an instance, whose thread starts with the first event.
+   *
+   * @param forget removes a node from the known nodes
+   */
+  public NodeRemovals(Supplier<SerfClient> clients, Consumer<String> forget, Logger log) {
+    this.clients = clients;
+    this.forget = forget;
+    this.log = log;
+  }
+
+  /** Tells all nodes to forget a node. */
+  public static void announce(SerfClient client, String node) {
+    client.event(EVENT, Payload.of(node.getBytes(UTF_8)), /* coalesce= */ false);
+  }
+
+  /** Receives any user event. Does not block. */
+  public void received(UserEvent event) {
+    if (event.name().equals(EVENT) && pending.size() < KnownNodes.MAX_NODES) {
+      pending.put(new String(event.payload().bytes(), UTF_8), System.nanoTime());
+      worker.start("node-removals", this::step, log);
+      worker.signal();
+    }
+  }
+
+  private long step() throws InterruptedException {
+    if (pending.isEmpty()) {
+      return WorkerThread.NEVER;
+    }
+    // Wait a random time, so that usually only one node has to remove the member from Serf.
+    Duration delay = INTERVAL.plusMillis(ThreadLocalRandom.current().nextLong(INTERVAL.toMillis()));
+    try (SerfClient client = clients.get()) {
+      List<Member> members =
+          worker.interruptibly(
+              () -> {
+                Thread.sleep(delay.toMillis());
+                return client.members();
+              });
+      pending.keySet().forEach(name -> remove(name, members, client));
+    } catch (SerfException e) {
+      log.log(Level.DEBUG, "cannot remove a node yet: " + e.getMessage());
+    }
+    pending.values().removeIf(since -> System.nanoTime() - since > MAX_WAIT.toNanos());
+    return 0;
+  }
+
+  private void remove(String name, List<Member> members, SerfClient client) {
+    Optional<MemberStatus> status =
+        members.stream().filter(one -> one.name().equals(name)).map(Member::status).findAny();
+    if (status.isEmpty() || status.get() == MemberStatus.LEFT) {
+      forget.accept(name);
+      pending.remove(name);
+    } else if (status.get() == MemberStatus.FAILED) {
+      client.forceLeave(name, /* prune= */ false);
+    }
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+  }
+}

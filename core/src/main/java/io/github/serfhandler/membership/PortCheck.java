@@ -1,0 +1,38 @@
+package io.github.serfhandler.membership;
+
+import io.github.serfhandler.service.replication.SerfPing;
+import io.github.serfhandler.util.ConnectProbe;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Tests whether this machine can reach the ports of another node. Stateless. */
+public final class PortCheck {
+  /** The time for each protocol, which includes the retransmission of a lost packet. */
+  static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  private PortCheck() {}
+
+  /**
+   * Returns the ports that do not respond, in the form {@code 7946/udp}.
+   *
+   * @param serf the gossip port of a running Serf agent that has the key of this keyring
+   * @param peerPort the peer port at the same address; 0 if the node has none
+   */
+  public static List<String> blocked(InetSocketAddress serf, int peerPort, Keyring keyring) {
+    Map<String, InetSocketAddress> tcp = new TreeMap<>();
+    tcp.put(serf.getPort() + "/tcp", serf);
+    if (peerPort != 0) {
+      tcp.put(peerPort + "/tcp", new InetSocketAddress(serf.getAddress(), peerPort));
+    }
+    TreeSet<String> blocked = new TreeSet<>(ConnectProbe.failures(tcp, TIMEOUT).keySet());
+    if (!SerfPing.overUdp(serf, keyring.primary(), TIMEOUT)) {
+      blocked.add(serf.getPort() + "/udp");
+    }
+    return new ArrayList<>(blocked);
+  }
+}
