@@ -51,8 +51,9 @@ public final class Doctor {
     found.ok("java", "version " + Runtime.version());
     run("serf program", () -> MachineChecks.serf(environment, found));
     run("settings", () -> SettingsChecks.run(settings, environment, found));
-    Optional<Path> config = settings.get(SettingsTable.CONFIG);
-    if (FilePermissions.isRoot() && config.flatMap(FilePermissions::otherWriter).isPresent()) {
+    if (FilePermissions.isRoot()
+        && settings.files().stream()
+            .anyMatch(file -> FilePermissions.otherWriter(file).isPresent())) {
       found.fail(
           "settings",
           "the remaining checks were skipped, because they would run programs from these settings as root",

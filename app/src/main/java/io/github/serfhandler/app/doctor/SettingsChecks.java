@@ -101,19 +101,28 @@ final class SettingsChecks {
         }
       }
     }
-    Path config = settings.get(SettingsTable.CONFIG).orElse(null);
-    if (config == null) {
-      return;
+    Set<String> writers = new HashSet<>();
+    for (Path file : settings.files()) {
+      // A writable directory is reported once, not for each file in it.
+      FilePermissions.otherWriter(file)
+          .filter(writers::add)
+          .ifPresent(writer -> otherWriter(file, writer, confDir, found));
+      inlineSecrets(settings, file, secretFiles, found);
     }
-    Optional<String> writer = FilePermissions.otherWriter(config);
-    if (writer.isPresent()) {
+  }
+
+  private static void otherWriter(Path config, String writer, Path confDir, Findings found) {
       found.fail(
           "settings",
-          writer.get() + ", and thereby run programs as serf-handler's user",
+          writer + ", and thereby run programs as serf-handler's user",
           serviceGroup(config, confDir)
+              .filter(group -> !Files.isDirectory(config))
               .map(group -> "run: chown root:%s %s; chmod g=r,o-w %2$s".formatted(group, config))
               .orElse("run: chmod go-w " + config + "; chown root " + config));
-    }
+  }
+
+  private static void inlineSecrets(
+      Settings settings, Path config, Set<String> secretFiles, Findings found) {
     for (Setting<?> secret : SettingsTable.ALL) {
       String place = settings.origin(secret).location();
       if (settings.text(secret).equals("(hidden)")
@@ -123,7 +132,7 @@ final class SettingsChecks {
         found.warn(
             "secrets",
             config + " contains " + secret.key() + " and is readable by other users",
-            restrictRemedy(config, confDir));
+            restrictRemedy(config, settings.value(SettingsTable.CONF_DIR)));
       }
     }
   }

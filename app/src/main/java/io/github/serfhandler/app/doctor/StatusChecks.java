@@ -6,6 +6,7 @@ import io.github.serfhandler.app.doctor.Findings.Check;
 import io.github.serfhandler.app.doctor.Findings.Result;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.DropIns;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.discovery.ChangeLogger;
@@ -78,9 +79,10 @@ final class StatusChecks {
     String settings = read.substring(0, Math.max(0, read.lastIndexOf(' ')));
     String now = settings.isEmpty() ? "" : SettingsLoader.fileVersion(Path.of(settings));
     if (!now.isEmpty() && !now.equals(read)) {
+      String dropIns = DropIns.hasDirectory(Path.of(settings)) ? " or one of its drop-ins" : "";
       found.warn(
           SUBJECT,
-          settings + " was changed after " + process + " read it",
+          settings + dropIns + " was changed after " + process + " read it",
           "run: systemctl reload serf-handler (or: kill -HUP %d); if that fails, check its log"
               .formatted(pid));
     } else if (!state.equals("following")) {

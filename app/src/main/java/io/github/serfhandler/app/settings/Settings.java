@@ -42,7 +42,7 @@ public final class Settings {
   }
 
   /**
-   * Reads the settings file and the secret files again. Flags and environment variables keep their
+   * Reads the settings file, its drop-ins and the secret files again. Flags and environment variables keep their
    * values.
    *
    * @throws SettingsException if the new settings are invalid
@@ -51,9 +51,14 @@ public final class Settings {
     return loader.reload();
   }
 
-  /** Returns the path and modification time of the settings file; empty if there is none. */
+  /** Returns the {@link SettingsLoader#fileVersion} that was read; empty if there is no file. */
   public String fileVersion() {
-    return loader.fileVersion;
+    return loader.files.version;
+  }
+
+  /** Returns the settings file, its drop-in directory if it has one, and the drop-ins. */
+  public List<Path> files() {
+    return List.copyOf(loader.files.files);
   }
 
   /**
@@ -72,9 +77,9 @@ public final class Settings {
     return List.copyOf(loader.problems);
   }
 
-  /** Returns whether the settings file was read. */
+  /** Returns whether the settings file or a drop-in was read. */
   public boolean hasFile() {
-    return loader.hasFile;
+    return !loader.files.texts.isEmpty();
   }
 
   /**

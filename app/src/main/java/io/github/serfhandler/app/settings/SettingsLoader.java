@@ -8,7 +8,6 @@ import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.util.advice.ForeignFile;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import io.github.serfhandler.util.advice.SuspectText;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -28,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the settings of a run. In decreasing precedence, values come from flags, the environment,
- * the settings file and the defaults. The whole file is validated, including overridden values. Not
- * thread-safe.
+ * the settings file, its {@link DropIns} and the defaults. All files are validated, including
+ * overridden values. Not thread-safe.
  */
 public final class SettingsLoader {
   /** The settings file of the installed service, which all commands read by default. */
@@ -44,11 +43,14 @@ public final class SettingsLoader {
   private final Map<Setting<?>, Value> values = new HashMap<>();
   private final Settings settings = new Settings(values, this);
 
+  /** The values of the file that is being parsed. */
+  private final Map<Setting<?>, Value> fileValues = new HashMap<>();
+
   /** The errors found, one line each. */
   final List<String> problems = new ArrayList<>();
 
-  /** Whether the settings file has been read. */
-  boolean hasFile;
+  /** Whether the settings file itself has been read and is not empty. */
+  private boolean hasFile;
 
   /** Whether a flag is invalid or an explicitly named settings file is unusable. */
   private boolean hasInvalidFlag;
@@ -59,8 +61,7 @@ public final class SettingsLoader {
   /** See {@link Settings#failures}. */
   final List<String> failures = new ArrayList<>(0);
 
-  /** The {@link #fileVersion(Path)} of the settings file when it was read. */
-  String fileVersion = "";
+  final SettingsTexts files;
 
   /**
    * The configuration directory before flags and environment variables are applied; null if it is
@@ -87,6 +88,7 @@ public final class SettingsLoader {
     this.defaultFile = defaultFile;
     this.used = used;
     this.acceptsInsecureFile = acceptsInsecureFile;
+    this.files = new SettingsTexts(acceptsInsecureFile, problems);
   }
 
   /** Loads all settings, without a default settings file. */
@@ -136,14 +138,13 @@ public final class SettingsLoader {
     }
     readText(SettingsTable.CONFIG);
     if (value(SettingsTable.CONFIG) instanceof Path file) {
-      readFile(file, "");
-      hasInvalidFlag |= !hasFile && !problems.isEmpty();
+      hasInvalidFlag |= !readFiles(file, "");
     } else if (defaultFile != null
         && problems.isEmpty()
         // A broken link is an error, not a missing file.
         && !Files.notExists(defaultFile, LinkOption.NOFOLLOW_LINKS)) {
       values.put(SettingsTable.CONFIG, new Value(defaultFile, Origin.DEFAULT, ""));
-      readFile(defaultFile, "; --config=/dev/null ignores this file");
+      readFiles(defaultFile, "; --config=/dev/null ignores this file");
     }
     fileConfDir = value(SettingsTable.CONF_DIR) instanceof Path path ? path : null;
     for (Setting<?> setting : SettingsTable.ALL) {
@@ -161,15 +162,11 @@ public final class SettingsLoader {
   }
 
   /**
-   * Returns the path and modification time of a file, separated by a space; empty if it is not a
-   * regular file.
+   * Returns the path of a file, a space, and a word that changes when the file or its drop-ins
+   * change; empty if it is not a regular file.
    */
   public static String fileVersion(Path file) {
-    try {
-      return Files.isRegularFile(file) ? file + " " + Files.getLastModifiedTime(file) : "";
-    } catch (IOException e) {
-      return "";
-    }
+    return SettingsTexts.version(file);
   }
 
   private @Nullable Object value(Setting<?> setting) {
@@ -233,32 +230,19 @@ public final class SettingsLoader {
         && (!used.contains(SettingsTable.WATCH_DIR) || acceptsInsecureFile);
   }
 
-  private void readFile(Path file, String hintIfUnreadable) {
-    // Check before reading, because afterwards another user could have replaced the file.
-    Optional<String> writer =
-        acceptsInsecureFile || !FilePermissions.isRoot()
-            ? Optional.empty()
-            : FilePermissions.otherWriter(file);
-    if (writer.isPresent()) {
-      problems.add(
-          "refusing to run as root with these settings: %s; make root its owner and remove write permission for other users"
-              .formatted(SafeText.escape(writer.get())));
-      return;
+  /** Reads a settings file and its drop-ins, and returns whether the file itself is usable. */
+  private boolean readFiles(Path file, String hintIfUnreadable) {
+    boolean isUsable = files.read(file, hintIfUnreadable);
+    hasFile = files.texts.containsKey(file);
+    for (Map.Entry<Path, String> text : files.texts.entrySet()) {
+      fileValues.clear();
+      parseFile(text.getKey(), text.getValue());
+      DropIns.apply(fileValues, values);
     }
-    String text;
-    // Record the version before reading, so that no change is missed.
-    fileVersion = fileVersion(file.toAbsolutePath());
-    try {
-      text = SmallFile.read(file, SettingsFile.MAX_BYTES);
-    } catch (IllegalArgumentException e) {
-      problems.add(e.getMessage() + hintIfUnreadable);
-      return;
-    }
-    if (text.isEmpty()) {
-      // For example /dev/null. Returning early avoids loading the YAML library.
-      return;
-    }
-    hasFile = true;
+    return isUsable;
+  }
+
+  private void parseFile(Path file, String text) {
     String name = SafeText.escape(file.toString());
     List<LineError> found = new ArrayList<>();
     Map<String, YamlNode> fields = SettingsFile.parse(text, found);
@@ -298,7 +282,7 @@ public final class SettingsLoader {
         try {
           Object value = value(setting, node, file);
           Origin origin = new Origin(Origin.Source.FILE, file + ":" + node.line());
-          values.put(setting, new Value(value, origin, node.toString()));
+          fileValues.put(setting, new Value(value, origin, node.toString()));
         } catch (IllegalArgumentException e) {
           found.addAll(InvalidValueException.problems(e, key + ": ", node.line()));
         }
@@ -316,9 +300,9 @@ public final class SettingsLoader {
   }
 
   private Object value(Setting<?> setting, YamlNode node, String file) {
-    Origin earlier = origin(setting);
-    if (earlier.source() == Origin.Source.FILE) {
-      int line = Integer.parseInt(earlier.location().substring(file.length() + 1));
+    Value earlier = fileValues.get(setting);
+    if (earlier != null) {
+      int line = Integer.parseInt(earlier.origin().location().substring(file.length() + 1));
       throw new IllegalArgumentException(SettingsFile.duplicate(line));
     }
     return setting.type().read(node.requireValue());
@@ -385,7 +369,8 @@ public final class SettingsLoader {
     }
     if (used.contains(SettingsTable.PEER_SECRET)
         && value(SettingsTable.PEER_LISTEN) != null
-        && value(SettingsTable.PEER_SECRET) == null) {
+        && value(SettingsTable.PEER_SECRET) == null
+        && value(SettingsTable.KEYRING_FILE) == null) {
       problem(
           SettingsTable.PEER_LISTEN,
           "peer.listen: without a secret, anyone could read the configuration from this port; write the same secret to a file on all nodes and set peer.secret_file");

@@ -571,6 +571,18 @@ class ChecksTest {
     assertThat(texts(status(pid -> true, StatusChecks::daemon)).get(0)).startsWith("ok ");
   }
 
+  @Test
+  void reportsADropInThatTheAgentHasNotRead() throws IOException {
+    Path settings = Files.writeString(directory.resolve("a.yml"), "products: p\n");
+    String read = SettingsLoader.fileVersion(settings);
+    Path file = Files.createDirectory(directory.resolve(".serf-handler")).resolve("status.json");
+    Files.writeString(
+        file, status("following", "[]").replace("{\n", "{\n\"settings\": \"" + read + "\",\n"));
+    Files.writeString(Files.createDirectory(directory.resolve("a.yml.d")).resolve("b.yml"), "");
+    assertThat(texts(status(pid -> true, StatusChecks::daemon)).get(0))
+        .startsWith("warn resident agent: " + settings + " or one of its drop-ins was changed");
+  }
+
   private static String status(String state, String failures) {
     return """
     {
