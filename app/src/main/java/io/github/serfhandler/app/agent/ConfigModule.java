@@ -3,6 +3,7 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsTable;
@@ -53,7 +54,7 @@ final class ConfigModule implements AgentModule {
             settings.value(SettingsTable.CONFIG_SYNC_MAX),
             Factories.limits(settings),
             Factories.peerSecret(settings),
-            Factories.peerListen(settings)),
+            leavesPeerPortToAgent() ? Optional.empty() : Factories.peerListen(settings)),
         replica,
         context.state().configuration().index(settings),
         context.client(),
@@ -61,6 +62,13 @@ final class ConfigModule implements AgentModule {
         context.confDir(),
         System::nanoTime,
         System.getLogger("io.github.serfhandler.sync"));
+  }
+
+  /** Returns whether this is {@code watch} with the settings of a node whose daemon has the port. */
+  private boolean leavesPeerPortToAgent() {
+    return context.workload().mode() == Workload.Mode.WATCH
+        && settings.get(SettingsTable.KEYRING_FILE).isPresent()
+        && settings.origin(SettingsTable.PEER_LISTEN).source() == Origin.Source.FILE;
   }
 
   @Override

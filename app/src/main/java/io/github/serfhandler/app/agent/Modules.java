@@ -49,6 +49,7 @@ final class Modules {
     modules.add(new RolloutModule(context, config.replica, files, rules));
     modules.add(NetworkModule.withEvents(context, files, config, handlers, sources));
     modules.add(new ClusterModule(context, files.files, Optional.of(config.replica)));
+    modules.add(new MembershipModule(context, config.sync));
     modules.add(new CompletenessModule(context, replication::causeOfMissingRecords));
     config.replica.addListener(context.state().configuration().metadata(context.settings()));
   }
@@ -58,6 +59,7 @@ final class Modules {
     FilesModule files = modules.add(new FilesModule(context, List.of()));
     modules.add(NetworkModule.withoutEvents(context, files));
     modules.add(new ClusterModule(context, files.files, Optional.empty()));
+    modules.add(new MembershipModule(context, Optional.empty()));
     modules.add(new CompletenessModule(context, () -> Cause.NOT_REQUESTED));
   }
 

@@ -15,6 +15,12 @@ import io.github.serfhandler.app.commands.service.DrainCommands;
 import io.github.serfhandler.app.commands.service.TagsCommands;
 import io.github.serfhandler.app.commands.service.WhyCommand;
 import io.github.serfhandler.app.commands.setup.HaproxySetupCommand;
+import io.github.serfhandler.app.commands.setup.InitCommand;
+import io.github.serfhandler.app.commands.setup.InviteCommand;
+import io.github.serfhandler.app.commands.setup.JoinCommand;
+import io.github.serfhandler.app.commands.setup.LeaveCommand;
+import io.github.serfhandler.app.commands.setup.RemoveCommand;
+import io.github.serfhandler.app.commands.setup.RotateKeysCommand;
 import io.github.serfhandler.handler.HandlerProvider;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +33,12 @@ import java.util.Set;
 public final class Commands implements CommandTable {
   private static final List<String> NAMES =
       List.of(
+          "init",
+          "join",
+          "invite",
+          "leave",
+          "remove",
+          "rotate-keys",
           "agent",
           "event",
           "members",
@@ -133,6 +145,12 @@ public final class Commands implements CommandTable {
   private Optional<Command> all(String name) {
     return Optional.ofNullable(
         switch (name) {
+          case "init" -> InitCommand.command();
+          case "join" -> JoinCommand.command();
+          case "invite" -> InviteCommand.command();
+          case "leave" -> LeaveCommand.command(this);
+          case "remove" -> RemoveCommand.command();
+          case "rotate-keys" -> RotateKeysCommand.command();
           case "agent" -> AgentCommand.command(providers);
           case "event" -> EventCommand.command(providers);
           case "members" -> MembersCommand.command();

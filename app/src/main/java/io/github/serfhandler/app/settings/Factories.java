@@ -24,6 +24,7 @@ import io.github.serfhandler.discovery.ProductSelection;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.util.http.TlsFiles;
 import java.io.IOException;
@@ -163,16 +164,42 @@ public final class Factories {
   }
 
   /**
-   * Returns the secrets of the peer port; empty if none is configured.
+   * Returns the secrets of the peer port: those that are configured, or else those derived from
+   * {@code keyring_file}; empty if neither is set.
    *
    * @throws SettingsException if they are invalid
    */
   public static Optional<PeerSecret> peerSecret(Settings settings) {
     try {
-      return settings.get(SettingsTable.PEER_SECRET).map(Secret::reveal).map(PeerSecret::of);
+      return settings
+          .get(SettingsTable.PEER_SECRET)
+          .map(Secret::reveal)
+          .map(PeerSecret::of)
+          .or(() -> keyringFile(settings).map(Factories::derivedSecret));
     } catch (IllegalArgumentException e) {
       String place = settings.origin(SettingsTable.PEER_SECRET) + ": ";
       throw new SettingsException(place + e.getMessage(), e);
+    }
+  }
+
+  private static PeerSecret derivedSecret(KeyringFile keyring) {
+    return PeerSecret.changing(() -> keyring.current().peerSecrets());
+  }
+
+  /**
+   * Opens the keyring of the Serf agent; empty if {@code keyring_file} is not set.
+   *
+   * @throws SettingsException if the file is unreadable or invalid
+   */
+  public static Optional<KeyringFile> keyringFile(Settings settings) {
+    Optional<Path> path = settings.get(SettingsTable.KEYRING_FILE);
+    try {
+      return path.isEmpty() ? Optional.empty() : Optional.of(KeyringFile.open(path.get()));
+    } catch (IOException e) {
+      throw new SettingsException(
+          "%s: keyring_file: cannot read %s; restore it with a new token from another node: serf-handler join TOKEN"
+              .formatted(settings.origin(SettingsTable.KEYRING_FILE), e.getMessage()),
+          e);
     }
   }
 

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.settings.FilePermissions;
 import io.github.serfhandler.exec.Program;
 import io.github.serfhandler.exec.ProgramResult;
 import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -82,6 +83,12 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
   /** Returns whether a unit starts at boot. */
   public boolean isEnabled(String unit) throws InterruptedException {
     return programs.run(List.of("systemctl", "is-enabled", unit)).output().contains("enabled");
+  }
+
+  /** Returns how often systemd has restarted a unit because its process had exited. */
+  int restarts(String unit) throws InterruptedException {
+    List<String> argv = List.of("systemctl", "show", "--property=NRestarts", "--value", unit);
+    return Math.max(0, Addresses.number(String.join("", programs.run(argv).output())));
   }
 
   /** Returns the last lines that the processes of a unit have logged, joined into one line. */

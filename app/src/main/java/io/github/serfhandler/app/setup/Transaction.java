@@ -2,6 +2,7 @@ package io.github.serfhandler.app.setup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
@@ -55,8 +56,9 @@ public final class Transaction {
     void run(Transaction transaction) throws IOException, InterruptedException;
   }
 
+  /** One change. */
   @FunctionalInterface
-  private interface Step {
+  public interface Step {
     void run() throws IOException, InterruptedException;
   }
 
@@ -233,7 +235,8 @@ public final class Transaction {
         });
   }
 
-  private void change(String description, Step step) throws IOException, InterruptedException {
+  /** Prints a change and makes it, unless this is a dry run. The step itself is not undone. */
+  public void change(String description, Step step) throws IOException, InterruptedException {
     output.accept((isDryRun ? "would " : "") + description);
     if (isDryRun) {
       hasChanges = true;
@@ -356,7 +359,7 @@ public final class Transaction {
       try (FileChannel channel =
           FileChannel.open(
               temporary,
-              Set.of(CREATE, WRITE),
+              Set.of(CREATE_NEW, WRITE),
               PosixFilePermissions.asFileAttribute(permissions(Access.ROOT)))) {
         Channels.newOutputStream(channel).write(content);
         if (group != null) {

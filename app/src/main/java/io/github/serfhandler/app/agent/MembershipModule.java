@@ -1,0 +1,71 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.config.sync.ConfigSync;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.membership.JoinEndpoint;
+import io.github.serfhandler.membership.KeyringFile;
+import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.membership.Rejoiner;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Forgets removed nodes. If {@code keyring_file} is set, it also admits new machines and reconnects
+ * to lost nodes. It must be added after {@link ClusterModule}, which updates the known nodes.
+ *
+ * @param sync the owner of the peer port; empty if this node receives no configuration
+ */
+record MembershipModule(Context context, Optional<ConfigSync> sync) implements AgentModule {
+  @Override
+  public void register(Registry registry) {
+    ClusterMonitor cluster = context.state().cluster();
+    NodeRemovals removals = new NodeRemovals(this::newClient, cluster::forget, log());
+    registry.lifecycle.add(Part.CLUSTER, removals::close);
+    registry.userEvents.add(removals::received);
+    Factories.keyringFile(context.settings())
+        .ifPresent(
+            keyring -> {
+              Rejoiner rejoiner = new Rejoiner(cluster::known, this::newClient, log());
+              registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
+              registry.listen(Stage.CLUSTER, rejoiner);
+              registry.housekeeping.add(keyring::current);
+              registry.report(context.timing().restartGrace(), keyring::readProblems);
+              registry.report(context.timing().deploymentGrace(), keyring::rotationProblems);
+              sync.ifPresent(peerPort -> admit(keyring, peerPort, registry));
+            });
+  }
+
+  private static void admit(KeyringFile keyring, ConfigSync peerPort, Registry registry) {
+    JoinEndpoint endpoint = new JoinEndpoint(keyring::current, Clock.systemUTC(), log());
+    peerPort.route(JoinEndpoint.PATH, JoinEndpoint.MAX_BYTES, endpoint::respond);
+    registry.listen(
+        Stage.CLUSTER,
+        new SnapshotListener() {
+          @Override
+          public void lost(SerfException reason, boolean wasReachable) {
+            endpoint.members("", List.of());
+          }
+
+          @Override
+          public void passed(PassResult result) {
+            endpoint.members(result.agentName(), result.members());
+          }
+        });
+  }
+
+  private SerfClient newClient() {
+    return Factories.client(context.settings());
+  }
+
+  private static System.Logger log() {
+    return Context.log(Rejoiner.class);
+  }
+}

@@ -1,0 +1,118 @@
+package io.github.serfhandler.app.commands.setup;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NetworkInterfaces;
+import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
+import io.github.serfhandler.app.setup.NodeFiles;
+import io.github.serfhandler.app.setup.NodeInstaller;
+import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.app.setup.Transaction;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.membership.JoinToken;
+import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.util.Addresses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+
+/** {@code init}: creates a cluster with this machine as its first node. Stateless. */
+public final class InitCommand {
+  private InitCommand() {}
+
+  public static Command command() {
+    return command(Machine.local());
+  }
+
+  static Command command(Machine machine) {
+    return new Command(
+            "init",
+            "creates a cluster with this machine as its first node",
+            invocation -> run(invocation, machine))
+        .options(
+            SetupOptions.PRODUCT, SetupOptions.ADVERTISE, SetupOptions.NAME, SetupOptions.DRY_RUN);
+  }
+
+  private static int run(Invocation invocation, Machine machine)
+      throws IOException, InterruptedException {
+    machine.requireRoot("init");
+    machine.requireSystemd("init");
+    NodeInstaller node = new NodeInstaller(machine);
+    SetupOptions options = new SetupOptions(invocation, node.setup());
+    if (node.isMember() && node.setup().filter(NodeSetup::isFounder).isEmpty()) {
+      throw new FailedException(
+          "this machine already belongs to a cluster; to add another machine to it, run serf-handler invite, or to create a new cluster, first run: serf-handler leave --yes");
+    }
+    List<String> products =
+        options
+            .products()
+            .orElseThrow(
+                () ->
+                    new UsageException(
+                        "--product is missing; a product is a namespace for services, for example: serf-handler init --product shop"));
+    String name = options.name();
+    node.requireUsable();
+    Keyring keyring = keyring(node, machine);
+    NetworkInterfaces interfaces = NetworkInterfaces.local();
+    String advertise = options.advertise(interfaces).orElseGet(interfaces::choose);
+    Binding binding = interfaces.resolve(advertise);
+    long clusterId =
+        node.setup().map(NodeSetup::clusterId).orElseGet(() -> new SecureRandom().nextLong());
+    NodeSetup setup = new NodeSetup(clusterId, /* isFounder= */ true, advertise, name, products);
+    boolean hasChanges =
+        Transaction.run(
+            machine,
+            NodeInstaller.TRANSACTION,
+            options.isDryRun(),
+            options::progress,
+            transaction -> {
+              node.install(transaction, setup, binding, keyring);
+              node.enable(transaction);
+            });
+    if (options.summarize(hasChanges)) {
+      invocation.print("");
+      invocation.print(
+          "The cluster is running. This node is %s at %s, in %s."
+              .formatted(
+                  node.nodeName(name), Addresses.text(binding.ip()), String.join(", ", products)));
+      printInvitation(invocation, node, setup, keyring);
+      options.printNextSteps();
+    }
+    return ExitStatus.DONE;
+  }
+
+  /** Returns the existing keys, because new ones would cut this node off from its cluster. */
+  private static Keyring keyring(NodeInstaller node, Machine machine) throws IOException {
+    Optional<Keyring> existing = node.keyring();
+    if (existing.isEmpty() && node.isMember()) {
+      throw new FailedException(
+          "%s is %s; restore it by running serf-handler join with a token from another node, or start again with: serf-handler leave --yes"
+              .formatted(
+                  NodeFiles.KEYRING,
+                  Files.exists(machine.path(NodeFiles.KEYRING)) ? "damaged" : "missing"));
+    }
+    return existing.orElseGet(Keyring::generate);
+  }
+
+  private static void printInvitation(
+      Invocation invocation, NodeInstaller node, NodeSetup setup, Keyring keyring) {
+    try (SerfClient client = node.client()) {
+      JoinToken token =
+          InviteCommand.issue(
+              client, keyring, setup.clusterId(), invocation.value(InviteCommand.TTL));
+      invocation.print("To add a machine, install the package there and run this command as root:");
+      invocation.print("");
+      invocation.print("  " + InviteCommand.joinCommand(token));
+      invocation.print("");
+      invocation.print(InviteCommand.validity(token) + " For a new one, run: serf-handler invite");
+    } catch (FailedException e) {
+      invocation.warn(String.valueOf(e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.github.serfhandler.app.commands.setup;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.client.AgentStats;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.config.sync.PeerFetcher;
+import io.github.serfhandler.membership.JoinToken;
+import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.membership.KeyringFile;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** {@code invite}: prints a command with which another machine joins the cluster. Stateless. */
+public final class InviteCommand {
+  static final Setting<Duration> TTL =
+      Setting.option(
+          "--ttl", ValueTypes.duration("1s", "8760h"), "24h", "how long the token is valid");
+
+  private InviteCommand() {}
+
+  public static Command command() {
+    return new Command(
+            "invite", "prints the command with which another machine joins", InviteCommand::run)
+        .options(TTL)
+        .settings("rpc keyring_file");
+  }
+
+  private static int run(Invocation invocation) throws IOException {
+    Path keyringFile = keyringFile(invocation.settings(), "create a token");
+    Keyring keyring = KeyringFile.open(keyringFile).current();
+    Path setupFile = keyringFile.resolveSibling(NodeSetup.FILE);
+    NodeSetup setup =
+        NodeSetup.read(setupFile)
+            .orElseThrow(
+                () ->
+                    new FailedException(
+                        "cannot create a token: %s is missing; run this command on another node"
+                            .formatted(setupFile)));
+    try (SerfClient client = Factories.client(invocation.settings())) {
+      JoinToken token = issue(client, keyring, setup.clusterId(), invocation.value(TTL));
+      invocation.print(joinCommand(token));
+      invocation.out().flush();
+      invocation.note(validity(token));
+    }
+    return ExitStatus.DONE;
+  }
+
+  /** Returns the path of the keyring, and fails if {@code init} or {@code join} did not set it. */
+  static Path keyringFile(Settings settings, String operation) {
+    return settings
+        .get(SettingsTable.KEYRING_FILE)
+        .orElseThrow(
+            () ->
+                new FailedException(
+                    "cannot %s: this machine was not set up with init or join; if you configured Serf yourself, see \"Use an existing Serf cluster\" in the manual, and otherwise run: serf-handler init"
+                        .formatted(operation)));
+  }
+
+  /** Creates a token with this node's products, and the addresses of this and random other nodes. */
+  static JoinToken issue(SerfClient client, Keyring keyring, long clusterId, Duration ttl) {
+    if (keyring.isRotating()) {
+      throw new FailedException(
+          "cannot create a token: a key rotation is in progress or was interrupted; wait for it, or complete it: serf-handler rotate-keys");
+    }
+    AgentStats stats = client.stats();
+    List<Member> members = new ArrayList<>(client.members());
+    members.removeIf(member -> member.status() != MemberStatus.ALIVE);
+    Collections.shuffle(members);
+    members.sort(Comparator.comparing(member -> !member.name().equals(stats.agentName())));
+    List<InetSocketAddress> ports =
+        members.stream()
+            .flatMap(member -> Optional.ofNullable(PeerFetcher.address(member)).stream())
+            .toList();
+    if (ports.isEmpty()) {
+      throw new FailedException(
+          "cannot create a token: no node has a peer port; make sure that serf-handler is running, with events and config.sync on: serf-handler doctor");
+    }
+    List<String> products =
+        NameRules.parts(stats.tags().getOrDefault("products", "")).stream()
+            .filter(NameRules::isLegal)
+            .toList();
+    return JoinToken.issue(keyring, clusterId, Instant.now().plus(ttl), ports, products);
+  }
+
+  static String joinCommand(JoinToken token) {
+    return "serf-handler join " + token.text();
+  }
+
+  static String validity(JoinToken token) {
+    return "Keep the token secret: it admits any number of machines until %s."
+        .formatted(token.expiry());
+  }
+}

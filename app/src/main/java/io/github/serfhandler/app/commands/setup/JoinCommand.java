@@ -1,0 +1,138 @@
+package io.github.serfhandler.app.commands.setup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Origin;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NodeInstaller;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfJoinException;
+import io.github.serfhandler.membership.JoinToken;
+import io.github.serfhandler.util.Addresses;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * {@code join}: reads its argument, and either sets up this machine with a token ({@link
+ * TokenJoin}) or connects the running Serf agent to an address. Stateless.
+ */
+public final class JoinCommand {
+  private static final Setting<Path> TOKEN_FILE =
+      Setting.option("--token-file", ValueTypes.path("FILE"), null, "file containing the token");
+
+  private static final int MAX_INPUT_BYTES = 64 * 1024;
+
+  private JoinCommand() {}
+
+  public static Command command() {
+    return command(Machine.local());
+  }
+
+  static Command command(Machine machine) {
+    return new Command(
+            "join", "adds this machine to a cluster", invocation -> run(invocation, machine))
+        .arguments("[TOKEN|-|ADDRESS]")
+        .options(
+            TOKEN_FILE,
+            SetupOptions.PRODUCT,
+            SetupOptions.ADVERTISE,
+            SetupOptions.NAME,
+            SetupOptions.DRY_RUN)
+        .settings("rpc")
+        // A token must be able to repair a machine whose key files are missing.
+        .ifSettingsAreWrong(Command.WrongSettings.REPORT);
+  }
+
+  private static int run(Invocation invocation, Machine machine)
+      throws IOException, InterruptedException {
+    Optional<String> argument = invocation.argument(0);
+    Optional<Path> file = invocation.given(TOKEN_FILE);
+    if (argument.isPresent() == file.isPresent()) {
+      throw new UsageException(
+          file.isPresent()
+              ? "give either a token or --token-file, not both"
+              : "the token is missing; to get one, run serf-handler invite on any node of the cluster");
+    }
+    if (argument.isPresent() && isAddress(argument.get())) {
+      connect(invocation, argument.get());
+      return ExitStatus.DONE;
+    }
+    JoinToken token = token(file.isPresent() ? read(file.get()) : read(argument.orElseThrow()));
+    for (Setting<?> setting : SettingsTable.ALL) {
+      if (invocation.settings().origin(setting).source() == Origin.Source.FLAG
+          && !setting.equals(SettingsTable.LOG_LEVEL)) {
+        throw new UsageException(setting.flag() + " needs an address instead of a token");
+      }
+    }
+    machine.requireRoot("join");
+    machine.requireSystemd("join");
+    new TokenJoin(invocation, machine, new NodeInstaller(machine), token).run();
+    return ExitStatus.DONE;
+  }
+
+  private static String read(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      return new String(in.readNBytes(MAX_INPUT_BYTES), UTF_8);
+    } catch (IOException e) {
+      // Omit the path if the user has passed the token itself by mistake.
+      throw new FailedException(
+          file.toString().contains(JoinToken.PREFIX)
+              ? "--token-file takes the path of a file; pass the token as an argument instead"
+              : "cannot read the token: " + FailedException.describe(e),
+          e);
+    }
+  }
+
+  private static String read(String argument) throws IOException {
+    return argument.equals("-") ? new String(System.in.readNBytes(MAX_INPUT_BYTES), UTF_8) : argument;
+  }
+
+  private static JoinToken token(String text) {
+    try {
+      return JoinToken.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new UsageException(
+          "invalid token: %s; copy the whole line that serf-handler invite prints on any node"
+              .formatted(e.getMessage()));
+    }
+  }
+
+  /** Returns whether a text is an IP address, with or without a port. */
+  private static boolean isAddress(String text) {
+    String host = text.replaceFirst("^(?:\\[(.+)]|([\\d.]+))(?::\\d{1,5})?$", "$1$2");
+    return Addresses.parse(host) != null;
+  }
+
+  private static void connect(Invocation invocation, String address) {
+    for (Setting<?> option :
+        List.of(
+            SetupOptions.PRODUCT, SetupOptions.ADVERTISE, SetupOptions.NAME, SetupOptions.DRY_RUN)) {
+      if (invocation.given(option).isPresent()) {
+        throw new UsageException(option.flag() + " needs a token instead of an address");
+      }
+    }
+    invocation.settings().problems().forEach(invocation::warn);
+    try (SerfClient client = Factories.client(invocation.settings())) {
+      int unused = client.join(List.of(address), /* replay= */ false);
+      invocation.print("connected to the member at " + address);
+    } catch (SerfJoinException e) {
+      throw new FailedException(
+          e.getMessage()
+              + "; if this machine is new or the keys have been rotated, use a token from serf-handler invite instead",
+          e);
+    }
+  }
+}

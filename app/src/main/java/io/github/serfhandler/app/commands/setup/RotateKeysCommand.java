@@ -1,0 +1,77 @@
+package io.github.serfhandler.app.commands.setup;
+
+import io.github.serfhandler.app.cli.Command;
+import io.github.serfhandler.app.cli.ExitStatus;
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.status.AbsentNodes;
+import io.github.serfhandler.membership.KeyRotation;
+import io.github.serfhandler.util.Names;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** {@code rotate-keys}: replaces the gossip key and all that is derived from it. Stateless. */
+public final class RotateKeysCommand {
+  /** Also long enough for each daemon to flush the new key to disk before the old one goes. */
+  private static final Duration OVERLAP = Duration.ofSeconds(3);
+
+  private RotateKeysCommand() {}
+
+  public static Command command() {
+    return new Command(
+            "rotate-keys",
+            "replaces the cluster's keys on all nodes, and invalidates all tokens",
+            RotateKeysCommand::run)
+        .settings("rpc conf_dir keyring_file");
+  }
+
+  private static int run(Invocation invocation) throws InterruptedException {
+    // Without a keyring file, Serf would return to the old key at its next start.
+    Path unused = InviteCommand.keyringFile(invocation.settings(), "rotate the keys");
+    try (SerfClient client = Factories.client(invocation.settings())) {
+      requireAllNodes(client, invocation.settings());
+      new KeyRotation(
+              client,
+              OVERLAP,
+              line -> {
+                invocation.print(line);
+                invocation.out().flush();
+              })
+          .run();
+    } catch (KeyRotation.IncompleteException e) {
+      throw new FailedException(String.valueOf(e.getMessage()), e);
+    }
+    invocation.print("The keys have been rotated. All earlier join tokens are invalid.");
+    return ExitStatus.DONE;
+  }
+
+  private static void requireAllNodes(SerfClient client, Settings settings) {
+    List<Member> members = client.members();
+    Catalog catalog = Catalog.of(members);
+    Set<String> absent =
+        new TreeSet<>(
+            ClusterReport.knownNodes(settings)
+                .afterAbsence(client.stats().agentName(), catalog, System.currentTimeMillis())
+                .lost()
+                .keySet());
+    members.stream()
+        .filter(member -> member.status() == MemberStatus.FAILED)
+        .forEach(member -> absent.add(member.name()));
+    absent.removeAll(AbsentNodes.renamed(catalog));
+    if (!absent.isEmpty()) {
+      throw new FailedException(
+          "cannot rotate the keys: %s would miss the new key and be locked out; start each unavailable node, or remove it: serf-handler remove %s"
+              .formatted(Names.of(absent), absent.iterator().next()));
+    }
+  }
+}

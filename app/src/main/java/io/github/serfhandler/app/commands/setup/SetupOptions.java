@@ -1,0 +1,107 @@
+package io.github.serfhandler.app.commands.setup;
+
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.setup.NetworkInterfaces;
+import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.client.SafeText;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The options that {@code init} and {@code join} share. Immutable. An option that is not given
+ * keeps the value of the earlier run.
+ *
+ * @param earlier the choices with which this machine is already a member
+ */
+record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
+  static final Setting<List<String>> PRODUCT =
+      Setting.option(
+          "--product",
+          ValueTypes.texts("NAME", ":,"),
+          null,
+          "product (namespace) that this node belongs to; may be repeated");
+
+  static final Setting<String> ADVERTISE =
+      Setting.option(
+          "--advertise",
+          ValueTypes.text("ADDRESS"),
+          null,
+          "IP address or network interface for cluster traffic");
+
+  static final Setting<String> NAME =
+      Setting.option("--name", ValueTypes.text("NAME"), null, "node name (default: the host name)");
+
+  static final Setting<Boolean> DRY_RUN =
+      Setting.ofSwitch("--dry-run", "show the changes without making them");
+
+  /** Half of the 512 bytes that Serf allows for all tags of a node. */
+  private static final int MAX_PRODUCTS_LENGTH = 256;
+
+  /** Returns the products; empty if none are given and none were chosen earlier. */
+  Optional<List<String>> products() {
+    Optional<List<String>> given = invocation.given(PRODUCT).filter(names -> !names.isEmpty());
+    try {
+      given.ifPresent(names -> names.forEach(name -> NameRules.requireLegal("product", name)));
+    } catch (IllegalArgumentException e) {
+      throw new UsageException("--product: " + e.getMessage());
+    }
+    if (given.isPresent() && String.join(":", given.get()).length() > MAX_PRODUCTS_LENGTH) {
+      throw new UsageException(
+          "--product: the names are longer than %d characters in total; use fewer or shorter names"
+              .formatted(MAX_PRODUCTS_LENGTH));
+    }
+    return given.or(() -> earlier.map(NodeSetup::products));
+  }
+
+  /** Returns the node name; an empty string for the host name. */
+  String name() {
+    Optional<String> given = invocation.given(NAME);
+    if (given.isPresent() && !given.get().matches("\\p{Alnum}[\\w.-]{0,127}")) {
+      throw new UsageException(
+          "--name: %s is not a valid node name; use up to 128 letters, digits, dots, hyphens and underscores"
+              .formatted(SafeText.quote(given.get())));
+    }
+    return given.or(() -> earlier.map(NodeSetup::name)).orElse("");
+  }
+
+  /** Returns the address or interface; empty if none is given and the earlier one is gone. */
+  Optional<String> advertise(NetworkInterfaces interfaces) {
+    Optional<String> given = invocation.given(ADVERTISE);
+    given.ifPresent(interfaces::resolve);
+    return given.or(
+        () -> earlier.map(NodeSetup::advertise).filter(one -> interfaces.find(one).isPresent()));
+  }
+
+  boolean isDryRun() {
+    return invocation.value(DRY_RUN);
+  }
+
+  /** Prints the last line about the changes, and returns whether the machine is now set up. */
+  boolean summarize(boolean hasChanges) {
+    if (!hasChanges) {
+      invocation.print("nothing to change");
+    } else if (isDryRun()) {
+      invocation.print("This was a dry run; the machine is unchanged.");
+    }
+    return !isDryRun();
+  }
+
+  /** Prints a change immediately, because the next one may take a while. */
+  void progress(String line) {
+    invocation.print(line);
+    invocation.out().flush();
+  }
+
+  void printNextSteps() {
+    invocation.print("");
+    invocation.print("Next steps on this machine:");
+    invocation.print(
+        "  To announce a service, add it to /etc/serf-handler/serf-handler.yml, and run: systemctl reload serf-handler");
+    invocation.print("  To make it a load balancer, run: serf-handler haproxy setup --bind 'SERVICE=*:80'");
+    invocation.print("  To check the cluster, run: serf-handler status");
+  }
+}

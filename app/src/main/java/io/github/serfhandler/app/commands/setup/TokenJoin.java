@@ -1,0 +1,231 @@
+package io.github.serfhandler.app.commands.setup;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.settings.ConfigStoreSettings;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NetworkInterfaces;
+import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
+import io.github.serfhandler.app.setup.NodeInstaller;
+import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.app.setup.Transaction;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.sync.PeerFetcher;
+import io.github.serfhandler.membership.JoinClient;
+import io.github.serfhandler.membership.JoinClient.Handover;
+import io.github.serfhandler.membership.JoinException;
+import io.github.serfhandler.membership.JoinToken;
+import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.membership.PortCheck;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Names;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Sets up this machine as a member of the cluster that issued a token. Confined to one thread.
+ *
+ * <p>It obtains the keys and checks the node name and the member's ports before it changes
+ * anything. It then starts both services, lets the member check this machine's ports, and only then
+ * joins. So the other nodes never see a machine that cannot work.
+ *
+ * <p>A machine that is already connected needs no valid token, so that provisioning tools can
+ * repeat the command. It still tries a token whose key it does not know, because it may have missed
+ * a key rotation.
+ */
+final class TokenJoin {
+  /** How long to retry, because the member may be booting together with this machine. */
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+
+  private interface Request<T> {
+    T send() throws JoinException, InterruptedException;
+  }
+
+  private final Invocation invocation;
+  private final Machine machine;
+  private final NodeInstaller node;
+  private final JoinToken token;
+  private final JoinClient client;
+  private final SetupOptions options;
+
+  TokenJoin(Invocation invocation, Machine machine, NodeInstaller node, JoinToken token) {
+    this.invocation = invocation;
+    this.machine = machine;
+    this.node = node;
+    this.token = token;
+    this.client = new JoinClient(token, Clock.systemUTC());
+    this.options = new SetupOptions(invocation, node.setup());
+  }
+
+  void run() throws IOException, InterruptedException {
+    requireNoOtherCluster();
+    List<String> products = options.products().orElse(token.products());
+    if (products.isEmpty()) {
+      throw new UsageException("--product is missing, and the inviting node belongs to no product");
+    }
+    String name = options.name();
+    node.requireUsable();
+    NetworkInterfaces interfaces = NetworkInterfaces.local();
+    Optional<String> chosen = options.advertise(interfaces);
+    Optional<Handover> handover = requestKeys(node.nodeName(name));
+    Keyring keyring = handover.isPresent() ? handover.get().keyring() : node.keyring().orElseThrow();
+    String advertise =
+        chosen.isPresent()
+            ? chosen.get()
+            : interfaces.chooseRouteTo(
+                handover.map(Handover::serfPort).orElse(token.members().get(0)));
+    Binding binding = interfaces.resolve(advertise);
+    if (handover.isPresent()) {
+      handover.get().namesake().ifPresent(other -> requireSameMachine(other, binding.ip()));
+      String member = handover.get().member().name();
+      requireOpen(
+          PortCheck.blocked(handover.get().serfPort(), 0, keyring),
+          "this machine cannot reach " + member,
+          handover.get().serfPort());
+    }
+    boolean isFounder = node.setup().filter(NodeSetup::isFounder).isPresent();
+    NodeSetup setup = new NodeSetup(token.clusterId(), isFounder, advertise, name, products);
+    boolean hasChanges =
+        Transaction.run(
+            machine,
+            NodeInstaller.TRANSACTION,
+            options.isDryRun(),
+            options::progress,
+            transaction -> {
+              node.install(transaction, setup, binding, keyring);
+              if (handover.isPresent()) {
+                Handover member = handover.get();
+                transaction.change(
+                    "join %s at %s".formatted(member.member().name(), host(member.serfPort())),
+                    () -> connect(member));
+              }
+              node.enable(transaction);
+            });
+    if (options.summarize(hasChanges)) {
+      invocation.print("");
+      invocation.print(
+          "This node is a member of the cluster as %s at %s, in %s."
+              .formatted(
+                  node.nodeName(name), Addresses.text(binding.ip()), String.join(", ", products)));
+      options.printNextSteps();
+    }
+  }
+
+  private void requireNoOtherCluster() {
+    if (node.lastSetup().filter(last -> last.clusterId() == token.clusterId()).isPresent()) {
+      return;
+    }
+    if (node.setup().isPresent()) {
+      throw new FailedException(
+          "the token is for another cluster than the one that this machine belongs to; to move the machine, first run: serf-handler leave --yes");
+    }
+    Settings settings = node.settings();
+    ConfigStore store = ConfigStoreSettings.open(settings, notice -> {});
+    List<String> stored =
+        store.products().stream().filter(product -> !store.names(product).isEmpty()).toList();
+    if (!node.isMember() && !stored.isEmpty()) {
+      throw new FailedException(
+          "this machine stores configuration of %s from another cluster, which would spread to the new one; back it up with serf-handler config export if you need it, then move the directory %s away"
+              .formatted(Names.of(stored), settings.value(SettingsTable.CONF_DIR)));
+    }
+  }
+
+  /** Obtains the keys from a member; empty if this machine is connected and keeps its own. */
+  private Optional<Handover> requestKeys(String name) throws IOException, InterruptedException {
+    Optional<Keyring> own = node.keyring();
+    boolean keepsName = node.self().map(Member::name).equals(Optional.of(name));
+    if (own.isEmpty() || !keepsName || !node.hasPeers()) {
+      return Optional.of(retry(() -> client.requestKeys(name)));
+    }
+    if (token.isIssuedBy(own.get())) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(client.requestKeys(name));
+    } catch (JoinException e) {
+      invocation.note("The token was not accepted, but this machine is already a member.");
+      return Optional.empty();
+    }
+  }
+
+  private <T> T retry(Request<T> request) throws InterruptedException {
+    long begin = System.nanoTime();
+    for (boolean isFirst = true; ; isFirst = false) {
+      try {
+        return request.send();
+      } catch (JoinException e) {
+        if (!e.isTemporary() || System.nanoTime() - begin > PATIENCE.toNanos()) {
+          throw new FailedException(String.valueOf(e.getMessage()), e);
+        }
+        if (isFirst) {
+          invocation.note(
+              "No member is ready yet; retrying for %d s.".formatted(PATIENCE.toSeconds()));
+        }
+        Thread.sleep(RETRY_DELAY.toMillis());
+      }
+    }
+  }
+
+  /**
+   * Refuses a name that another machine has, because Serf would stop one or both agents. The same
+   * name at the same address is this machine, perhaps reinstalled.
+   */
+  private void requireSameMachine(Member namesake, InetAddress address) {
+    InetAddress other = namesake.addr();
+    boolean isThisMachine =
+        address.equals(other) || node.self().map(Member::addr).equals(Optional.ofNullable(other));
+    if (isThisMachine || other == null || namesake.status() == MemberStatus.LEFT) {
+      return;
+    }
+    throw new FailedException(
+        "the cluster already has a node named %s, at %s; change the host name of this machine or choose a name with --name"
+                .formatted(namesake.name(), Addresses.text(other))
+            + (namesake.status() == MemberStatus.FAILED
+                ? ", or if this machine replaces that failed node, first run on any member: serf-handler remove "
+                    + namesake.name()
+                : ""));
+  }
+
+  private void connect(Handover handover) throws InterruptedException {
+    Member self =
+        node.self().orElseThrow(() -> new FailedException("the Serf agent has stopped again"));
+    InetSocketAddress serf = new InetSocketAddress(self.addr(), self.port());
+    int peerPort =
+        Optional.ofNullable(PeerFetcher.address(self)).map(InetSocketAddress::getPort).orElse(0);
+    requireOpen(
+        retry(() -> client.blockedFrom(handover.peerPort(), serf, peerPort)),
+        handover.member().name() + " cannot reach this machine",
+        serf);
+    try (SerfClient agent = node.client()) {
+      int unused = agent.join(List.of(Addresses.text(handover.serfPort())), /* replay= */ false);
+    }
+    if (!handover.member().name().equals(self.name())) {
+      node.awaitRemembered(handover.member().name());
+    }
+  }
+
+  private static void requireOpen(List<String> blocked, String failure, InetSocketAddress target) {
+    if (!blocked.isEmpty()) {
+      throw new FailedException(
+          "%s at %s on port %s; allow this traffic in the firewalls between all nodes, or choose another address with --advertise"
+              .formatted(failure, host(target), String.join(" and ", blocked)));
+    }
+  }
+
+  private static String host(InetSocketAddress address) {
+    return Addresses.text(address.getAddress());
+  }
+}

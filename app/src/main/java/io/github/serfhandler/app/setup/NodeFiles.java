@@ -1,0 +1,112 @@
+package io.github.serfhandler.app.setup;
+
+import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
+import io.github.serfhandler.app.setup.SystemFile.Access;
+import io.github.serfhandler.json.JsonObject;
+
+import io.github.serfhandler.util.Addresses;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+
+/** The files that {@code init} and {@code join} write, and {@code leave} deletes. Stateless. */
+public final class NodeFiles {
+  public static final String SERF_UNIT = "serf";
+  public static final String DAEMON_UNIT = "serf-handler";
+
+  public static final String SETUP = "/etc/serf-handler/" + NodeSetup.FILE;
+  public static final String KEYRING = "/etc/serf-handler/keyring.json";
+  public static final String SETTINGS = "/etc/serf-handler/serf-handler.yml";
+
+  public static final int SERF_PORT = 7946;
+
+  static final int PEER_PORT = 7947;
+  static final String CONF_DIR = "/var/lib/serf-handler";
+  static final String RPC_KEY = "/etc/serf-handler/rpc.key";
+  static final String DROP_IN = SETTINGS + ".d/cluster.yml";
+  static final String SERF_DIRECTORY = "/etc/serf";
+  static final String SERF_CONFIG = SERF_DIRECTORY + "/serf-handler.json";
+  static final String SERF_UNIT_FILE = "/etc/systemd/system/serf.service";
+
+  /** The first line of the files that can have comments. The package's postrm looks for it too. */
+  static final String MARK = "# Written by serf-handler init or join, which overwrite any changes.";
+
+  /**
+   * The files that {@code leave} deletes, in an order that keeps the settings valid. The keyring is
+   * last, because the machine counts as a member while it exists.
+   */
+  public static final List<String> DELETED_ON_LEAVE =
+      List.of(DROP_IN, SERF_UNIT_FILE, SERF_CONFIG, RPC_KEY, KEYRING);
+
+  private NodeFiles() {}
+
+  static SystemFile setup(NodeSetup setup) {
+    return SystemFile.of(SETUP, setup.json());
+  }
+
+  /** Returns the keyring. Serf keeps the file's owner and permissions when it rewrites it. */
+  static SystemFile keyring(String json) {
+    return new SystemFile(KEYRING, json, Access.SERVICE);
+  }
+
+  static SystemFile rpcKey(String key) {
+    return new SystemFile(RPC_KEY, key + "\n", Access.SERVICE);
+  }
+
+  static SystemFile serfConfig(NodeSetup setup, Binding binding, String rpcKey) {
+    JsonObject.Builder json = JsonObject.builder();
+    if (!setup.name().isEmpty()) {
+      json.put("node_name", setup.name());
+    }
+    if (binding.device().isPresent()) {
+      json.put("interface", binding.device().get());
+    } else {
+      json.put("bind", Addresses.text(new InetSocketAddress(binding.ip(), SERF_PORT)));
+    }
+    json.put("keyring_file", KEYRING)
+        .put("rpc_auth", rpcKey)
+        // A restart of Serf must not take the node's instances out of rotation.
+        .put("skip_leave_on_interrupt", true)
+        .put("tags", JsonObject.builder().put("products", String.join(":", setup.products())).build());
+    return new SystemFile(SERF_CONFIG, json.build().indented() + "\n", Access.ROOT);
+  }
+
+  /** Returns a unit that overrides that of a Serf package, so that the binary alone is enough. */
+  static SystemFile serfUnit(Path program) {
+    return SystemFile.of(
+        SERF_UNIT_FILE,
+        """
+        %s
+        [Unit]
+        Description=Serf agent for serf-handler
+        After=network.target
+        StartLimitIntervalSec=0
+
+        [Service]
+        ExecStart="%s" agent -config-dir=%s/
+        KillSignal=SIGINT
+        # Serf exits if its interface has no address yet.
+        Restart=always
+        RestartSec=2
+
+        [Install]
+        WantedBy=multi-user.target
+        """
+            .formatted(MARK, program, SERF_DIRECTORY));
+  }
+
+  static SystemFile dropIn() {
+    return SystemFile.of(
+        DROP_IN,
+        """
+        %s
+        # Settings in %s take precedence.
+        conf_dir: %s
+        api.socket: /run/serf-handler/api.sock
+        rpc.auth_file: %s
+        keyring_file: %s
+        peer.listen: 0.0.0.0:%d
+        """
+            .formatted(MARK, SETTINGS, CONF_DIR, RPC_KEY, KEYRING, PEER_PORT));
+  }
+}

@@ -1,0 +1,263 @@
+package io.github.serfhandler.app.setup;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.dev.Executables;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Origin;
+import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsException;
+import io.github.serfhandler.app.settings.SettingsLoader;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.config.sync.PeerFetcher;
+import io.github.serfhandler.config.sync.PeerSecret;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.util.ConnectProbe;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * This machine as a node that {@code init} or {@code join} sets up: its Serf agent, its daemon and
+ * their {@link NodeFiles}. Confined to one thread.
+ */
+public final class NodeInstaller {
+  /** The name of the transactions that set up or remove a node. */
+  public static final String TRANSACTION = "node";
+
+  private static final Duration SERF_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration DAEMON_TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+  private final Machine machine;
+  private final Optional<NodeSetup> saved;
+  private final boolean isMember;
+
+  /** Reads what earlier commands have set up. */
+  public NodeInstaller(Machine machine) throws IOException {
+    this.machine = machine;
+    this.saved = NodeSetup.read(machine.path(NodeFiles.SETUP));
+    this.isMember = Files.exists(machine.path(NodeFiles.SERF_CONFIG))
+            || Files.exists(machine.path(NodeFiles.KEYRING));
+  }
+
+  /** Returns whether this machine was set up, at least in part, and has not left since. */
+  public boolean isMember() {
+    return isMember;
+  }
+
+  /** Returns the choices of the last setup, even if the machine has left that cluster. */
+  public Optional<NodeSetup> lastSetup() {
+    return saved;
+  }
+
+  /** Returns the choices with which this machine is a member; empty if it is none. */
+  public Optional<NodeSetup> setup() {
+    return saved.filter(any -> isMember);
+  }
+
+  /** Returns the keys of this machine; empty if it has none or the file is damaged. */
+  public Optional<Keyring> keyring() throws IOException {
+    try {
+      return machine.read(NodeFiles.KEYRING).map(Keyring::parse);
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the name that Serf uses for a choice, which is empty for the host name. */
+  public String nodeName(String choice) throws IOException {
+    return choice.isEmpty() ? machine.read("/proc/sys/kernel/hostname").orElse("").strip() : choice;
+  }
+
+  /** Loads the settings of the service, without reading any secret. */
+  public Settings settings() {
+    return settings(List.of());
+  }
+
+  private Settings settings(List<Setting<?>> used) {
+    Settings settings =
+        SettingsLoader.load(
+            Map.of(), Map.of(), machine.path(NodeFiles.SETTINGS), used, /* acceptsInsecureFile= */ false);
+    // The service resolves a relative directory against its working directory.
+    Path confDir = machine.path(NodeFiles.CONF_DIR);
+    if (settings.origin(SettingsTable.CONF_DIR).source()
+        != Origin.Source.DEFAULT) {
+      confDir = confDir.resolve(settings.value(SettingsTable.CONF_DIR));
+    }
+    return settings.with(SettingsTable.CONF_DIR, confDir, NodeFiles.SETTINGS);
+  }
+
+  /** Creates a client for the Serf agent, which must have been set up. */
+  public SerfClient client() {
+    return Factories.client(settings(List.of(SettingsTable.RPC_AUTH)));
+  }
+
+  /** Returns whether the Serf agent runs and sees another alive member. */
+  public boolean hasPeers() {
+    
+    try (SerfClient client = client()) {
+      return client.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).count() > 1;
+    } catch (SerfException | SettingsException e) {
+      return false;
+    }
+  }
+
+  /** Makes the checks that need no address, so that they can precede any request to a member. */
+  public void requireUsable() throws IOException {
+    Path unused = serfProgram();
+    Preflight.requireNoOverrides(settings());
+    if (!isMember) {
+      Preflight.requireNoSerfConfiguration(machine);
+    }
+  }
+
+  private Path serfProgram() {
+    // Root's PATH may lack these directories, for example in cloud-init or under sudo.
+    String path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:" + System.getenv("PATH");
+    return Executables.find("serf", Map.of("PATH", path))
+        .orElseThrow(
+            () ->
+                new FailedException(
+                    "the program serf is not installed; see \"Other systems\" on the page \"Install\" of the manual, or on Debian run: apt install serf"));
+  }
+
+  /** Writes the files, and starts or restarts the services that have to read them. */
+  public void install(Transaction transaction, NodeSetup setup, Binding binding, Keyring keyring)
+      throws IOException, InterruptedException {
+    if (!isMember) {
+      Preflight.requireNoCluster(machine, settings().value(SettingsTable.RPC_ADDR), binding.ip());
+      transaction.stop(NodeFiles.DAEMON_UNIT);
+      if (!transaction.isDryRun()) {
+        int peerPort =
+            settings()
+                .get(SettingsTable.PEER_LISTEN)
+                .map(InetSocketAddress::getPort)
+                .orElse(NodeFiles.PEER_PORT);
+        Preflight.requireFreeTcp(binding.ip(), peerPort);
+        forgetNodes();
+      }
+    }
+    boolean hadPeers = isMember && hasPeers();
+    String rpcKey =
+        machine
+            .read(NodeFiles.RPC_KEY)
+            .map(String::strip)
+            .filter(key -> !key.isEmpty())
+            .orElseGet(PeerSecret::generate);
+    // The order lets the same command continue after an interruption at any point.
+    transaction.write(NodeFiles.setup(setup));
+    boolean isKeyringChanged = !keyring().equals(Optional.of(keyring));
+    boolean isSerfChanged = transaction.write(keyringFile(keyring, isKeyringChanged));
+    boolean isDaemonChanged = transaction.write(NodeFiles.rpcKey(rpcKey));
+    isSerfChanged |= transaction.write(NodeFiles.serfConfig(setup, binding, rpcKey));
+    isSerfChanged |= transaction.write(NodeFiles.serfUnit(serfProgram()));
+    isDaemonChanged |= transaction.write(NodeFiles.dropIn());
+    if (machine.read(NodeFiles.SETTINGS).orElse("").isEmpty()) {
+      // The unit does not start without this file.
+      transaction.write(SystemFile.of(NodeFiles.SETTINGS, "# Settings of serf-handler.\n"));
+    }
+    transaction.start(NodeFiles.SERF_UNIT, isSerfChanged);
+    if (!transaction.isDryRun()) {
+      await(NodeFiles.SERF_UNIT, "start", SERF_TIMEOUT, () -> self().isPresent());
+    }
+    transaction.start(NodeFiles.DAEMON_UNIT, isDaemonChanged);
+    if (!transaction.isDryRun()) {
+      Settings settings = settings();
+      await(NodeFiles.DAEMON_UNIT, "start", DAEMON_TIMEOUT, () -> isDaemonReady(settings));
+      if (hadPeers && !isKeyringChanged) {
+        await(NodeFiles.DAEMON_UNIT, "reconnect to the cluster", DAEMON_TIMEOUT, this::hasPeers);
+      }
+    }
+  }
+
+  /** Returns the keyring file. Unchanged keys keep their text, which Serf may have reformatted. */
+  private SystemFile keyringFile(Keyring keyring, boolean isChanged) throws IOException {
+    return NodeFiles.keyring(
+        isChanged ? keyring.json() : machine.read(NodeFiles.KEYRING).orElseThrow());
+  }
+
+  /** Makes both services start at boot. */
+  public void enable(Transaction transaction) throws IOException, InterruptedException {
+    transaction.enable(NodeFiles.SERF_UNIT);
+    transaction.enable(NodeFiles.DAEMON_UNIT);
+  }
+
+  /** Deletes the stopped daemon's list of nodes, which would be wrong in another cluster. */
+  public void forgetNodes() {
+    new StateFile(
+            Factories.store(notice -> {}),
+            settings().value(SettingsTable.CONF_DIR),
+            KnownNodes.FILE,
+            System.getLogger(NodeInstaller.class.getPackageName()))
+        .remove();
+  }
+
+  /** Returns this node as its Serf agent lists it; empty if the agent cannot be queried. */
+  public Optional<Member> self() {
+    try (SerfClient client = client()) {
+      String name = client.stats().agentName();
+      return client.members().stream().filter(member -> member.name().equals(name)).findAny();
+    } catch (SerfException | SettingsException e) {
+      return Optional.empty();
+    }
+  }
+
+  private boolean isDaemonReady(Settings settings) {
+    if (!new AgentClient(settings).isRunning()) {
+      return false;
+    }
+    if (!settings.value(SettingsTable.EVENTS) || !settings.value(SettingsTable.CONFIG_SYNC)) {
+      return true; // With these settings, the daemon has no peer port.
+    }
+    // The daemon announces its peer port after it has read the members for the first time.
+    return self()
+        .map(PeerFetcher::address)
+        .filter(port -> ConnectProbe.failures(Map.of("", port), POLL_INTERVAL).isEmpty())
+        .isPresent();
+  }
+
+  /** Waits until the daemon has saved the address of another node, with which it can rejoin. */
+  public void awaitRemembered(String node) throws InterruptedException {
+    AgentClient daemon = new AgentClient(settings());
+    await(
+        NodeFiles.DAEMON_UNIT,
+        "save the list of nodes",
+        DAEMON_TIMEOUT,
+        () ->
+            daemon.saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse).nodes().containsKey(node));
+  }
+
+  private void await(String unit, String action, Duration timeout, BooleanSupplier isDone)
+      throws InterruptedException {
+    long begin = System.nanoTime();
+    int restarts = machine.restarts(unit);
+    while (!isDone.getAsBoolean()) {
+      boolean isLate = System.nanoTime() - begin > timeout.toNanos();
+      if (isLate || machine.restarts(unit) > restarts + 1) {
+        throw new FailedException(
+            "%s.service did not %s%s; its log ends with: %s"
+                .formatted(
+                    unit,
+                    action,
+                    isLate ? " within " + timeout.toSeconds() + " s" : "",
+                    machine.lastLog(unit)));
+      }
+      Thread.sleep(POLL_INTERVAL.toMillis());
+    }
+  }
+}
