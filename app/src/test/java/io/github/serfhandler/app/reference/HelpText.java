@@ -80,6 +80,9 @@ final class HelpText {
         A product is a namespace for services and configuration. A node's "products" tag lists
         the products that the node belongs to and subscribes to.
 
+        To create a cluster, run as root:
+          serf-handler init --product NAME
+
         To try it in a private development cluster:
           serf-handler agent --dev
         """;

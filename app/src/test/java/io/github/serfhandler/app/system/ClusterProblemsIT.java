@@ -259,7 +259,7 @@ class ClusterProblemsIT {
         "the status on the isolated node",
         () ->
             assertThat(find(status(spare), ProblemCode.NODE_ISOLATED, List.of("spare")).remedy())
-                .contains("serf join " + here.host()));
+                .contains("serf-handler join " + here.host()));
 
     spare.join(here);
     awaitHealthyCluster();

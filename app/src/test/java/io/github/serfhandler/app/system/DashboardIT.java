@@ -261,7 +261,7 @@ class DashboardIT {
     browser.eval(SHOW_NETWORK);
     browser.awaitText("Round-trip times from web1: nearest web");
     nodes.get(2).kill();
-    browser.awaitText("web3: node failed", "serf force-leave web3");
+    browser.awaitText("web3: node failed", "serf-handler remove web3");
     assertThat(other.terminate()).isZero();
     browser.awaitText("web2: serf-handler does not respond");
   }

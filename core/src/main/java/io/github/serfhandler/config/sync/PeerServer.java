@@ -120,6 +120,7 @@ final class PeerServer implements AutoCloseable {
       logRejected(request.client());
       return response(403, new byte[0]);
     }
+    rejections.accepted(request.client());
     return response(200, reply);
   }
 

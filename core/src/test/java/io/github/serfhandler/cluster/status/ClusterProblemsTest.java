@@ -104,7 +104,7 @@ class ClusterProblemsTest {
         .extracting(Problem::remedy)
         .asString()
         .contains("encrypt_key")
-        .endsWith("; then run: serf join 10.0.0.2:7946");
+        .endsWith("; then run: serf-handler join 10.0.0.2:7946");
     known = known.with(Map.of("web2", Port.OPEN));
     assertThat(problems(node(1, ALIVE), node(3, ALIVE)))
         .singleElement()
@@ -112,7 +112,7 @@ class ClusterProblemsTest {
         .hasToString(
             "web2: the Serf agent is running but has not joined this cluster: the node"
                 + " was a member before, and did not rejoin after a restart; unless the node"
-                + " now belongs to another cluster, run: serf join 10.0.0.2:7946");
+                + " now belongs to another cluster, run: serf-handler join 10.0.0.2:7946");
   }
 
   @Test
@@ -165,7 +165,7 @@ class ClusterProblemsTest {
                         "drained node has been unavailable for more than 15 minutes", Problem::text)
                     .extracting(Problem::remedy)
                     .asString()
-                    .endsWith("serf force-leave web2"));
+                    .endsWith("serf-handler remove web2"));
   }
 
   @Test
@@ -211,7 +211,7 @@ class ClusterProblemsTest {
         .first()
         .extracting(Problem::remedy)
         .asString()
-        .endsWith("failed node; if it was removed permanently, run: serf force-leave web2");
+        .endsWith("failed node; if it was removed permanently, run: serf-handler remove web2");
     assertThat(problems(members))
         .last()
         .extracting(Problem::remedy)
@@ -289,7 +289,7 @@ class ClusterProblemsTest {
         .singleElement()
         .extracting(Problem::remedy)
         .asString()
-        .endsWith("serf force-leave web4");
+        .endsWith("serf-handler remove web4");
   }
 
   @Test

@@ -224,7 +224,7 @@ class ClusterStatusTest {
             Problem::reason)
         .extracting(Problem::remedy)
         .asString()
-        .endsWith("run on web3: serf force-leave db1");
+        .endsWith("run: serf-handler remove db1");
     snapshot = snapshot(member("web1", MemberStatus.ALIVE), member("db1", MemberStatus.LEFT));
     assertThat(status().problems(snapshot)).isEmpty();
   }

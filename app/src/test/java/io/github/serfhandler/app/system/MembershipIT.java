@@ -1,0 +1,177 @@
+package io.github.serfhandler.app.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.github.serfhandler.app.ConfDir;
+import io.github.serfhandler.app.PackagedProgram;
+import io.github.serfhandler.app.Programs;
+import io.github.serfhandler.app.Waiting;
+import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.membership.JoinClient;
+import io.github.serfhandler.membership.JoinClient.Handover;
+import io.github.serfhandler.membership.JoinException;
+import io.github.serfhandler.membership.JoinToken;
+import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.membership.PortCheck;
+import io.github.serfhandler.testkit.FreePort;
+import io.github.serfhandler.testkit.SerfCluster;
+import io.github.serfhandler.testkit.SerfNode;
+import io.github.serfhandler.testkit.SerfOptions;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests tokens, key rotation, rejoining and removal with real Serf agents and daemons. */
+@Timeout(600)
+class MembershipIT {
+  @RegisterExtension final SerfCluster serf = SerfCluster.create();
+  @RegisterExtension final Programs programs = new Programs();
+  @TempDir Path temp;
+
+  private final Keyring original = Keyring.generate();
+
+  /** Starts nodes with the files and settings that {@code init} and {@code join} would write. */
+  private List<SerfNode> start(String... names) throws IOException {
+    List<SerfOptions> options = new ArrayList<>();
+    for (String name : names) {
+      Files.createDirectory(temp.resolve(name));
+      Files.writeString(keyringFile(name), original.json());
+      Files.writeString(
+          temp.resolve(name).resolve("cluster.json"),
+          """
+          {"cluster_id": "1", "founder": false, "advertise": "lo", "name": "", "products": "shop"}
+          """);
+      options.add(
+          SerfOptions.named(name)
+              .withTag("products", "shop")
+              .withSetting("keyring_file", keyringFile(name).toString()));
+    }
+    List<SerfNode> nodes = serf.startAll(options);
+    nodes.stream().skip(1).forEach(node -> node.join(nodes.get(0)));
+    serf.awaitAllAlive();
+    for (SerfNode node : nodes) {
+      Files.writeString(
+          temp.resolve(node.name() + ".yml"),
+          "rpc.addr: %s\nconf_dir: %s\nkeyring_file: %s\npeer.listen: %s:%d\n"
+              .formatted(
+                  node.rpcAddr(),
+                  temp.resolve(node.name()).resolve("conf"),
+                  keyringFile(node.name()),
+                  node.host(),
+                  FreePort.find()));
+      PackagedProgram unused = programs.start(on(node, "agent"));
+    }
+    for (SerfNode node : nodes) {
+      List<String> others = Stream.of(names).filter(name -> !name.equals(node.name())).toList();
+      Waiting.until("the saved nodes", () -> assertThat(savedNodes(node)).contains(others));
+    }
+    return nodes;
+  }
+
+  private Path keyringFile(String node) {
+    return temp.resolve(node).resolve("keyring.json");
+  }
+
+  private String[] on(SerfNode node, String... command) {
+    return Stream.concat(Stream.of(command), Stream.of("--config=" + temp.resolve(node.name() + ".yml")))
+        .toArray(String[]::new);
+  }
+
+  private String savedNodes(SerfNode node) {
+    return new ConfDir(temp.resolve(node.name()).resolve("conf")).text(".serf-handler/nodes.json");
+  }
+
+  private JoinClient invite(SerfNode node) {
+    Run run = Run.of(on(node, "invite"));
+    assertThat(run.out()).as(run.toString()).matches("serf-handler join \\S+\n");
+    return new JoinClient(JoinToken.parse(run.out()), Clock.systemUTC());
+  }
+
+  private void publishLargeValue(SerfNode node, String key) throws IOException {
+    Path file = Files.writeString(temp.resolve(key), "{\"a\": \"" + "x".repeat(100_000) + "\"}");
+    Run run = Run.of(on(node, "config", "publish", "shop", key, file.toString(), "--wait", Waiting.PATIENT));
+    assertThat(run.status()).as(run.toString()).isZero();
+  }
+
+  @Test
+  void rotationReplacesTheKeysThePeerSecretAndTheTokens() throws Exception {
+    List<SerfNode> nodes = start("web1", "web2");
+    publishLargeValue(nodes.get(0), "before");
+    JoinClient old = invite(nodes.get(1));
+    Handover handover = old.requestKeys("web3");
+    assertThat(handover.keyring()).isEqualTo(original);
+    assertThat(old.blockedFrom(handover.peerPort(), handover.serfPort(), handover.peerPort().getPort()))
+        .isEmpty();
+    int closed = FreePort.find();
+    assertThat(old.blockedFrom(handover.peerPort(), new InetSocketAddress(nodes.get(0).host(), closed), 0))
+        .containsExactly(closed + "/tcp", closed + "/udp");
+
+    // This is the state after an interrupted rotation.
+    try (SerfClient client = SerfClient.open(SerfClientOptions.builder().address(nodes.get(0).rpc()).build())) {
+      assertThat(client.installKey(Keyring.generate().keys().get(0)).complete()).isTrue();
+    }
+    Run.of(on(nodes.get(1), "invite")).assertFailed(1, "serf-handler rotate-keys");
+    Run.of(on(nodes.get(1), "rotate-keys")).assertDone();
+
+    Keyring rotated = Keyring.parse(Files.readString(keyringFile("web1")));
+    assertThat(rotated.keys()).hasSize(1).doesNotContainAnyElementsOf(original.keys());
+    assertThat(Keyring.parse(Files.readString(keyringFile("web2")))).isEqualTo(rotated);
+    assertThat(PortCheck.blocked(handover.serfPort(), 0, rotated)).isEmpty();
+    assertThatExceptionOfType(JoinException.class)
+        .isThrownBy(() -> old.requestKeys("web3"))
+        .withMessageContaining("rejected the token");
+    assertThat(invite(nodes.get(0)).requestKeys("web3").keyring()).isEqualTo(rotated);
+    publishLargeValue(nodes.get(1), "after");
+  }
+
+  @Test
+  void nodesFindEachOtherAfterAllHaveRestarted() throws IOException {
+    List<SerfNode> nodes = start("web1", "web2", "web3");
+    nodes.forEach(SerfNode::kill);
+    nodes.get(2).restart();
+    nodes.get(1).restart();
+    Waiting.until(
+        "the cluster without its first node",
+        () -> assertThat(nodes.get(2).members()).containsEntry("web2", "alive"));
+    Run.of(on(nodes.get(1), "rotate-keys")).assertFailed(1, "web1 would miss the new key");
+    nodes.get(0).restart();
+    Waiting.until(
+        "the whole cluster",
+        () -> assertThat(nodes.get(0).members().values()).containsExactly("alive", "alive", "alive"));
+  }
+
+  @Test
+  void allNodesForgetARemovedNodeEvenIfOnlyOthersStillListIt() throws IOException {
+    List<SerfNode> nodes = start("web1", "web2", "web3");
+    SerfNode web1 = nodes.get(0);
+    SerfNode web2 = nodes.get(1);
+    Run.of(on(web1, "remove", "web3")).assertFailed(1, "it is alive", "leave --yes");
+    Run.of(on(web1, "remove", "web33")).assertFailed(1, "does not know", "web3");
+    nodes.get(2).kill();
+    web2.awaitStatus(nodes.get(2), "failed");
+    web1.kill();
+    web1.restart();
+    Waiting.until("the rejoin", () -> assertThat(web1.members()).containsEntry("web2", "alive"));
+
+    Run removal = Run.of(on(web1, "remove", "web3"));
+    assertThat(removal.out()).as(removal.toString()).isEqualTo("removed web3\n");
+    for (SerfNode node : List.of(web1, web2)) {
+      Waiting.until("the saved nodes", () -> assertThat(savedNodes(node)).doesNotContain("web3"));
+      Run status = Run.of(on(node, "status", "--wait", Waiting.PATIENT));
+      assertThat(status.out()).startsWith("all is well: 2 nodes");
+    }
+    Run.of(on(web2, "rotate-keys")).assertDone();
+  }
+}

@@ -1,0 +1,163 @@
+package io.github.serfhandler.membership;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.membership.JoinClient.Handover;
+import io.github.serfhandler.testkit.ManualClock;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import org.assertj.core.api.ThrowableAssertAlternative;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@link JoinClient} against a {@link JoinEndpoint} over HTTP. */
+class JoinProtocolTest {
+  private static final System.Logger LOG = System.getLogger("test");
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+  private final ManualClock clock = ManualClock.create();
+  private final Keyring issuer = Keyring.generate();
+  private volatile Keyring current = issuer;
+  private final JoinEndpoint endpoint = new JoinEndpoint(() -> current, clock, LOG);
+  private final HttpServer server =
+      new HttpServer(
+          new HttpServer.Options(
+              new InetSocketAddress(LOOPBACK, 0), Optional.empty(), JoinEndpoint.MAX_BYTES),
+          LOG);
+
+  private volatile byte[] lastRequest = {};
+  private volatile byte[] lastResponse = {};
+
+  @BeforeEach
+  void start() throws IOException {
+    endpoint.members("web1", List.of(member("web1", MemberStatus.ALIVE), member("web2", MemberStatus.FAILED)));
+    server.route(
+        "POST",
+        JoinEndpoint.PATH,
+        request -> {
+          lastRequest = request.body();
+          byte[] response = endpoint.respond(request.body(), request.client());
+          lastResponse = response == null ? new byte[0] : response;
+          return new ServerResponse(response == null ? 403 : 200, "a/b", Map.of(), lastResponse).now();
+        });
+    server.start();
+  }
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  private static Member member(String name, MemberStatus status) {
+    return new Member(name, LOOPBACK, 7946, Map.of(), status);
+  }
+
+  private JoinToken token(InetSocketAddress... members) {
+    return JoinToken.issue(
+        issuer, 1, clock.instant().plusSeconds(3600), List.of(members), List.of("shop"));
+  }
+
+  private JoinClient client() {
+    return new JoinClient(token(server.address()), clock);
+  }
+
+  private static ThrowableAssertAlternative<JoinException> assertRefused(JoinClient client) {
+    return assertThatExceptionOfType(JoinException.class).isThrownBy(() -> client.requestKeys("new"));
+  }
+
+  @Test
+  void handsOverTheKeysAndNamesANodeWithTheSameName() throws Exception {
+    Handover handover = client().requestKeys("new");
+    assertThat(handover.keyring()).isEqualTo(issuer);
+    assertThat(handover.member()).isEqualTo(member("web1", MemberStatus.ALIVE));
+    assertThat(handover.namesake()).isEmpty();
+    assertThat(client().requestKeys("web2").namesake()).contains(member("web2", MemberStatus.FAILED));
+  }
+
+  @Test
+  void aLeakedTokenDoesNotDecryptTheKeysInARecordedResponse() throws Exception {
+    JoinToken token = token(server.address());
+    assertThat(new JoinClient(token, clock).requestKeys("new").keyring()).isEqualTo(issuer);
+    byte[] sealed = Arrays.copyOfRange(lastRequest, JoinToken.HEADER_BYTES, lastRequest.length);
+    byte[] content = Objects.requireNonNull(token.cipher().openReply(lastResponse, sealed));
+    assertThat(new String(content, UTF_8)).contains("keyring").doesNotContain(issuer.keys().get(0));
+  }
+
+  @Test
+  void triesTheNextMemberIfTheInviterIsGone() throws Exception {
+    InetSocketAddress gone = new InetSocketAddress("127.0.0.2", server.address().getPort());
+    assertThat(new JoinClient(token(gone, server.address()), clock).requestKeys("new").peerPort())
+        .isEqualTo(server.address());
+    assertRefused(new JoinClient(token(gone), clock))
+        .withMessageContaining("127.0.0.2 port " + gone.getPort() + "/tcp (connection refused)")
+        .matches(JoinException::isTemporary);
+  }
+
+  @Test
+  void refusesAnExpiredTokenEvenIfTheJoiningClockIsSetBack() {
+    JoinClient client = new JoinClient(token(server.address()), Clock.fixed(clock.instant(), clock.getZone()));
+    clock.advance(Duration.ofSeconds(3601));
+    assertRefused(client).withMessageStartingWith("the token expired at").matches(e -> !e.isTemporary());
+  }
+
+  @Test
+  void rejectsATokenWhoseExpiryWasChanged() throws Exception {
+    assertThat(client().requestKeys("new").keyring()).isEqualTo(issuer);
+    byte[] request = lastRequest.clone();
+    ByteBuffer.wrap(request).putLong(Long.BYTES, Long.MAX_VALUE);
+    assertThat(endpoint.respond(request, LOOPBACK)).isNull();
+  }
+
+  @Test
+  void reportsASkewedClockInsteadOfAnExpiredToken() throws Exception {
+    JoinToken token = token(server.address());
+    for (Duration skew : List.of(Duration.ofDays(2), Duration.ofMinutes(-6))) {
+      assertRefused(new JoinClient(token, Clock.offset(clock, skew)))
+          .withMessageContaining("this machine's clock shows");
+    }
+    JoinClient slightlyOff = new JoinClient(token, Clock.offset(clock, Duration.ofMinutes(4)));
+    assertThat(slightlyOff.requestKeys("new").keyring()).isEqualTo(issuer);
+  }
+
+  @Test
+  void anOldTokenNeverObtainsTheNewKey() {
+    Keyring next = Keyring.generate();
+    current = new Keyring(List.of(issuer.keys().get(0), next.keys().get(0)));
+    assertRefused(client()).withMessageStartingWith("a key rotation is in progress");
+    current = next;
+    assertRefused(client()).withMessageContaining("rejected the token");
+  }
+
+  @Test
+  void asksToRetryWhileTheSerfAgentIsUnavailable() {
+    endpoint.members("", List.of());
+    assertRefused(client()).matches(JoinException::isTemporary);
+  }
+
+  @Test
+  void doesNotRespondToRandomBytes() {
+    Random random = new Random(1);
+    for (int length = 0; length < 200; length++) {
+      byte[] request = new byte[length];
+      random.nextBytes(request);
+      assertThat(endpoint.respond(request, LOOPBACK)).isNull();
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.github.serfhandler.membership;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class JoinTokenTest {
+  private static final Keyring KEYRING =
+      new Keyring(List.of("AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="));
+  private static final Instant EXPIRY = Instant.parse("2030-01-01T00:00:00Z");
+  private static final List<InetSocketAddress> MEMBERS =
+      List.of(new InetSocketAddress("10.0.0.1", 7947), new InetSocketAddress("fd00::2", 65_000));
+
+  private final JoinToken token =
+      JoinToken.issue(KEYRING, -7, EXPIRY, MEMBERS, List.of("shop", "blog"));
+
+  @Test
+  void isFoundInTheOutputOfInvite() {
+    JoinToken read = JoinToken.parse("  serf-handler join " + token.text() + "\r\n\nKeep it.");
+    assertThat(read.clusterId()).isEqualTo(-7);
+    assertThat(read.expiry()).isEqualTo(EXPIRY);
+    assertThat(read.members()).isEqualTo(MEMBERS);
+    assertThat(read.products()).containsExactly("shop", "blog");
+    assertThat(read.isIssuedBy(KEYRING)).isTrue();
+    assertThat(read.isIssuedBy(Keyring.generate())).isFalse();
+  }
+
+  /** Tokens are stored in launch templates for up to a year, so upgrades must accept them. */
+  @Test
+  void keepsItsFormat() {
+    assertThat(token.text()).isEqualTo("FROZEN");
+  }
+
+  @Test
+  void revealsNeitherTheGossipKeyNorItself() {
+    byte[] bytes = Base64.getUrlDecoder().decode(token.text().substring(JoinToken.PREFIX.length()));
+    assertThat(new String(bytes, ISO_8859_1))
+        .doesNotContain(new String(KEYRING.primary(), 0, 8, ISO_8859_1));
+    assertThat(token + " " + KEYRING).doesNotContain(JoinToken.PREFIX, KEYRING.keys().get(0));
+  }
+
+  @Test
+  void detectsEveryMistypedOrMissingCharacter() {
+    String text = token.text();
+    // The last character has unused bits.
+    for (int i = JoinToken.PREFIX.length(); i < text.length() - 1; i++) {
+      String other = text.charAt(i) == 'A' ? "B" : "A";
+      for (String damaged :
+          List.of(
+              text.substring(0, i),
+              text.substring(0, i) + text.substring(i + 1),
+              text.substring(0, i) + other + text.substring(i + 1))) {
+        assertThatIllegalArgumentException()
+            .isThrownBy(() -> JoinToken.parse(damaged))
+            .withMessage("the token is incomplete or mistyped");
+      }
+    }
+  }
+
+  @Test
+  void rejectsTheTokensOfOtherPrograms() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> JoinToken.parse("SWMTKN-1-3jvb5ap29wizrxnm5wd4xe99"))
+        .withMessage("a join token starts with shj1.");
+  }
+
+  @Test
+  void hasAtMostFiveMembers() {
+    List<InetSocketAddress> many =
+        IntStream.range(1, 300).mapToObj(port -> new InetSocketAddress("10.0.0.1", port)).toList();
+    String text = JoinToken.issue(KEYRING, 1, EXPIRY, many, List.of()).text();
+    assertThat(JoinToken.parse(text).members()).isEqualTo(many.subList(0, 5));
+  }
+}
