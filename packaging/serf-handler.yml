@@ -1,11 +1,12 @@
 # Settings of serf-handler. The service and all commands read this file.
 # After a change: systemctl reload serf-handler
+# serf-handler init and join keep their settings in serf-handler.yml.d/. This file takes precedence.
 # Keep secrets in separate files with owner root, group serf-handler and mode 640.
 
 # The directory for generated files, published configuration and the daemon's state.
 conf_dir: /var/lib/serf-handler
 
-# The Serf agent of this machine.
+# The Serf agent of this machine. Set these only if you configure Serf yourself.
 #rpc.addr: 127.0.0.1:7373
 #rpc.auth_file: /etc/serf-handler/rpc.key
 
@@ -19,6 +20,7 @@ conf_dir: /var/lib/serf-handler
 dns.listen: 127.0.0.1:8600
 
 # The peer port, from which other nodes fetch configuration that is too large for gossip.
+# init and join enable it. Set these only if you configure Serf yourself.
 #peer.listen: 0.0.0.0:7947
 #peer.secret_file: /etc/serf-handler/peer.secret
 
