@@ -1,14 +1,11 @@
 all:
   vars:
-    # From: serf keygen. Encrypt it: ansible-vault encrypt_string --name serf_encrypt_key 'THE KEY'
-    serf_encrypt_key: THE KEY
-    serf_handler_repository: https://packages.example.org
-    serf_tags: {products: shop}
+    # ./package deb builds this file. To use your apt repository instead, set serf_handler_repository.
+    serf_handler_package: ../../serf-handler_0.1.0_all.deb
+    serf_products: [shop]
     serf_handler_settings:
-      conf_dir: /var/lib/serf-handler
       dns.listen: 127.0.0.1:8600
       api.listen: 127.0.0.1:8500
-      api.socket: /run/serf-handler/api.sock
       services: "{{ services | default([]) }}"
   hosts:
     web1:

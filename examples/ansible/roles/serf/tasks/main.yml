@@ -1,34 +1,27 @@
+- name: Check whether init or join has set up this machine
+  ansible.builtin.stat:
+    path: /etc/serf-handler/keyring.json
+    get_checksum: false
+  register: serf_keyring
+
 - name: Check the variables
   ansible.builtin.assert:
-    that:
-      - serf_encrypt_key | length > 0
-      - (serf_handler_repository + serf_handler_package) | length > 0
-    fail_msg: set serf_encrypt_key (serf keygen), and serf_handler_repository or serf_handler_package
+    that: item.valid | bool
+    fail_msg: "{{ item.remedy }}"
     quiet: true
+  loop:
+    - valid: "{{ (serf_handler_repository + serf_handler_package) | length > 0 }}"
+      remedy: set serf_handler_package or serf_handler_repository
+    - valid: "{{ serf_encrypt_key | length > 0 or (serf_products | length > 0 and serf_products is not string and serf_tags | length == 0) }}"
+      remedy: set serf_products to a list, and set serf_tags only together with serf_encrypt_key
+    - valid: "{{ serf_encrypt_key | length == 0 or not serf_keyring.stat.exists }}"
+      remedy: do not set serf_encrypt_key for a machine that init or join has set up
+  loop_control:
+    label: "{{ item.valid }}"
 
-- name: Create the directory of Serf
-  ansible.builtin.file:
-    path: /etc/serf
-    state: directory
-    mode: "0755"
-
-# This precedes the installation, because Debian starts Serf at once, and anyone could join without a key.
-- name: Configure Serf
-  ansible.builtin.copy:
-    dest: /etc/serf/serf.json
-    mode: "0600"
-    content: "{{ settings | to_nice_json(sort_keys=false) }}\n"
-  vars:
-    settings:
-      node_name: "{{ inventory_hostname }}"
-      bind: "{{ serf_bind }}"
-      encrypt_key: "{{ serf_encrypt_key }}"
-      retry_join: "{{ serf_join }}"
-      retry_interval: 5s
-      skip_leave_on_interrupt: true
-      tags: "{{ serf_tags }}"
-  no_log: true
-  notify: Restart Serf
+- name: Configure an existing Serf cluster
+  ansible.builtin.import_tasks: existing-serf.yml
+  when: serf_encrypt_key | length > 0
 
 - name: Install or update Serf
   ansible.builtin.apt:
@@ -36,6 +29,8 @@
     state: latest
     update_cache: true
     cache_valid_time: 3600
+    # Prevents Debian from starting an unencrypted agent before init or join runs.
+    policy_rc_d: "{{ omit if ansible_check_mode or serf_encrypt_key | length > 0 or serf_keyring.stat.exists else 101 }}"
 
 # If a later task fails, the next run no longer knows that Serf needs it.
 - name: Restart Serf if it has other settings
@@ -63,6 +58,16 @@
     mode: "0644"
   when: serf_handler_package | length > 0
 
+- name: Check whether serf-handler is installed
+  ansible.builtin.stat:
+    path: /usr/bin/serf-handler
+    get_checksum: false
+  register: serf_handler_program
+
+- name: End a dry run here, because the remaining tasks need the package
+  ansible.builtin.meta: end_host
+  when: ansible_check_mode and not serf_handler_program.stat.exists
+
 - name: Install or update serf-handler
   ansible.builtin.apt:
     name: "{{ 'serf-handler' if serf_handler_package | length == 0 else omit }}"
@@ -70,12 +75,20 @@
     state: "{{ 'latest' if serf_handler_package | length == 0 else 'present' }}"
     update_cache: "{{ serf_handler_package | length == 0 }}"
 
-- name: Write its settings
+- name: Create or join the cluster
+  ansible.builtin.include_tasks: cluster.yml
+  when: serf_encrypt_key | length == 0
+
+- name: Write the settings of serf-handler
   ansible.builtin.copy:
     dest: /etc/serf-handler/serf-handler.yml
     mode: "0644"
     content: "{{ serf_handler_settings | to_nice_yaml(sort_keys=false) }}"
-    validate: serf-handler agent --check --config=%s
+    # The temporary file has no drop-ins, so the options supply the keys.
+    validate: >-
+      serf-handler agent --check --config=%s
+      {{ '' if serf_encrypt_key | length > 0
+      else '--rpc-auth-file=/etc/serf-handler/rpc.key --keyring-file=/etc/serf-handler/keyring.json' }}
   notify: Reload serf-handler
 
 - name: Start both
