@@ -96,6 +96,17 @@ class KnownNodesTest {
   }
 
   @Test
+  void keepsTheAddressesToRejoinForAsLongAsItIsAlone() {
+    look(node(2, ALIVE), node(3, ALIVE), node(4, ALIVE));
+    look(node(2, ALIVE), node(3, ALIVE), node(4, LEFT));
+    lookAgain();
+    pass(Duration.ofDays(30));
+    look();
+    assertThat(known.addressesToRejoin()).containsOnlyKeys("web2", "web3");
+    assertThat(known.without("web2").addressesToRejoin()).containsOnlyKeys("web3");
+  }
+
+  @Test
   void findsNodesThatSerfForgotAfterADayOfNetworkPartition() {
     look(node(2, ALIVE), node(3, ALIVE));
     known = known.withHandler(List.of("web3"));

@@ -97,6 +97,7 @@ public final class Transaction {
    * @return whether anything was changed or, in a dry run, would be changed
    * @throws FailedException if the work fails; the message says whether the changes were undone
    */
+  @SuppressWarnings("try") // The lock is only held.
   public static boolean run(
       Machine machine, String name, boolean isDryRun, Consumer<String> output, Work work)
       throws IOException, InterruptedException {

@@ -49,7 +49,7 @@ class TransactionTest {
     return new Machine(root, /* isRoot= */ true, this::systemctl);
   }
 
-  private boolean run(boolean isDryRun, Transaction.Work work) throws Exception {
+  private boolean run(boolean isDryRun, Transaction.Work work) throws IOException, InterruptedException {
     calls.clear();
     return Transaction.run(machine(), "test", isDryRun, output::add, work);
   }

@@ -268,8 +268,8 @@ class ClusterProblemsTest {
         .extracting(Problem::remedy)
         .asString()
         .isEqualTo(
-            "check the network between this node and the failed nodes, and compare the"
-                + " encryption keys: serf keys -list");
+            "check the network between this node and the failed nodes, and that all of"
+                + " them have the same gossip encryption key");
   }
 
   @Test
