@@ -53,20 +53,33 @@ public final class HaproxyRenderer implements Renderer {
   private static final int MAX_SERVER_ID = (1 << 20) - 1;
 
   private final HaproxySettings settings;
+  private final boolean isGraceful;
   private final Set<ServiceName> declared;
   private final Optional<RetainedSections> written;
   private volatile FileFingerprint headRead = FileFingerprint.MISSING;
 
   /** Creates a renderer. */
   public HaproxyRenderer(HaproxySettings settings) {
+    this(settings, false);
+  }
+
+  /**
+   * Creates a renderer.
+   *
+   * @param isGraceful whether each section gets the options that keep requests from failing when a
+   *     server stops or HAProxy reloads. A second {@code defaults} section could not add them,
+   *     because it would discard the user's defaults.
+   */
+  public HaproxyRenderer(HaproxySettings settings, boolean isGraceful) {
     this.settings = settings;
+    this.isGraceful = isGraceful;
     this.declared = settings.declared();
     this.written = settings.file().map(Backend::written);
   }
 
   @Override
   public Renderer at(Path file) {
-    return new HaproxyRenderer(settings.at(file));
+    return new HaproxyRenderer(settings.at(file), isGraceful);
   }
 
   @Override
@@ -269,6 +282,12 @@ public final class HaproxyRenderer implements Renderer {
     out.append("\n    balance ").append(balance.word()).append('\n');
     if (balance == Balance.SOURCE) {
       out.append("    hash-type consistent\n");
+    }
+    if (isGraceful) {
+      out.append("    option redispatch\n");
+      if (!binds.isEmpty() && settings.mode(backend.service()) == HaproxySettings.Mode.HTTP) {
+        out.append("    option idle-close-on-response\n");
+      }
     }
     if (backend.path().isPresent()) {
       // By default, the option sends an HTTP/1.0 request without a Host header, which some servers

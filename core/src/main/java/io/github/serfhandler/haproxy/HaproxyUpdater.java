@@ -120,7 +120,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   }
 
   @Override
-  public LiveUpdate at(Path file) {
+  public HaproxyUpdater at(Path file) {
     return new HaproxyUpdater(settings.at(file), timeout, nanoTime);
   }
 
@@ -130,7 +130,7 @@ public final class HaproxyUpdater implements LiveUpdate {
       String unused = save("1\n"); // HAProxy warns if the state file is missing.
     }
     List<Backend> desired = Backend.all(settings, snapshot);
-    boolean current = isCurrent(socket.send("show env " + HaproxyRenderer.variable(settings)));
+    boolean current = runsCurrentFile();
     Set<String> done = new LinkedHashSet<>();
     String state;
     UpdatePlan plan;
@@ -303,8 +303,13 @@ public final class HaproxyUpdater implements LiveUpdate {
     return Problem.critical(ProblemCode.HAPROXY_SERVER_UNUSED, text);
   }
 
-  /** Returns whether the hash that HAProxy was started with matches the one in the current file. */
-  private boolean isCurrent(String variable) {
+  /**
+   * Returns whether the hash that HAProxy was started with matches the one in the current file.
+   *
+   * @throws LiveUpdateException if HAProxy does not respond on its socket
+   */
+  public boolean runsCurrentFile() throws LiveUpdateException, InterruptedException {
+    String variable = socket.send("show env " + HaproxyRenderer.variable(settings));
     String line = "    setenv " + variable.strip().replaceFirst("=", " ");
     if (settings.file().isEmpty()) {
       return false;

@@ -112,13 +112,13 @@ final class SettingsChecks {
   }
 
   private static void otherWriter(Path config, String writer, Path confDir, Findings found) {
-      found.fail(
-          "settings",
-          writer + ", and thereby run programs as serf-handler's user",
-          serviceGroup(config, confDir)
-              .filter(group -> !Files.isDirectory(config))
-              .map(group -> "run: chown root:%s %s; chmod g=r,o-w %2$s".formatted(group, config))
-              .orElse("run: chmod go-w " + config + "; chown root " + config));
+    found.fail(
+        "settings",
+        writer + ", and thereby run programs as serf-handler's user",
+        serviceGroup(config, confDir)
+            .filter(group -> !Files.isDirectory(config))
+            .map(group -> "run: chown root:%s %s; chmod g=r,o-w %2$s".formatted(group, config))
+            .orElse("run: chmod go-w " + config + "; chown root " + config));
   }
 
   private static void inlineSecrets(

@@ -71,7 +71,8 @@ public final class FileSetting {
         "slots",
         "socket",
         "head",
-        "drain"),
+        "drain",
+        "graceful"),
     /** Upstreams of nginx. */
     NGINX("product", "services", "balance", "keepalive", "zone"),
     /** Targets for the {@code file_sd} of Prometheus. */
@@ -125,6 +126,11 @@ public final class FileSetting {
   /** Returns the declared services, which an HAProxy or nginx file always includes. */
   public Set<ServiceName> services() {
     return haproxy.declared();
+  }
+
+  /** Returns the HAProxy settings of this entry; empty if it has another format. */
+  public Optional<HaproxySettings> haproxy() {
+    return format == Format.HAPROXY ? Optional.of(haproxy) : Optional.empty();
   }
 
   /** Returns the input files: the template and the head, if configured. */
@@ -272,7 +278,7 @@ public final class FileSetting {
               product
                   .map(name -> HostsRenderer.block(slots, name))
                   .orElseGet(() -> HostsRenderer.block(slots)));
-      case HAPROXY -> new HaproxyRenderer(complete);
+      case HAPROXY -> new HaproxyRenderer(complete, fields.get(FileFields.GRACEFUL).orElse(false));
       case NGINX ->
           product
               .map(NginxRenderer::new)

@@ -54,6 +54,7 @@ final class FilesType extends MappingType<FileSetting> {
     static final Field<Path> SOCKET = field("socket", ValueTypes.path("SOCKET"));
     static final Field<Path> HEAD = field("head", ValueTypes.path("FILE"));
     static final Field<Duration> DRAIN = field("drain", ValueTypes.duration("0s", "24h"));
+    static final Field<Boolean> GRACEFUL = field("graceful", ValueTypes.onOff());
     static final Field<Mode> PROTOCOL = field("protocol", ValueTypes.oneOf(Mode.values()));
     static final Field<Balance> BALANCE = field("balance", ValueTypes.oneOf(Balance.values()));
     static final Field<String> HOST =

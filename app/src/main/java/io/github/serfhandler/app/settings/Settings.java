@@ -42,8 +42,8 @@ public final class Settings {
   }
 
   /**
-   * Reads the settings file, its drop-ins and the secret files again. Flags and environment variables keep their
-   * values.
+   * Reads the settings file, its drop-ins and the secret files again. Flags and environment
+   * variables keep their values.
    *
    * @throws SettingsException if the new settings are invalid
    */

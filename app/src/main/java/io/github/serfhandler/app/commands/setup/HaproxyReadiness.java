@@ -1,0 +1,52 @@
+package io.github.serfhandler.app.commands.setup;
+
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.settings.SettingsLoader;
+import io.github.serfhandler.discovery.ChangeLogger;
+import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
+import io.github.serfhandler.haproxy.HaproxySettings;
+import io.github.serfhandler.haproxy.HaproxyUpdater;
+import io.github.serfhandler.json.JsonValue;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** Polls HAProxy's runtime socket and the status file of the daemon. Immutable. */
+record HaproxyReadiness(AgentClient daemon) implements HaproxySetup.Readiness {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final long POLL_MILLIS = 100;
+
+  /** HAProxy starts a worker with a file only after it has bound all addresses in the file. */
+  @Override
+  public boolean isLoaded(HaproxySettings haproxy, Path file) throws InterruptedException {
+    try {
+      return new HaproxyUpdater(haproxy).at(file).runsCurrentFile();
+    } catch (LiveUpdateException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public boolean hasCurrentSettings() {
+    return daemon.isRunning()
+        && daemon
+            .status(ChangeLogger.STATUS_FILE)
+            .filter(status -> status.required("state").asText().equals("following"))
+            .flatMap(status -> status.member("settings"))
+            .map(JsonValue::asText)
+            .filter(SettingsLoader.fileVersion(SettingsLoader.DEFAULT_FILE)::equals)
+            .isPresent();
+  }
+
+  @Override
+  public boolean await(HaproxySetup.Condition condition) throws IOException, InterruptedException {
+    long start = System.nanoTime();
+    while (!condition.holds()) {
+      if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+        return false;
+      }
+      Thread.sleep(POLL_MILLIS);
+    }
+    return true;
+  }
+}
