@@ -48,7 +48,7 @@ final class RestartChecks {
             "gossip",
             "the cluster's gossip key differs from encrypt_key in %s: this node will be isolated when the Serf agent restarts"
                 .formatted(key.origin()),
-            "set encrypt_key to the key that serf keys -list shows");
+            "set encrypt_key to the cluster's current key, which is the one that was last rotated in");
       }
     } catch (SerfException e) {
       return; // Some nodes did not respond.

@@ -68,7 +68,7 @@ public record NodeStatus(
           "(?:serf-handler (?:status|why|checks|doctor|nodes|services|members|undrain|render --dry-run"
               + "|tags (?:remove|list)|config (?:status|restore|rollback))"
               + "|systemctl (?:status|start|restart|reload|reload-or-restart|enable --now)"
-              + " (?:serf-handler|serf|haproxy)|serf tags -delete down)(?: [\\w./:=@%,+-]+)*");
+              + " (?:serf-handler|serf|haproxy)|systemctl restart serf)(?: [\\w./:=@%,+-]+)*");
 
   /** Matches shell metacharacters, which no legitimate remedy contains. */
   private static final Pattern SHELL = Pattern.compile("[|&$`<>]");

@@ -84,6 +84,7 @@ class PeerServerTest {
     Random random = new Random(1);
     byte[] bytes = new byte[300];
     try (PeerServer server = node.serve()) {
+      assertServes(server); // Exempts this address from the rate limit.
       for (String text :
           List.of(
               "GET / HTTP/1.1\r\nHost: a\r\n\r\n",
@@ -138,6 +139,17 @@ class PeerServerTest {
       for (Socket socket : hanging) {
         socket.close();
       }
+    }
+  }
+
+  @Test
+  void limitsTheRequestsOfAnAddressThatHasNeverAuthenticated() throws Exception {
+    try (PeerServer server = node.serve()) {
+      String response = "";
+      for (int i = 0; i < 1000 && !response.startsWith("HTTP/1.1 429 "); i++) {
+        response = answer(server, post(new byte[100]));
+      }
+      assertThat(response).startsWith("HTTP/1.1 429 ").endsWith("\r\n\r\n");
     }
   }
 

@@ -127,7 +127,7 @@ public final class DrainCommands {
       invocation.warn(
           one
               + " stays drained because it was added to the Serf tag down manually; remove"
-              + " it from the Serf agent's configuration, then run: serf tags -delete down");
+              + " it from the Serf agent's configuration, then run: systemctl restart serf");
     }
     if (!isWaiting) {
       if (!fault.isEmpty()) {

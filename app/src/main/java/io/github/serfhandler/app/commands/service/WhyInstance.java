@@ -215,7 +215,7 @@ public record WhyInstance(String name, List<Step> steps) {
     } else if (reason.code() == Code.SET_BY_HAND) {
       return "remove it from the Serf agent's configuration, then run"
           + there
-          + "serf tags -delete down";
+          + "systemctl restart serf";
     }
     return reason.isPlanned()
         ? "wait a few seconds"

@@ -128,7 +128,7 @@ class WhyInstanceTest {
           drained since 2026-01-01T00:00:00Z | drained since 2026-01-01T00:00:00Z | to put it back into rotation, run on web1: serf-handler undrain shop/web
           check failed at 02:00: 500 | unhealthy: check failed at 02:00: 500 | for the check results, run on web1: serf-handler checks
           works again, announced within seconds | starting: its checks pass again; it returns to rotation within seconds | wait a few seconds
-          set by hand in the tag down | drained: added to the Serf tag down manually | remove it from the Serf agent's configuration, then run on web1: serf tags -delete down
+          set by hand in the tag down | drained: added to the Serf tag down manually | remove it from the Serf agent's configuration, then run on web1: systemctl restart serf
           """)
   void namesTheReasonOfAServiceThatIsDown(String why, String shown, String remedy) {
     tags = Map.of("svc", "shop/web:80", "down", "shop/web");
