@@ -40,9 +40,9 @@ import java.util.function.BiConsumer;
  */
 public final class ClusterQuery {
   /** Serf's default size limit for a query response, including the node name. */
-  private static final int MAX_ANSWER_BYTES = 1024;
+  public static final int MAX_ANSWER_BYTES = 1024;
 
-  private final SerfClient client;
+  private final SerfReader client;
   private final Set<String> serfOnly;
   private final Set<String> members;
   private final BiConsumer<String, Payload> listener;
@@ -79,17 +79,22 @@ public final class ClusterQuery {
    *     under any name
    */
   public ClusterQuery(SerfClient client, Collection<String> members) {
-    this(client, members, (node, answer) -> {});
+    this(SerfReader.of(client), members);
+  }
+
+  /** Creates a query helper for a command, which may reach the Serf agent through the daemon. */
+  public ClusterQuery(SerfReader client, Collection<String> members) {
+    this(client, members, (node, answer) -> {}, Set.of());
   }
 
   /** Creates a query helper that also passes each response to {@code listener} as it arrives. */
   public ClusterQuery(
       SerfClient client, Collection<String> members, BiConsumer<String, Payload> listener) {
-    this(client, members, listener, Set.of());
+    this(SerfReader.of(client), members, listener, Set.of());
   }
 
   private ClusterQuery(
-      SerfClient client,
+      SerfReader client,
       Collection<String> members,
       BiConsumer<String, Payload> listener,
       Set<String> serfOnly) {
@@ -130,6 +135,11 @@ public final class ClusterQuery {
     return ask(request, nodes, Set.copyOf(nodes));
   }
 
+  /** Returns whether a response says that its node cannot respond yet. */
+  public static boolean isBusy(Payload response) {
+    return ResponseToken.BUSY.read(response.text()).isPresent();
+  }
+
   private Answers ask(
       QueryRequest.Builder request, Collection<String> expected, Set<String> accepted) {
     SortedMap<String, Payload> answers = new TreeMap<>(NaturalOrder.INSTANCE);
@@ -147,22 +157,20 @@ public final class ClusterQuery {
     }
     List<String> awaited = expected.stream().filter(node -> !serfOnly.contains(node)).toList();
     Map<String, Payload> all =
-        client
-            .query(
-                request.expect(awaited).repeatAfter(retryDelay).build(),
-                (node, answer) -> {
-                  if (!accepted.contains(node) || answer.size() > MAX_ANSWER_BYTES) {
-                    return false;
-                  }
-                  Optional<String> delay = ResponseToken.BUSY.read(answer.text());
-                  if (delay.isPresent()) {
-                    busy.put(node, delay.get());
-                    return false; // A busy node is queried again.
-                  }
-                  listener.accept(node, answer);
-                  return true;
-                })
-            .answers();
+        client.query(
+            request.expect(awaited).repeatAfter(retryDelay).build(),
+            (node, answer) -> {
+              if (!accepted.contains(node) || answer.size() > MAX_ANSWER_BYTES) {
+                return false;
+              }
+              Optional<String> delay = ResponseToken.BUSY.read(answer.text());
+              if (delay.isPresent()) {
+                busy.put(node, delay.get());
+                return false; // A busy node is queried again.
+              }
+              listener.accept(node, answer);
+              return true;
+            });
     answers.putAll(all);
     busy.keySet().removeAll(all.keySet());
     busy.keySet().retainAll(silent);

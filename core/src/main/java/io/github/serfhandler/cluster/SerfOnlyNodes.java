@@ -62,6 +62,12 @@ public final class SerfOnlyNodes {
    */
   public static Set<String> find(
       SerfClient client, String self, Catalog members, KnownNodes saved) {
+    return find(SerfReader.of(client), self, members, saved);
+  }
+
+  /** Returns the names of the Serf-only nodes, using a reader. */
+  public static Set<String> find(
+      SerfReader client, String self, Catalog members, KnownNodes saved) {
     if (saved.self().equals(self)) {
       return of(members, saved, System.currentTimeMillis());
     }

@@ -34,6 +34,12 @@ public record BlockingHttpClient(int maxBodyBytes, Duration timeout) {
       this.isRateLimited = start.startsWith("HTTP/1.1 429 ");
       this.isForbidden = start.startsWith("HTTP/1.1 403 ");
     }
+
+    /** Returns the status; 0 if the response is empty or is not HTTP. */
+    public int status() {
+      String start = String.valueOf(getMessage());
+      return start.matches("(?s)HTTP/1\\.1 \\d{3} .*") ? Integer.parseInt(start, 9, 12, 10) : 0;
+    }
   }
 
   /** Sends a request and returns the body of the response, or throws a {@link StatusException}. */

@@ -1,7 +1,9 @@
 package io.github.serfhandler.app.cli;
 
 import io.github.serfhandler.app.cli.Command.WrongSettings;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.InvalidValueException;
+import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
@@ -36,6 +38,12 @@ public final class Cli {
   private static final String NO_THREAD =
       "Java cannot start a thread: this user or service has too many processes; stop some, or raise the limit (ulimit -u, TasksMax=)";
   private static final List<String> HELP = List.of("--help", "-h", "help");
+
+  /**
+   * The commands for which an unreadable RPC key is an error in the settings: those that run as a
+   * service's user, and the one that checks permissions.
+   */
+  private static final List<String> MUST_READ_KEY = List.of("agent", "event", "doctor");
 
   private final CommandTable table;
   private final Map<String, String> environment;
@@ -139,6 +147,7 @@ public final class Cli {
 
   private int run(Command command, String[] args, int from) {
     boolean traces = false;
+    @Nullable Settings loaded = null;
     String key = "put the key in a file and use --rpc-auth-file, or rpc.auth_file in the settings";
     try {
       Arguments arguments = new Arguments(command, args, from);
@@ -146,7 +155,8 @@ public final class Cli {
         return help(command.name());
       }
       boolean isolated = command.isIsolated(arguments.options);
-      Settings settings = settings(command, arguments.settings, isolated);
+      Settings settings = settings(command, command.settings(), arguments.settings, isolated);
+      loaded = settings;
       if (settings.get(SettingsTable.RPC_AUTH).isPresent()) {
         key = "the current key comes from " + settings.origin(SettingsTable.RPC_AUTH);
       }
@@ -173,6 +183,9 @@ public final class Cli {
       Thread.currentThread().interrupt();
       return failed("interrupted", e, traces);
     } catch (SerfAuthException e) {
+      if (loaded != null && Factories.isRpcKeyDenied(loaded)) {
+        return failed(needsRoot(command, loaded), e, traces);
+      }
       return failed(e.getMessage() + "; " + key, e, traces);
     } catch (FailedException
         | SerfException
@@ -194,15 +207,31 @@ public final class Cli {
     }
   }
 
-  private Settings settings(Command command, Map<String, String> flags, boolean isolated) {
+  /**
+   * Loads the settings. If this user cannot read the RPC key, a read-only command continues without
+   * the key, because it may be able to read the cluster's state through the daemon.
+   */
+  private Settings settings(
+      Command command, List<Setting<?>> used, Map<String, String> flags, boolean isolated) {
     try {
       return SettingsLoader.load(
           isolated ? Map.of() : environment,
           flags,
           isolated ? null : defaultFile,
-          command.settings(),
+          used,
           command.acceptsInsecureSettings());
     } catch (SettingsException e) {
+      if (used.contains(SettingsTable.RPC_AUTH)
+          && !MUST_READ_KEY.contains(command.name())
+          && e.validSettings().filter(Factories::isRpcKeyDenied).isPresent()) {
+        if (command.wrongSettings() == WrongSettings.FAIL) {
+          String reason = needsRoot(command, e.validSettings().orElseThrow());
+          throw new SettingsException(PROGRAM + ": " + SafeText.escape(reason), e);
+        }
+        List<Setting<?>> others = new ArrayList<>(used);
+        others.remove(SettingsTable.RPC_AUTH);
+        return settings(command, others, flags, isolated);
+      }
       return e.validSettings()
           .filter(
               rest ->
@@ -210,6 +239,11 @@ public final class Cli {
                       || (command.wrongSettings() == WrongSettings.WARN && rest.hasFile()))
           .orElseThrow(() -> e);
     }
+  }
+
+  private static String needsRoot(Command command, Settings settings) {
+    return "%s needs root, because this user cannot read the RPC key in %s; run it with sudo"
+        .formatted(command.name(), settings.text(SettingsTable.RPC_AUTH_FILE));
   }
 
   /**

@@ -234,7 +234,7 @@ public final class AgentClient {
    * Returns whether a socket belongs to root or the daemon's user. In a world-writable directory,
    * another user could impersonate the daemon.
    */
-  private boolean isOwnedByDaemon(Path socket) throws IOException {
+  boolean isOwnedByDaemon(Path socket) throws IOException {
     Object owner = Files.getAttribute(socket, "unix:uid", LinkOption.NOFOLLOW_LINKS);
     return owner.equals(0)
         || owner.equals(Files.getAttribute(confDir.resolve(StateFile.FOLDER), "unix:uid"));

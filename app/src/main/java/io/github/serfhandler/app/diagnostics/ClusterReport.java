@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.supplyAsync;
 
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.catalog.Catalog;
@@ -12,11 +13,11 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.QueryEnd;
-import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.cluster.status.ClusterProblems;
@@ -101,8 +102,8 @@ public record ClusterReport(
                   return ProblemList.parse(file);
                 });
     KnownNodes before = knownNodes(settings);
-    try (SerfClient client = Factories.client(settings)) {
-      String self = client.stats().agentName();
+    try (SerfReader client = RelayClient.reader(settings)) {
+      String self = client.agentName();
       Catalog members = Factories.records(settings).apply(Catalog.of(client.members()));
       Snapshot snapshot = new Snapshot(self, members, View.EMPTY, Map.of());
       long now = clock.millis();
@@ -154,7 +155,7 @@ public record ClusterReport(
    * @throws io.github.serfhandler.client.SerfException if the Serf agent does not respond
    */
   public static ConsumerReports uses(
-      Settings settings, SerfClient client, Catalog members, Set<String> services) {
+      Settings settings, SerfReader client, Catalog members, Set<String> services) {
     KnownNodes known = knownNodes(settings);
     Set<String> nodes =
         members.nodes().stream()
@@ -175,11 +176,11 @@ public record ClusterReport(
    * may have had its {@code down} tag set manually.
    */
   public static DownReasons reasons(
-      Settings settings, SerfClient client, Collection<String> nodes) {
+      Settings settings, SerfReader client, Collection<String> nodes) {
     if (nodes.isEmpty()) {
       return DownReasons.NONE;
     }
-    String self = client.stats().agentName();
+    String self = client.agentName();
     Catalog members = Catalog.of(client.members());
     return ReasonQueries.ask(
         client, nodes, SerfOnlyNodes.find(client, self, members, knownNodes(settings)));
@@ -192,7 +193,7 @@ public record ClusterReport(
 
   /** Asynchronously queries the nodes for the reasons why instances are down. */
   private static CompletableFuture<DownReasons> reasons(
-      SerfClient client, Snapshot snapshot, Set<String> serfOnly) {
+      SerfReader client, Snapshot snapshot, Set<String> serfOnly) {
     List<String> down =
         snapshot.catalog().nodes().stream()
             .filter(node -> isAlive(node) && !node.down().isEmpty())

@@ -29,6 +29,8 @@ import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.util.http.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.AccessMode;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -64,6 +66,21 @@ public final class Factories {
   /** Creates a client for the Serf agent. It connects on its first command. */
   public static SerfClient client(Settings settings) {
     return SerfClient.open(options(settings));
+  }
+
+  /** Returns whether the RPC key is only in a file that this user has no permission to read. */
+  public static boolean isRpcKeyDenied(Settings settings) {
+    Optional<Path> file = settings.get(SettingsTable.RPC_AUTH_FILE);
+    if (file.isEmpty()
+        || settings.origin(SettingsTable.RPC_AUTH).source() != Origin.Source.DEFAULT) {
+      return false;
+    }
+    try {
+      file.get().getFileSystem().provider().checkAccess(file.get(), AccessMode.READ);
+      return false;
+    } catch (IOException e) {
+      return e instanceof AccessDeniedException;
+    }
   }
 
   /** Creates a file store that passes its notices to {@code notices}. */

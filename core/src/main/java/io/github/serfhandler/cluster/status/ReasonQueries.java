@@ -8,6 +8,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -189,7 +190,7 @@ public final class ReasonQueries implements AutoCloseable {
    * @param serfOnly the {@link SerfOnlyNodes}, for which the query does not wait
    * @throws SerfException if the Serf agent does not respond
    */
-  public static DownReasons ask(SerfClient client, Collection<String> nodes, Set<String> serfOnly) {
+  public static DownReasons ask(SerfReader client, Collection<String> nodes, Set<String> serfOnly) {
     return new DownReasons(
         new ClusterQuery(client, nodes)
             .notWaitingFor(serfOnly)
@@ -208,7 +209,7 @@ public final class ReasonQueries implements AutoCloseable {
     }
     DownReasons answers;
     try (SerfClient client = agent.get()) {
-      answers = worker.interruptibly(() -> ask(client, nodes.keySet(), Set.of()));
+      answers = worker.interruptibly(() -> ask(SerfReader.of(client), nodes.keySet(), Set.of()));
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot query why instances are out of rotation: " + e.getMessage());
       return RETRY_NANOS;

@@ -12,6 +12,7 @@ import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.KnownNodes.Port;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.problem.Problem.Kind;
@@ -47,7 +48,7 @@ public final class StatusQuery {
 
   /** Creates a query without sending it. */
   StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known) {
-    this(client, snapshot, known, Set.of());
+    this(SerfReader.of(client), snapshot, known, Set.of());
   }
 
   /**
@@ -55,7 +56,7 @@ public final class StatusQuery {
    *
    * @param serfOnly the nodes not to wait for; see {@link SerfOnlyNodes}
    */
-  public StatusQuery(SerfClient client, Snapshot snapshot, KnownNodes known, Set<String> serfOnly) {
+  public StatusQuery(SerfReader client, Snapshot snapshot, KnownNodes known, Set<String> serfOnly) {
     // Accept responses only from the known nodes, whose number is limited, to bound memory use.
     Set<String> members = new HashSet<>(known.nodes().keySet());
     members.add(snapshot.self());

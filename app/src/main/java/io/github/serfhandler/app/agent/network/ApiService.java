@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.agent.network;
 
 import io.github.serfhandler.app.control.CommandRoutes;
+import io.github.serfhandler.app.control.RelayRoutes;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
 import io.github.serfhandler.app.settings.Secret;
@@ -63,6 +64,7 @@ final class ApiService implements PortService {
   private final ReasonQueries reasons;
   private final ConsulApi api;
   private final ClusterEndpoints clusterEndpoints;
+  private final RelayRoutes relay;
   private final RegistrationApi registration;
   private final Dashboard dashboard;
   private final Opener port = new Opener(SettingsTable.API_LISTEN);
@@ -120,6 +122,7 @@ final class ApiService implements PortService {
             reasons,
             LOG);
     this.clusterEndpoints = new ClusterEndpoints(agent, latest);
+    this.relay = new RelayRoutes(agent);
     api.publisher(publisher);
     api.onServiceRequested(clusterMonitor.reach()::recordLookup);
     this.registration = new RegistrationApi(services, latest);
@@ -147,6 +150,7 @@ final class ApiService implements PortService {
         .ifPresent(path -> server.socket(path, settings.value(SettingsTable.API_ALLOW)));
     if (server.hasSocket()) {
       CommandRoutes.add(server, services, statuses);
+      relay.addTo(server);
     }
     MonitoringRoutes.add(server, metrics);
     api.addTo(server);
@@ -268,6 +272,7 @@ final class ApiService implements PortService {
   public void close() {
     api.close(); // Close the API first, so that blocking queries get a response.
     clusterEndpoints.close();
+    relay.close();
     registration.close();
     dashboard.close();
     reasons.forgetListeners();

@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.commands.service.WhyInstance;
+import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Origin;
@@ -18,7 +19,7 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.discovery.GuardStateFile;
@@ -90,7 +91,7 @@ public final class CatalogCommands {
             || settings.origin(SettingsTable.OBSERVE).source() == Origin.Source.FLAG;
     // Registered metadata is included only in JSON, because a table has no room for it.
     boolean isJson = invocation.value(Rows.FORMAT);
-    try (SerfClient client = Factories.client(settings)) {
+    try (SerfReader client = RelayClient.reader(settings)) {
       Catalog members = Factories.records(settings).apply(Catalog.of(client.members()));
       Catalog catalog =
           isJson
@@ -104,7 +105,7 @@ public final class CatalogCommands {
       if (isView) {
         ProductSubscription subscription =
             Factories.products(settings)
-                .subscription(catalog, client.stats().agentName(), state.products());
+                .subscription(catalog, client.agentName(), state.products());
         rows.removeIf(
             row ->
                 !subscription.sees(row.product(), row.service())
@@ -211,7 +212,7 @@ public final class CatalogCommands {
   }
 
   /** Queries the nodes of the instances that are down for the reasons. */
-  private static DownReasons reasons(List<Row> rows, SerfClient client, Settings settings) {
+  private static DownReasons reasons(List<Row> rows, SerfReader client, Settings settings) {
     Set<String> nodes = new HashSet<>();
     for (Row row : rows) {
       if (row.status().equals(DOWN)) {
@@ -317,7 +318,7 @@ public final class CatalogCommands {
   }
 
   private static int nodes(Invocation invocation) {
-    try (SerfClient client = Factories.client(invocation.settings())) {
+    try (SerfReader client = RelayClient.reader(invocation.settings())) {
       Catalog members =
           Factories.records(invocation.settings()).apply(Catalog.of(client.members()));
       boolean isJson = invocation.value(Rows.FORMAT);

@@ -9,8 +9,10 @@ import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.control.RelayException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.doctor.StartingAgent;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.client.SafeText;
@@ -87,7 +89,8 @@ public final class ClusterStatusCommand {
     boolean isWaiting = invocation.value(WAIT) && !invocation.value(WATCH);
     @Nullable ClusterReport awaited = isWaiting ? awaitHealthy() : null;
     // Check after the wait, because during an upgrade the daemon starts only in the meantime.
-    if (!agent.isRunning()) {
+    // Without the key, the error of the relay says the same.
+    if (!agent.isRunning() && !Factories.isRpcKeyDenied(invocation.settings())) {
       invocation.note(agent.notRunningWarning());
     }
     if (!invocation.value(WATCH)) {
@@ -141,21 +144,33 @@ public final class ClusterStatusCommand {
         problems.add(NO_HANDLER);
       }
       return report.with(problems);
+    } catch (RelayException e) {
+      if (isOneLine() || !e.isTemporary()) {
+        invocation.settings().problems().forEach(invocation::warn);
+        throw e;
+      }
+      return unavailable("cannot read the state of the cluster", String.valueOf(e.getMessage()));
     } catch (SerfException e) {
-      boolean isOneLine = !isJson && !invocation.value(WATCH) && !invocation.value(WAIT);
-      if (isOneLine) {
+      if (isOneLine()) {
         invocation.settings().problems().forEach(invocation::warn);
         if (e instanceof SerfAuthException) {
           throw e; // Cli adds a hint about where to put the key.
         }
         throw new FailedException(reason(e), e); // Reported as one line on standard error.
       }
-      List<Problem> problems = new ArrayList<>(settingsProblems(List.of()));
-      problems.add(
-          Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not respond")
-              .because(reason(e)));
-      return new ClusterReport(problems, 0, 0, 0, List.of(), ConsumerReports.NONE);
+      return unavailable("the Serf agent does not respond", reason(e));
     }
+  }
+
+  /** Returns whether a failure to read the state ends the command instead of being a problem. */
+  private boolean isOneLine() {
+    return !isJson && !invocation.value(WATCH) && !invocation.value(WAIT);
+  }
+
+  private ClusterReport unavailable(String text, String reason) {
+    List<Problem> problems = new ArrayList<>(settingsProblems(List.of()));
+    problems.add(Problem.critical(ProblemCode.SERF_UNAVAILABLE, text).because(reason));
+    return new ClusterReport(problems, 0, 0, 0, List.of(), ConsumerReports.NONE);
   }
 
   /**

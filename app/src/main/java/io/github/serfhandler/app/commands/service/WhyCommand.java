@@ -10,6 +10,7 @@ import io.github.serfhandler.app.commands.cluster.CatalogCommands;
 import io.github.serfhandler.app.commands.service.WhyInstance.Knowledge;
 import io.github.serfhandler.app.commands.service.WhyInstance.Step;
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.control.RelayClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FileSetting;
@@ -23,8 +24,8 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.config.ConfigRenderer;
@@ -64,14 +65,14 @@ public final class WhyCommand {
 
   private final Invocation invocation;
   private final Settings settings;
-  private final SerfClient client;
+  private final SerfReader client;
   private final AgentClient agent;
   private final Snapshot snapshot;
   private final FileStore store = Factories.store(notice -> {});
   private final List<FileSpec> files;
   private final List<String> warnings = new ArrayList<>();
 
-  private WhyCommand(Invocation invocation, SerfClient client) {
+  private WhyCommand(Invocation invocation, SerfReader client) {
     this.invocation = invocation;
     this.settings = invocation.settings();
     this.client = client;
@@ -79,7 +80,7 @@ public final class WhyCommand {
     this.files = new ArrayList<>(FileSetting.specs(settings));
     this.snapshot =
         Factories.discovery(settings, files, store, invocation.configStore(), null, warnings::add)
-            .preview(client.stats().agentName(), client.members());
+            .preview(client.agentName(), client.members());
     files.removeIf(file -> file.renderer() instanceof ConfigRenderer);
   }
 
@@ -95,7 +96,7 @@ public final class WhyCommand {
   }
 
   private static int run(Invocation invocation) throws InterruptedException {
-    try (SerfClient client = Factories.client(invocation.settings())) {
+    try (SerfReader client = RelayClient.reader(invocation.settings())) {
       WhyCommand command = new WhyCommand(invocation, client);
       String service = command.service(invocation.arguments().get(0));
       List<WhyInstance> instances = command.explain(service, invocation.argument(1));
