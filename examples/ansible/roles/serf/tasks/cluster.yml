@@ -10,11 +10,18 @@
   register: serf_search
   when: not serf_keyring.stat.exists
 
-# A member invites itself, which applies changed products, addresses and names.
+- name: Read how this member was set up
+  ansible.builtin.slurp:
+    src: /etc/serf-handler/cluster.json
+  register: serf_cluster
+  when: serf_keyring.stat.exists
+
+# To apply changed variables, the machine that ran init runs it again, and other members invite themselves.
 - name: Choose the member that creates the token
   ansible.builtin.set_fact:
     serf_inviter: >-
-      {{ inventory_hostname if serf_keyring.stat.exists
+      {{ ('' if (serf_cluster.content | b64decode | from_json).founder else inventory_hostname)
+      if serf_keyring.stat.exists
       else serf_search.results | default([]) | selectattr('stat', 'defined') | selectattr('stat.exists')
       | map(attribute='item') | first | default('') }}
 

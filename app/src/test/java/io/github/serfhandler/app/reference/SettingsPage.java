@@ -67,9 +67,9 @@ final class SettingsPage {
         - [settings.schema.json](settings.schema.json) is a JSON Schema for editors.
 
         ## Drop-ins
-        For a settings file `FILE`, serf-handler also reads the files `FILE.d/*.yml`, in the order of their names. `init`, `join` and `haproxy setup` keep their settings in `/etc/serf-handler/serf-handler.yml.d`, so you can replace `serf-handler.yml` without losing them.
+        For a settings file `FILE`, serf-handler also reads the files `FILE.d/*.yml`, in the order of their names, if `FILE` exists. `init`, `join` and `haproxy setup` keep their settings in `/etc/serf-handler/serf-handler.yml.d`, so you can replace `serf-handler.yml` without losing them.
 
-        If a setting appears in several files, `FILE` takes precedence over all drop-ins, and a later drop-in over an earlier one. Only the entries of `files.render` are combined from all files.
+        If a setting appears in several files, `FILE` takes precedence over all drop-ins, and a later drop-in over an earlier one. A secret, such as `rpc.auth`, also overrides the corresponding file setting, and vice versa. Only the entries of `files.render` are combined from all files.
 
         ## Check
         ```
