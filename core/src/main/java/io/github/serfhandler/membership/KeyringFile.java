@@ -74,7 +74,7 @@ public final class KeyringFile {
         : List.of(
             Problem.critical(ProblemCode.KEYRING_UNREADABLE, "cannot read the gossip keyring")
                 .because(error + "; the Serf agent may be unable to restart")
-                .fix("restore it with a new token from another node: serf-handler join TOKEN"));
+                .fix("restore it by running serf-handler join with a new token from another node"));
   }
 
   /** Returns a problem while the keyring has several keys. */

@@ -66,9 +66,9 @@ public record NodeStatus(
   private static final Pattern KNOWN_COMMAND =
       Pattern.compile(
           "(?:serf-handler (?:status|why|checks|doctor|nodes|services|members|undrain|render --dry-run"
-              + "|tags (?:remove|list)|config (?:status|restore|rollback))"
+              + "|rotate-keys|tags (?:remove|list)|config (?:status|restore|rollback))"
               + "|systemctl (?:status|start|restart|reload|reload-or-restart|enable --now)"
-              + " (?:serf-handler|serf|haproxy)|systemctl restart serf)(?: [\\w./:=@%,+-]+)*");
+              + " (?:serf-handler|serf|haproxy)|serf tags -delete down)(?: [\\w./:=@%,+-]+)*");
 
   /** Matches shell metacharacters, which no legitimate remedy contains. */
   private static final Pattern SHELL = Pattern.compile("[|&$`<>]");
