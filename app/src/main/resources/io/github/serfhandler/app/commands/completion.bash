@@ -6,7 +6,7 @@ _serf_handler() {
   if ((COMP_CWORD > 1)); then
     command=${COMP_WORDS[1]}
     case $command in
-      help | tags | config | watch | dns) ((COMP_CWORD == 2)) || command+=" ${COMP_WORDS[2]}" ;;
+      help | tags | config | watch | haproxy | dns) ((COMP_CWORD == 2)) || command+=" ${COMP_WORDS[2]}" ;;
     esac
   fi
   # Bash makes a word of its own of the = in --flag=value.
@@ -25,18 +25,34 @@ _serf_handler() {
       words+=" ${name:-$values}"
     fi
   done <<'END'
+||help|;init;
+|init|join|;--product=;
+|init|join|;--advertise=;
+|init|join|;--name=;
+|init|join|;--dry-run;
+|init|join|invite|leave|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
+||help|;join;
+|join|;--token-file=;FILE
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-addr=;
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-auth=;
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-auth-file=;FILE
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-agent-uid=;
+|join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-timeout=;
+|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--config=;FILE
+|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--log-level=;error warn info debug
+||help|;invite;
+|invite|;--ttl=;
+|invite|rotate-keys|agent|doctor|;--keyring-file=;FILE
+||help|;leave;
+|leave|;--yes;
+||help|;remove;
+|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
+||help|;rotate-keys;
 ||help|;agent;
 |agent|;--dev;
 |agent|;--nodes=;
 |agent|;--once;
 |agent|;--check;
-|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--config=;FILE
-|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-addr=;
-|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth=;
-|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-auth-file=;FILE
-|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-agent-uid=;
-|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|doctor|;--rpc-timeout=;
-|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
 |agent|event|members|render|etcd|services|why|config publish|config set|config edit|config rollback|config delete|config import|doctor|;--products=;
 |agent|event|members|render|services|why|doctor|;--observe=;
 |agent|drain|undrain|doctor|;--service=;
@@ -99,8 +115,6 @@ _serf_handler() {
 |agent|etcd|watch etcd|watch dir|watch store|doctor|;--deletes=;off on all
 |agent|watch etcd|watch dir|watch store|doctor|;--watch-rolling=;on off
 |agent|doctor|;--metrics-file=;FILE
-|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|;--log-level=;error warn info debug
-|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|dns setup|ui|doctor|completion|;--help;
 ||help|;event;
 ||help|;members;
 ||help|;render;
@@ -173,6 +187,11 @@ _serf_handler() {
 |watch|help watch|;dir;
 |watch dir|;;FILE
 |watch|help watch|;store;
+||help|;haproxy;
+|haproxy|help haproxy|;setup;
+|haproxy setup|;--bind=;
+|haproxy setup|;--protocol=;http tcp
+|haproxy setup|;--dry-run;
 ||help|;dns;
 |dns|help dns|;setup;
 ||help|;ui;

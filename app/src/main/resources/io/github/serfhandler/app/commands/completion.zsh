@@ -6,10 +6,56 @@ _serf-handler() {
   local -a choices flags
   if ((CURRENT > 2)); then
     command=$words[2]
-    if ((CURRENT > 3)) && [[ $command == (help|tags|config|watch|dns) ]]; then
+    if ((CURRENT > 3)) && [[ $command == (help|tags|config|watch|haproxy|dns) ]]; then
       command+=" $words[3]"
     fi
   fi
+  [[ $command == (''|'help') ]] &&
+    choices+=('init:creates a cluster with this machine as its first node')
+  [[ $command == ('init'|'join') ]] &&
+    flags+=('*--product=[product (namespace) that this node belongs to; may be repeated]:NAME:()')
+  [[ $command == ('init'|'join') ]] &&
+    flags+=('*--advertise=[IP address or network interface for cluster traffic]:ADDRESS:()')
+  [[ $command == ('init'|'join') ]] &&
+    flags+=('*--name=[node name (default\: the host name)]:NAME:()')
+  [[ $command == ('init'|'join') ]] &&
+    flags+=('*--dry-run[show the changes without making them]')
+  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
+    flags+=('*--help[shows the options, with examples]')
+  [[ $command == (''|'help') ]] &&
+    choices+=('join:adds this machine to a cluster')
+  [[ $command == ('join') ]] &&
+    flags+=('*--token-file=[file containing the token]:FILE:_files')
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+    flags+=('*--rpc-addr=[RPC address of the local Serf agent (default 127.0.0.1\:7373) \[SERF_RPC_ADDR\]]:HOST\:PORT:()')
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+    flags+=('*--rpc-auth=[RPC key of the Serf agent; prefer --rpc-auth-file \[SERF_RPC_AUTH\]]:KEY:()')
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+    flags+=('*--rpc-auth-file=[file containing the RPC key of the Serf agent]:FILE:_files')
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+    flags+=('*--rpc-agent-uid=[user ID of the Serf agent, if it runs as neither root nor the current user]:N:()')
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
+    flags+=('*--rpc-timeout=[timeout for connections and requests to the Serf agent (default 10s)]:DURATION:()')
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
+    flags+=('*--config=[YAML settings file]:FILE:_files')
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
+    flags+=('*--log-level=[minimum level of log messages (default info)]:error|warn|info|debug:(error warn info debug)')
+  [[ $command == (''|'help') ]] &&
+    choices+=('invite:prints the command with which another machine joins')
+  [[ $command == ('invite') ]] &&
+    flags+=('*--ttl=[how long the token is valid (default 24h)]:DURATION:()')
+  [[ $command == ('invite'|'rotate-keys'|'agent'|'doctor') ]] &&
+    flags+=('*--keyring-file=[keyring of the Serf agent; written by init and join]:FILE:_files')
+  [[ $command == (''|'help') ]] &&
+    choices+=('leave:drains this machine and takes it out of the cluster')
+  [[ $command == ('leave') ]] &&
+    flags+=('*--yes[confirm that this machine is to leave the cluster]')
+  [[ $command == (''|'help') ]] &&
+    choices+=('remove:makes the cluster forget a failed node')
+  [[ $command == ('remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
+    flags+=('*--conf-dir=[directory for generated files, configuration and state (default conf)]:DIR:_files')
+  [[ $command == (''|'help') ]] &&
+    choices+=('rotate-keys:replaces the cluster'\''s keys on all nodes, and invalidates all tokens')
   [[ $command == (''|'help') ]] &&
     choices+=('agent:runs the daemon: service discovery, configuration and event handlers')
   [[ $command == ('agent') ]] &&
@@ -20,20 +66,6 @@ _serf-handler() {
     flags+=('*--once[update the generated files once and exit]')
   [[ $command == ('agent') ]] &&
     flags+=('*--check[validate the settings and exit]')
-  [[ $command == ('agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
-    flags+=('*--config=[YAML settings file]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
-    flags+=('*--rpc-addr=[RPC address of the local Serf agent (default 127.0.0.1\:7373) \[SERF_RPC_ADDR\]]:HOST\:PORT:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
-    flags+=('*--rpc-auth=[RPC key of the Serf agent; prefer --rpc-auth-file \[SERF_RPC_AUTH\]]:KEY:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
-    flags+=('*--rpc-auth-file=[file containing the RPC key of the Serf agent]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
-    flags+=('*--rpc-agent-uid=[user ID of the Serf agent, if it runs as neither root nor the current user]:N:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'doctor') ]] &&
-    flags+=('*--rpc-timeout=[timeout for connections and requests to the Serf agent (default 10s)]:DURATION:()')
-  [[ $command == ('agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
-    flags+=('*--conf-dir=[directory for generated files, configuration and state (default conf)]:DIR:_files')
   [[ $command == ('agent'|'event'|'members'|'render'|'etcd'|'services'|'why'|'config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import'|'doctor') ]] &&
     flags+=('*--products=[products to subscribe to (default\: the local Serf agent'\''s products tag)]:NAME\[\:NAME...\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'services'|'why'|'doctor') ]] &&
@@ -158,10 +190,6 @@ _serf-handler() {
     flags+=('*--watch-rolling=[publish changes from the source as rolling updates (default off)]:on|off:(on off)')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--metrics-file=[metrics file for node_exporter'\''s textfile collector, written every 15 s]:FILE:_files')
-  [[ $command == ('agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor') ]] &&
-    flags+=('*--log-level=[minimum level of log messages (default info)]:error|warn|info|debug:(error warn info debug)')
-  [[ $command == ('agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
-    flags+=('*--help[shows the options, with examples]')
   [[ $command == (''|'help') ]] &&
     choices+=('event:runs the handlers for a single event; run by the Serf agent')
   [[ $command == (''|'help') ]] &&
@@ -306,6 +334,16 @@ _serf-handler() {
     flags+=('*:DIR:_files')
   [[ $command == ('watch'|'help watch') ]] &&
     choices+=('store:watches a custom source and publishes changed keys')
+  [[ $command == (''|'help') ]] &&
+    choices+=('haproxy:sets up HAProxy on this machine as a load balancer')
+  [[ $command == ('haproxy'|'help haproxy') ]] &&
+    choices+=('setup:configures HAProxy to balance requests over the instances of services')
+  [[ $command == ('haproxy setup') ]] &&
+    flags+=('*--bind=[service and the address at which HAProxy accepts its requests; may be repeated]:SERVICE=ADDR\:PORT:()')
+  [[ $command == ('haproxy setup') ]] &&
+    flags+=('*--protocol=[protocol of the services (default http)]:http|tcp:(http tcp)')
+  [[ $command == ('haproxy setup') ]] &&
+    flags+=('*--dry-run[validate and print the changes, without making them]')
   [[ $command == (''|'help') ]] &&
     choices+=('dns:helps to set up DNS forwarding on this machine')
   [[ $command == ('dns'|'help dns') ]] &&
