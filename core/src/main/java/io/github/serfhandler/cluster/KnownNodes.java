@@ -436,8 +436,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    */
   public Map<String, String> lost() {
     return addresses(
-        (name, known) ->
-            known.isLost() && (known.port == Port.OPEN || !isLoopback(known.address)));
+        (name, known) -> known.isLost() && (known.port == Port.OPEN || !isLoopback(known.address)));
   }
 
   private Map<String, String> addresses(BiPredicate<String, Known> filter) {

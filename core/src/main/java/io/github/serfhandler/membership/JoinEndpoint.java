@@ -88,7 +88,8 @@ public final class JoinEndpoint {
                     .line());
   }
 
-  private JsonObject.Builder respond(byte[] content, long expiry, Keyring keys, InetAddress client) {
+  private JsonObject.Builder respond(
+      byte[] content, long expiry, Keyring keys, InetAddress client) {
     long now = clock.instant().getEpochSecond();
     Members current = members;
     try {

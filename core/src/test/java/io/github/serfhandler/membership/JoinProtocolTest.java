@@ -47,7 +47,8 @@ class JoinProtocolTest {
 
   @BeforeEach
   void start() throws IOException {
-    endpoint.members("web1", List.of(member("web1", MemberStatus.ALIVE), member("web2", MemberStatus.FAILED)));
+    endpoint.members(
+        "web1", List.of(member("web1", MemberStatus.ALIVE), member("web2", MemberStatus.FAILED)));
     server.route(
         "POST",
         JoinEndpoint.PATH,
@@ -55,7 +56,8 @@ class JoinProtocolTest {
           lastRequest = request.body();
           byte[] response = endpoint.respond(request.body(), request.client());
           lastResponse = response == null ? new byte[0] : response;
-          return new ServerResponse(response == null ? 403 : 200, "a/b", Map.of(), lastResponse).now();
+          return new ServerResponse(response == null ? 403 : 200, "a/b", Map.of(), lastResponse)
+              .now();
         });
     server.start();
   }
@@ -79,7 +81,8 @@ class JoinProtocolTest {
   }
 
   private static ThrowableAssertAlternative<JoinException> assertRefused(JoinClient client) {
-    return assertThatExceptionOfType(JoinException.class).isThrownBy(() -> client.requestKeys("new"));
+    return assertThatExceptionOfType(JoinException.class)
+        .isThrownBy(() -> client.requestKeys("new"));
   }
 
   @Test
@@ -88,7 +91,8 @@ class JoinProtocolTest {
     assertThat(handover.keyring()).isEqualTo(issuer);
     assertThat(handover.member()).isEqualTo(member("web1", MemberStatus.ALIVE));
     assertThat(handover.namesake()).isEmpty();
-    assertThat(client().requestKeys("web2").namesake()).contains(member("web2", MemberStatus.FAILED));
+    assertThat(client().requestKeys("web2").namesake())
+        .contains(member("web2", MemberStatus.FAILED));
   }
 
   @Test
@@ -112,9 +116,12 @@ class JoinProtocolTest {
 
   @Test
   void refusesAnExpiredTokenEvenIfTheJoiningClockIsSetBack() {
-    JoinClient client = new JoinClient(token(server.address()), Clock.fixed(clock.instant(), clock.getZone()));
+    JoinClient client =
+        new JoinClient(token(server.address()), Clock.fixed(clock.instant(), clock.getZone()));
     clock.advance(Duration.ofSeconds(3601));
-    assertRefused(client).withMessageStartingWith("the token expired at").matches(e -> !e.isTemporary());
+    assertRefused(client)
+        .withMessageStartingWith("the token expired at")
+        .matches(e -> !e.isTemporary());
   }
 
   @Test

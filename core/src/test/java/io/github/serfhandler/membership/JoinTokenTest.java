@@ -35,7 +35,9 @@ class JoinTokenTest {
   /** Tokens are stored in launch templates for up to a year, so upgrades must accept them. */
   @Test
   void keepsItsFormat() {
-    assertThat(token.text()).isEqualTo("shj1.__________kAAAAAcNvYgASWhlLYvKWcuqy9hhBiGqACBAoAAAEfCxD9AAAAAAAAAAAAAAAAAAAC_egACXNob3A6YmxvZxNKaFI");
+    assertThat(token.text())
+        .isEqualTo(
+            "shj1.__________kAAAAAcNvYgASWhlLYvKWcuqy9hhBiGqACBAoAAAEfCxD9AAAAAAAAAAAAAAAAAAAC_egACXNob3A6YmxvZxNKaFI");
   }
 
   @Test

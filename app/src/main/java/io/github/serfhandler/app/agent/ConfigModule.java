@@ -64,7 +64,9 @@ final class ConfigModule implements AgentModule {
         System.getLogger("io.github.serfhandler.sync"));
   }
 
-  /** Returns whether this is {@code watch} with the settings of a node whose daemon has the port. */
+  /**
+   * Returns whether this is {@code watch} with the settings of a node whose daemon has the port.
+   */
   private boolean leavesPeerPortToAgent() {
     return context.workload().mode() == Workload.Mode.WATCH
         && settings.get(SettingsTable.KEYRING_FILE).isPresent()

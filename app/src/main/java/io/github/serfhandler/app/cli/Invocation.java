@@ -44,6 +44,11 @@ public final class Invocation {
     return settings;
   }
 
+  /** Returns this run with other settings, for a command that loads those of the service. */
+  public Invocation with(Settings other) {
+    return new Invocation(other, options, arguments, out, err);
+  }
+
   /** Returns the positional arguments. */
   public List<String> arguments() {
     return arguments;

@@ -193,7 +193,8 @@ final class SettingsChecks {
     String finding =
         "the API requires no token: every local user can read the services, register instances of this node in its products, %sand drain instances registered through the API"
             .formatted(readable);
-    // init and join always create an RPC key, so only one set by hand shows distrust of local users.
+    // init and join always create an RPC key, so only one set by hand shows distrust of local
+    // users.
     boolean wantsSecrets =
         (settings.get(SettingsTable.RPC_AUTH).isPresent()
                 && settings.get(SettingsTable.KEYRING_FILE).isEmpty())

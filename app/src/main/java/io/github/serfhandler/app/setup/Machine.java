@@ -112,7 +112,8 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
     argv.addAll(List.of(arguments));
     ProgramResult result = programs.run(argv);
     if (!result.succeeded()) {
-      String output = result.output().isEmpty() ? result.reason() : String.join(" ", result.output());
+      String output =
+          result.output().isEmpty() ? result.reason() : String.join(" ", result.output());
       throw new FailedException(String.join(" ", argv) + " failed: " + output);
     }
   }

@@ -70,7 +70,9 @@ public record NetworkInterfaces(List<Address> addresses) {
   /** Returns the only plausible choice, and fails if there is none or several. */
   public String choose() {
     List<Address> usable =
-        addresses.stream().filter(one -> one.isUp && !HOST_ONLY.matcher(one.device).matches()).toList();
+        addresses.stream()
+            .filter(one -> one.isUp && !HOST_ONLY.matcher(one.device).matches())
+            .toList();
     List<Address> v4 = usable.stream().filter(Address::isV4).toList();
     List<Address> candidates = v4.isEmpty() ? usable : v4;
     if (candidates.isEmpty()) {
@@ -126,7 +128,8 @@ public record NetworkInterfaces(List<Address> addresses) {
                 new FailedException(
                     "cannot advertise %s: other machines must reach it, and it must be an address or interface of this machine, which has %s; choose one with --advertise"
                         .formatted(
-                            SafeText.quote(choice), addresses.isEmpty() ? "none" : list(addresses))));
+                            SafeText.quote(choice),
+                            addresses.isEmpty() ? "none" : list(addresses))));
   }
 
   private static String list(List<Address> addresses) {

@@ -3,7 +3,6 @@ package io.github.serfhandler.app.setup;
 import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
 import io.github.serfhandler.app.setup.SystemFile.Access;
 import io.github.serfhandler.json.JsonObject;
-
 import io.github.serfhandler.util.Addresses;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -67,7 +66,9 @@ public final class NodeFiles {
         .put("rpc_auth", rpcKey)
         // A restart of Serf must not take the node's instances out of rotation.
         .put("skip_leave_on_interrupt", true)
-        .put("tags", JsonObject.builder().put("products", String.join(":", setup.products())).build());
+        .put(
+            "tags",
+            JsonObject.builder().put("products", String.join(":", setup.products())).build());
     return new SystemFile(SERF_CONFIG, json.build().indented() + "\n", Access.ROOT);
   }
 

@@ -51,7 +51,8 @@ public final class NodeInstaller {
   public NodeInstaller(Machine machine) throws IOException {
     this.machine = machine;
     this.saved = NodeSetup.read(machine.path(NodeFiles.SETUP));
-    this.isMember = Files.exists(machine.path(NodeFiles.SERF_CONFIG))
+    this.isMember =
+        Files.exists(machine.path(NodeFiles.SERF_CONFIG))
             || Files.exists(machine.path(NodeFiles.KEYRING));
   }
 
@@ -92,11 +93,14 @@ public final class NodeInstaller {
   private Settings settings(List<Setting<?>> used) {
     Settings settings =
         SettingsLoader.load(
-            Map.of(), Map.of(), machine.path(NodeFiles.SETTINGS), used, /* acceptsInsecureFile= */ false);
+            Map.of(),
+            Map.of(),
+            machine.path(NodeFiles.SETTINGS),
+            used,
+            /* acceptsInsecureFile= */ false);
     // The service resolves a relative directory against its working directory.
     Path confDir = machine.path(NodeFiles.CONF_DIR);
-    if (settings.origin(SettingsTable.CONF_DIR).source()
-        != Origin.Source.DEFAULT) {
+    if (settings.origin(SettingsTable.CONF_DIR).source() != Origin.Source.DEFAULT) {
       confDir = confDir.resolve(settings.value(SettingsTable.CONF_DIR));
     }
     return settings.with(SettingsTable.CONF_DIR, confDir, NodeFiles.SETTINGS);
@@ -109,9 +113,10 @@ public final class NodeInstaller {
 
   /** Returns whether the Serf agent runs and sees another alive member. */
   public boolean hasPeers() {
-    
+
     try (SerfClient client = client()) {
-      return client.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).count() > 1;
+      return client.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).count()
+          > 1;
     } catch (SerfException | SettingsException e) {
       return false;
     }
@@ -150,6 +155,7 @@ public final class NodeInstaller {
                 .orElse(NodeFiles.PEER_PORT);
         Preflight.requireFreeTcp(binding.ip(), peerPort);
         forgetNodes();
+        transaction.keepEmptyOnRollback(settings().value(SettingsTable.CONF_DIR));
       }
     }
     boolean hadPeers = isMember && hasPeers();
@@ -225,9 +231,11 @@ public final class NodeInstaller {
       return true; // With these settings, the daemon has no peer port.
     }
     // The daemon announces its peer port after it has read the members for the first time.
+    // A firewall may drop the connection, which the member's check of the ports reports better.
     return self()
         .map(PeerFetcher::address)
-        .filter(port -> ConnectProbe.failures(Map.of("", port), POLL_INTERVAL).isEmpty())
+        .map(port -> ConnectProbe.failures(Map.of("", port), POLL_INTERVAL))
+        .filter(failures -> !failures.containsValue(ConnectProbe.REFUSED))
         .isPresent();
   }
 
@@ -239,7 +247,10 @@ public final class NodeInstaller {
         "save the list of nodes",
         DAEMON_TIMEOUT,
         () ->
-            daemon.saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse).nodes().containsKey(node));
+            daemon
+                .saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse)
+                .nodes()
+                .containsKey(node));
   }
 
   private void await(String unit, String action, Duration timeout, BooleanSupplier isDone)

@@ -25,6 +25,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -250,6 +252,25 @@ public final class Transaction {
     step.run();
   }
 
+  /** If a directory is empty now, makes a rollback delete what the services create in it. */
+  void keepEmptyOnRollback(Path directory) throws IOException {
+    if (Files.isDirectory(directory) && contents(directory, 1).isEmpty()) {
+      undo.push(
+          () -> {
+            for (Path path : contents(directory, Integer.MAX_VALUE)) {
+              Files.delete(path);
+            }
+          });
+    }
+  }
+
+  /** Lists a directory without following links, each subdirectory after its own entries. */
+  private static List<Path> contents(Path directory, int depth) throws IOException {
+    try (Stream<Path> paths = Files.walk(directory, depth)) {
+      return paths.skip(1).sorted(Comparator.reverseOrder()).toList();
+    }
+  }
+
   private void reloadSystemd() throws InterruptedException {
     if (needsDaemonReload && !isDryRun) {
       machine.systemctl("daemon-reload");
@@ -318,7 +339,7 @@ public final class Transaction {
     if (!wasInterrupted) {
       Files.deleteIfExists(marker);
     }
-    return "All changes were undone";
+    return "The changes to configuration files and services were undone";
   }
 
   private void createDirectory(Path directory) throws IOException {

@@ -49,7 +49,8 @@ class TransactionTest {
     return new Machine(root, /* isRoot= */ true, this::systemctl);
   }
 
-  private boolean run(boolean isDryRun, Transaction.Work work) throws IOException, InterruptedException {
+  private boolean run(boolean isDryRun, Transaction.Work work)
+      throws IOException, InterruptedException {
     calls.clear();
     return Transaction.run(machine(), "test", isDryRun, output::add, work);
   }
@@ -94,7 +95,7 @@ class TransactionTest {
                       install(transaction);
                       throw new FailedException("it failed");
                     }))
-        .hasMessage("it failed. All changes were undone");
+        .hasMessage("it failed. The changes to configuration files and services were undone");
     assertThat(machine().read(UNIT.path())).contains("old");
     assertThat(mode(UNIT.path())).isEqualTo("rw-------");
     assertThat(root.resolve("etc/a")).doesNotExist();

@@ -84,7 +84,8 @@ class MembershipIT {
   }
 
   private String[] on(SerfNode node, String... command) {
-    return Stream.concat(Stream.of(command), Stream.of("--config=" + temp.resolve(node.name() + ".yml")))
+    return Stream.concat(
+            Stream.of(command), Stream.of("--config=" + temp.resolve(node.name() + ".yml")))
         .toArray(String[]::new);
   }
 
@@ -100,7 +101,9 @@ class MembershipIT {
 
   private void publishLargeValue(SerfNode node, String key) throws IOException {
     Path file = Files.writeString(temp.resolve(key), "{\"a\": \"" + "x".repeat(100_000) + "\"}");
-    Run run = Run.of(on(node, "config", "publish", "shop", key, file.toString(), "--wait", Waiting.PATIENT));
+    Run run =
+        Run.of(
+            on(node, "config", "publish", "shop", key, file.toString(), "--wait", Waiting.PATIENT));
     assertThat(run.status()).as(run.toString()).isZero();
   }
 
@@ -111,14 +114,19 @@ class MembershipIT {
     JoinClient old = invite(nodes.get(1));
     Handover handover = old.requestKeys("web3");
     assertThat(handover.keyring()).isEqualTo(original);
-    assertThat(old.blockedFrom(handover.peerPort(), handover.serfPort(), handover.peerPort().getPort()))
+    assertThat(
+            old.blockedFrom(
+                handover.peerPort(), handover.serfPort(), handover.peerPort().getPort()))
         .isEmpty();
     int closed = FreePort.find();
-    assertThat(old.blockedFrom(handover.peerPort(), new InetSocketAddress(nodes.get(0).host(), closed), 0))
+    assertThat(
+            old.blockedFrom(
+                handover.peerPort(), new InetSocketAddress(nodes.get(0).host(), closed), 0))
         .containsExactly(closed + "/tcp", closed + "/udp");
 
     // This is the state after an interrupted rotation.
-    try (SerfClient client = SerfClient.open(SerfClientOptions.builder().address(nodes.get(0).rpc()).build())) {
+    try (SerfClient client =
+        SerfClient.open(SerfClientOptions.builder().address(nodes.get(0).rpc()).build())) {
       assertThat(client.installKey(Keyring.generate().keys().get(0)).complete()).isTrue();
     }
     Run.of(on(nodes.get(1), "invite")).assertFailed(1, "serf-handler rotate-keys");
@@ -148,7 +156,8 @@ class MembershipIT {
     nodes.get(0).restart();
     Waiting.until(
         "the whole cluster",
-        () -> assertThat(nodes.get(0).members().values()).containsExactly("alive", "alive", "alive"));
+        () ->
+            assertThat(nodes.get(0).members().values()).containsExactly("alive", "alive", "alive"));
   }
 
   @Test

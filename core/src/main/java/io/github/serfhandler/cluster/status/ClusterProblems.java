@@ -408,7 +408,8 @@ public final class ClusterProblems {
           + ", which other nodes can reach";
     }
     if (nodes.size() > 1) {
-      // Do not suggest removing them: Serf does not reconnect to removed nodes, so a partition would
+      // Do not suggest removing them: Serf does not reconnect to removed nodes, so a partition
+      // would
       // never heal.
       return "check the network between this node and the failed nodes; if they are"
           + " reachable, start their Serf agents";

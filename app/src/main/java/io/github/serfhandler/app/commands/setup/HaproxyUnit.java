@@ -59,7 +59,7 @@ final class HaproxyUnit {
     }
     if (all("ExecStart").size() != 1 || !LOADS_FILES.matcher(all("ExecStart").get(0)).matches()) {
       throw new FailedException(
-          "cannot add a file to haproxy.service, because its ExecStart does not run haproxy -f; restore the package's unit, or follow \"Put a load balancer in front\" in the manual");
+          "cannot add a file to haproxy.service, because its ExecStart does not run haproxy -f; restore the package's unit, or follow \"Configure HAProxy or nginx\" in the manual");
     }
     readEnvironment(machine);
     String process = "/proc/" + property(machine, "MainPID") + "/cmdline";

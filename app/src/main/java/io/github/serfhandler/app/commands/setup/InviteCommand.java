@@ -76,7 +76,9 @@ public final class InviteCommand {
                         .formatted(operation)));
   }
 
-  /** Creates a token with this node's products, and the addresses of this and random other nodes. */
+  /**
+   * Creates a token with this node's products, and the addresses of this and random other nodes.
+   */
   static JoinToken issue(SerfClient client, Keyring keyring, long clusterId, Duration ttl) {
     if (keyring.isRotating()) {
       throw new FailedException(

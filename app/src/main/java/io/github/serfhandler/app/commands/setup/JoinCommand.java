@@ -97,7 +97,9 @@ public final class JoinCommand {
   }
 
   private static String read(String argument) throws IOException {
-    return argument.equals("-") ? new String(System.in.readNBytes(MAX_INPUT_BYTES), UTF_8) : argument;
+    return argument.equals("-")
+        ? new String(System.in.readNBytes(MAX_INPUT_BYTES), UTF_8)
+        : argument;
   }
 
   private static JoinToken token(String text) {
@@ -119,7 +121,10 @@ public final class JoinCommand {
   private static void connect(Invocation invocation, String address) {
     for (Setting<?> option :
         List.of(
-            SetupOptions.PRODUCT, SetupOptions.ADVERTISE, SetupOptions.NAME, SetupOptions.DRY_RUN)) {
+            SetupOptions.PRODUCT,
+            SetupOptions.ADVERTISE,
+            SetupOptions.NAME,
+            SetupOptions.DRY_RUN)) {
       if (invocation.given(option).isPresent()) {
         throw new UsageException(option.flag() + " needs a token instead of an address");
       }

@@ -99,7 +99,8 @@ public final class LeaveCommand {
     transaction.stop(NodeFiles.SERF_UNIT);
     if (self.isPresent() || node.isMember()) {
       // Otherwise the machine would still be drained, and miss these nodes, in its next cluster.
-      PrintStream none = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+      PrintStream none =
+          new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
       int unused = command(none, "undrain");
       node.forgetNodes();
     }

@@ -61,7 +61,10 @@ public final class RemoveCommand {
   /** Returns whether Serf lists a node as failed or left, and fails if the node is running. */
   private static boolean isListedAsGone(SerfClient client, String name) {
     Optional<MemberStatus> status =
-        client.members().stream().filter(one -> one.name().equals(name)).map(Member::status).findAny();
+        client.members().stream()
+            .filter(one -> one.name().equals(name))
+            .map(Member::status)
+            .findAny();
     if (status.isPresent()
         && status.get() != MemberStatus.FAILED
         && status.get() != MemberStatus.LEFT) {

@@ -62,7 +62,7 @@ public final class RotateKeysCommand {
         new TreeSet<>(
             ClusterReport.knownNodes(settings)
                 .afterAbsence(client.stats().agentName(), catalog, System.currentTimeMillis())
-                .lost()
+                .addressesToRejoin()
                 .keySet());
     members.stream()
         .filter(member -> member.status() == MemberStatus.FAILED)

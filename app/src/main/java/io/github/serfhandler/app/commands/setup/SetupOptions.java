@@ -101,7 +101,8 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
     invocation.print("Next steps on this machine:");
     invocation.print(
         "  To announce a service, add it to /etc/serf-handler/serf-handler.yml, and run: systemctl reload serf-handler");
-    invocation.print("  To make it a load balancer, run: serf-handler haproxy setup --bind 'SERVICE=*:80'");
+    invocation.print(
+        "  To make it a load balancer, run: serf-handler haproxy setup --bind 'SERVICE=*:80'");
     invocation.print("  To check the cluster, run: serf-handler status");
   }
 }

@@ -3,7 +3,6 @@ package io.github.serfhandler.app.commands.setup;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
-import io.github.serfhandler.app.settings.ConfigStoreSettings;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
@@ -81,7 +80,8 @@ final class TokenJoin {
     NetworkInterfaces interfaces = NetworkInterfaces.local();
     Optional<String> chosen = options.advertise(interfaces);
     Optional<Handover> handover = requestKeys(node.nodeName(name));
-    Keyring keyring = handover.isPresent() ? handover.get().keyring() : node.keyring().orElseThrow();
+    Keyring keyring =
+        handover.isPresent() ? handover.get().keyring() : node.keyring().orElseThrow();
     String advertise =
         chosen.isPresent()
             ? chosen.get()
@@ -133,7 +133,7 @@ final class TokenJoin {
           "the token is for another cluster than the one that this machine belongs to; to move the machine, first run: serf-handler leave --yes");
     }
     Settings settings = node.settings();
-    ConfigStore store = ConfigStoreSettings.open(settings, notice -> {});
+    ConfigStore store = invocation.with(settings).configStore();
     List<String> stored =
         store.products().stream().filter(product -> !store.names(product).isEmpty()).toList();
     if (!node.isMember() && !stored.isEmpty()) {
