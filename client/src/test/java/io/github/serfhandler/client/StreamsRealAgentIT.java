@@ -185,6 +185,7 @@ class StreamsRealAgentIT {
             .filterTag("role", "^web")
             .relayFactor(2)
             .end(QueryEnd.ACKS)
+            .repeatAfter(Duration.ofSeconds(5)) // Gossip can miss a node.
             .timeout(LONG)
             .build();
     QueryOutcome outcome = a.query(request);

@@ -88,6 +88,16 @@ public interface LiveUpdate {
     }
   }
 
+  /** Thrown when this user may not use the program's socket. The program may be working well. */
+  final class DeniedException extends LiveUpdateException {
+    private static final long serialVersionUID = 1L;
+
+    /** Creates the exception with its cause. */
+    public DeniedException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
   /**
    * Thrown when the program's socket does not exist. The program has probably not started, but it
    * may be running with an older file and still be sending traffic to services.

@@ -1,5 +1,6 @@
 package io.github.serfhandler.haproxy;
 
+import io.github.serfhandler.files.LiveUpdate.DeniedException;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
@@ -84,6 +85,9 @@ final class RuntimeSocket {
           ("cannot connect to HAProxy at %s: %s; check that HAProxy is running with this"
                   + " stats socket, and that this user may write to it")
               .formatted(socket, RuntimeResponses.excerpt(String.valueOf(e.getMessage())));
+      if (!Files.isWritable(socket)) {
+        throw new DeniedException(message, e);
+      }
       // The kernel refuses the connection if the process that created the socket has exited.
       throw e instanceof ConnectException
           ? new NotRunningException(message, e)

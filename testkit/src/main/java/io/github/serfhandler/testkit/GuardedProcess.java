@@ -138,12 +138,20 @@ public final class GuardedProcess implements AutoCloseable {
       throw new IllegalStateException("process " + pid + " did not end");
     }
     children.forEach(ProcessHandle::destroyForcibly);
-    // A killed child remains a zombie until its new parent reaps it. A zombie appears alive but has
-    // no command.
+    
     Awaitility.await("the children of " + pid + " to end")
         .atMost(TIMEOUT)
         .pollDelay(Duration.ZERO)
         .pollInterval(ChildLog.POLL)
-        .until(() -> children.stream().allMatch(child -> child.info().command().isEmpty()));
+        .until(() -> children.stream().allMatch(GuardedProcess::hasEnded));
+  }
+
+  /**
+   * A killed child remains a zombie until its new parent reaps it. A zombie appears alive but has
+   * no command. Its sockets stay open until its other threads have exited too.
+   */
+  private static boolean hasEnded(ProcessHandle child) {
+    String[] threads = Path.of("/proc", String.valueOf(child.pid()), "task").toFile().list();
+    return child.info().command().isEmpty() && (threads == null || threads.length <= 1);
   }
 }

@@ -209,7 +209,7 @@ public final class WhyCommand {
       for (FileSpec file : files) {
         String problem = problems.getOrDefault(file.path().toAbsolutePath().toString(), "");
         try {
-          shown.add(WhyFile.of(file, snapshot, service, instances, store, problem));
+          shown.add(WhyFile.of(file, snapshot, service, instances, store, problem, warnings::add));
         } catch (StoreException e) {
           // This is thrown only if access is denied.
           throw new FailedException(String.valueOf(e.getMessage()), e);

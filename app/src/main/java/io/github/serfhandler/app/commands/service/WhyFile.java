@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.LiveUpdate.DeniedException;
 import io.github.serfhandler.files.LiveUpdate.LiveUpdateException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.managed.FilePreview;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
@@ -60,6 +62,7 @@ record WhyFile(
    *
    * @param instances all instances of the service, in any state
    * @param problem the problem that the daemon reports for the file; may be empty
+   * @param warnings receives a warning if this user may not query the running program
    * @throws StoreException if this user may not read the file
    */
   static WhyFile of(
@@ -68,7 +71,8 @@ record WhyFile(
       ServiceRegistration service,
       List<Instance> instances,
       FileStore store,
-      String problem)
+      String problem,
+      Consumer<String> warnings)
       throws InterruptedException {
     String name = String.valueOf(spec.isPlain() ? spec.path().getFileName() : spec.path());
     try {
@@ -94,6 +98,11 @@ record WhyFile(
           unused =
               Optional.of(
                   spec.live().get().unused(service.product(), service.service(), instances));
+        } catch (DeniedException e) {
+          // If the daemon cannot use the socket either, it reports that as its problem.
+          warnings.accept(
+              "this user may not query HAProxy, so the result is based on %s; to query it, run the command with sudo"
+                  .formatted(name));
         } catch (LiveUpdateException e) {
           reason = String.valueOf(e.getMessage());
         }
