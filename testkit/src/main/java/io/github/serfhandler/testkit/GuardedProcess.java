@@ -138,7 +138,7 @@ public final class GuardedProcess implements AutoCloseable {
       throw new IllegalStateException("process " + pid + " did not end");
     }
     children.forEach(ProcessHandle::destroyForcibly);
-    
+
     Awaitility.await("the children of " + pid + " to end")
         .atMost(TIMEOUT)
         .pollDelay(Duration.ZERO)

@@ -111,9 +111,9 @@ public final class Invocation {
     out.println(text);
   }
 
-  /** Prints lines on standard error, with unsafe characters escaped as in {@link #print}. */
-  public void note(String lines) {
-    lines.lines().forEach(line -> err.println(SafeText.escape(line)));
+  /** Prints a line on standard error, with unsafe characters escaped as in {@link #print}. */
+  public void note(String line) {
+    err.println(SafeText.escape(line));
     err.flush(); // Flush immediately, because the note may say what the command is waiting for.
   }
 

@@ -327,8 +327,9 @@ public final class CatalogCommands {
         invocation.out().flush();
         invocation.note(
             "DOWN counts unhealthy, drained, starting and standby instances; to list them, run:"
-                + " serf-handler services\n"
-                + "PROBLEMS counts only invalid Serf tags; for all problems, run: serf-handler"
+                + " serf-handler services");
+        invocation.note(
+            "PROBLEMS counts only invalid Serf tags; for all problems, run: serf-handler"
                 + " status");
       }
     }

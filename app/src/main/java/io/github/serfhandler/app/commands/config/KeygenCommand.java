@@ -63,13 +63,11 @@ final class KeygenCommand {
     SigningKey.Pair pair = SigningKey.generate(name);
     write(file, pair.text());
     invocation.print(pair.publicKey().text());
+    invocation.note("The private key is in " + file + ": keep it secret, and a copy of it safe");
     invocation.note(
-        """
-        The private key is in %1$s: keep it secret, and a copy of it safe
-        On every node, add the printed line to config.trusted and run: systemctl reload serf-handler
-        Then publish with: serf-handler config publish --signing-key=%1$s ...\
-        """
-            .formatted(SafeText.escape(file.toString())));
+        "On every node, add the printed line to config.trusted and run: systemctl reload serf-handler");
+    invocation.note(
+        "Then publish with: serf-handler config publish --signing-key=" + file + " ...");
     return ExitStatus.DONE;
   }
 
