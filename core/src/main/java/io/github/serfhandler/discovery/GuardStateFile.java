@@ -54,6 +54,9 @@ import java.util.function.Consumer;
  * read this format.
  */
 public final class GuardStateFile {
+  /** The name of the file. */
+  public static final String NAME = "guard";
+
   private static final int MAX_BYTES = 16 << 20;
   private static final String HEADER = "serf-handler-guard 5\n";
   private static final String END = "end\n";
@@ -66,7 +69,7 @@ public final class GuardStateFile {
 
   public GuardStateFile(FileStore store, Path confDir) {
     this.store = store;
-    this.file = confDir.resolve(Discovery.OWN_FOLDER).resolve("guard");
+    this.file = confDir.resolve(Discovery.OWN_FOLDER).resolve(NAME);
   }
 
   /**

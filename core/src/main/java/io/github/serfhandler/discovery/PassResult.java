@@ -46,7 +46,7 @@ public record PassResult(
    * probably healthy.
    */
   public static final String CUT_OFF_REMEDY =
-      "check this node's network and the encryption key (encrypt_key) of its Serf agent";
+      "check this node's network and its gossip encryption key (if it missed rotate-keys, join again with a new token)";
 
   private static final int MAX_LISTED = 20;
 

@@ -35,26 +35,34 @@ public final class KeyRotation {
   }
 
   private final SerfClient client;
+  private final Runnable requireAllNodes;
   private final Duration overlap;
   private final Consumer<String> progress;
 
   /**
    * Creates a rotation.
    *
+   * @param requireAllNodes throws if a node is unavailable. It is called before each change,
+   *     because Serf no longer waits for the confirmation of a node once that has failed
    * @param overlap how long the old key stays valid for messages that are already in transit
    * @param progress receives one line for each completed step
    */
-  public KeyRotation(SerfClient client, Duration overlap, Consumer<String> progress) {
+  public KeyRotation(
+      SerfClient client, Runnable requireAllNodes, Duration overlap, Consumer<String> progress) {
     this.client = client;
+    this.requireAllNodes = requireAllNodes;
     this.overlap = overlap;
     this.progress = progress;
   }
 
   public void run() throws IncompleteException, InterruptedException {
+    requireAllNodes.run();
     Set<String> old = onAllMembers("list the keys", client::listKeys).keys().keySet();
+    requireAllNodes.run();
     String key = Keyring.generate().keys().get(0);
     KeyResponse installed = onAllMembers("install the new key", () -> client.installKey(key));
     progress.accept("installed the new key on " + nodes(installed));
+    requireAllNodes.run();
     KeyResponse used = onAllMembers("switch to the new key", () -> client.useKey(key));
     progress.accept("switched to the new key on " + nodes(used));
     Thread.sleep(overlap.toMillis());
@@ -62,11 +70,12 @@ public final class KeyRotation {
       if (!found.equals(key) && !old.contains(found)) {
         // Each rotation would remove a key that the other has just put into use.
         throw new IncompleteException(
-            "another key rotation is in progress; wait until it has ended, then run: serf-handler rotate-keys");
+            "another key rotation ran at the same time, so this one is incomplete; when the other has ended, run on one node only: serf-handler rotate-keys");
       }
     }
     // A rotation that started just before this one may have switched some members to its key.
     KeyResponse confirmed = onAllMembers("switch to the new key", () -> client.useKey(key));
+    requireAllNodes.run();
     for (String previous : old) {
       confirmed = onAllMembers("remove the old key", () -> client.removeKey(previous));
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.List;
  */
 public final class KeyringFile {
   private static final int MAX_BYTES = 64 * 1024;
+  private static final long MAX_STEP_MILLIS = 60_000;
 
   private final Path path;
 
@@ -77,13 +79,16 @@ public final class KeyringFile {
                 .fix("restore it by running serf-handler join with a new token from another node"));
   }
 
-  /** Returns a problem while the keyring has several keys. */
+  /** Returns a note during a rotation, and a warning once it has made no progress for a minute. */
   public synchronized List<Problem> rotationProblems() {
-    return keyring.isRotating()
-        ? List.of(
-            Problem.warning(ProblemCode.KEY_ROTATION_INCOMPLETE, "a key rotation is incomplete")
-                .because("the old gossip key is still valid, and no machine can join")
-                .fix("run it again: serf-handler rotate-keys"))
-        : List.of();
+    if (!keyring.isRotating()) {
+      return List.of();
+    }
+    long age = System.currentTimeMillis() - path.toFile().lastModified();
+    Severity severity = Math.abs(age) > MAX_STEP_MILLIS ? Severity.WARNING : Severity.NOTE;
+    return List.of(
+        Problem.of(severity, ProblemCode.KEY_ROTATION_INCOMPLETE, "a key rotation is incomplete")
+            .because("the old gossip key is still valid, and no machine can join")
+            .fix("unless it is still in progress, run it again: serf-handler rotate-keys"));
   }
 }

@@ -8,6 +8,8 @@ import io.github.serfhandler.problem.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +38,10 @@ class KeyringFileTest {
     assertThat(file.rotationProblems())
         .extracting(Problem::code)
         .containsExactly(ProblemCode.KEY_ROTATION_INCOMPLETE);
+    Files.setLastModifiedTime(path, FileTime.from(Instant.now().minusSeconds(61)));
+    assertThat(file.rotationProblems())
+        .extracting(Problem::severity)
+        .containsExactly(Problem.Severity.WARNING);
     assertThat(both.peerSecrets())
         .endsWith(first.peerSecrets().get(0))
         .doesNotHaveDuplicates()

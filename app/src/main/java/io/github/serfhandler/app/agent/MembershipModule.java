@@ -14,6 +14,7 @@ import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.membership.Rejoiner;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -37,8 +38,8 @@ record MembershipModule(Context context, Optional<ConfigSync> sync) implements A
               registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
               registry.listen(Stage.CLUSTER, rejoiner);
               registry.housekeeping.add(keyring::current);
-              registry.report(context.timing().restartGrace(), keyring::readProblems);
-              registry.report(context.timing().deploymentGrace(), keyring::rotationProblems);
+              registry.report(context.timing().retryGrace(), keyring::readProblems);
+              registry.report(Duration.ZERO, keyring::rotationProblems);
               sync.ifPresent(peerPort -> admit(keyring, peerPort, registry));
             });
   }

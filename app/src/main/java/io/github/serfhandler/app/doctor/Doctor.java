@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.doctor;
 
 import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.diagnostics.SetupAdvice;
 import io.github.serfhandler.app.handlers.ConfigSources;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.FilePermissions;
@@ -67,6 +68,9 @@ public final class Doctor {
                 .forEach(problem -> found.warn("programs", problem, "")));
     StatusChecks status = new StatusChecks(daemon, isDaemonAlive, found);
     awaitStart();
+    if (!daemon.isRunning()) {
+      SetupAdvice.of(settings).ifPresent(advice -> found.warn("setup", advice, ""));
+    }
     run("resident agent", status::daemon);
     run("permissions", () -> WritableCodeCheck.run(settings, environment, found));
     Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);

@@ -94,8 +94,9 @@ final class StatusChecks {
       long instances = status.required("instances").asLong();
       found.ok(
           SUBJECT,
-          "%s has been connected to %s since %s, %d instances in its files"
-              .formatted(process, agent, since, instances));
+          "%s has been connected to %s since %s, %d %s in its files"
+              .formatted(
+                  process, agent, since, instances, instances == 1 ? "instance" : "instances"));
     }
   }
 

@@ -18,8 +18,11 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.config.sync.PeerSecret;
+import io.github.serfhandler.discovery.GuardStateFile;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.handler.dispatch.MembersFile;
 import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -159,6 +162,7 @@ public final class NodeInstaller {
       }
     }
     boolean hadPeers = isMember && hasPeers();
+    Optional<String> oldName = hadPeers ? self().map(Member::name) : Optional.empty();
     String rpcKey =
         machine
             .read(NodeFiles.RPC_KEY)
@@ -187,6 +191,11 @@ public final class NodeInstaller {
       await(NodeFiles.DAEMON_UNIT, "start", DAEMON_TIMEOUT, () -> isDaemonReady(settings));
       if (hadPeers && !isKeyringChanged) {
         await(NodeFiles.DAEMON_UNIT, "reconnect to the cluster", DAEMON_TIMEOUT, this::hasPeers);
+        if (oldName.isPresent() && !oldName.get().equals(nodeName(setup.name()))) {
+          try (SerfClient client = client()) {
+            NodeRemovals.announce(client, oldName.get());
+          }
+        }
       }
     }
   }
@@ -203,14 +212,16 @@ public final class NodeInstaller {
     transaction.enable(NodeFiles.DAEMON_UNIT);
   }
 
-  /** Deletes the stopped daemon's list of nodes, which would be wrong in another cluster. */
+  /**
+   * Deletes the nodes and instances that the stopped daemon remembers. In another cluster, it would
+   * miss those nodes and keep their instances in rotation.
+   */
   public void forgetNodes() {
-    new StateFile(
-            Factories.store(notice -> {}),
-            settings().value(SettingsTable.CONF_DIR),
-            KnownNodes.FILE,
-            System.getLogger(NodeInstaller.class.getPackageName()))
-        .remove();
+    Path confDir = settings().value(SettingsTable.CONF_DIR);
+    System.Logger log = System.getLogger(NodeInstaller.class.getPackageName());
+    for (String name : List.of(KnownNodes.FILE, GuardStateFile.NAME, MembersFile.NAME)) {
+      new StateFile(Factories.store(notice -> {}), confDir, name, log).remove();
+    }
   }
 
   /** Returns this node as its Serf agent lists it; empty if the agent cannot be queried. */

@@ -116,8 +116,23 @@ public final class Transaction {
                     new FailedException(
                         "another serf-handler command is setting up this machine; wait until it has finished"))) {
       Transaction transaction = new Transaction(machine, name, isDryRun, output);
-      transaction.complete(work);
+      Thread onSignal =
+          new Thread(() -> output.accept("interrupted; run the same command again to complete it"));
+      Runtime.getRuntime().addShutdownHook(onSignal);
+      try {
+        transaction.complete(work);
+      } finally {
+        removeHook(onSignal);
+      }
       return transaction.hasChanges;
+    }
+  }
+
+  private static void removeHook(Thread hook) {
+    try {
+      var unused = Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException e) {
+      // The process is already ending.
     }
   }
 

@@ -161,6 +161,14 @@ class MembershipIT {
   }
 
   @Test
+  void rotationDoesNotLockOutANodeWhoseFailureIsNotDetectedYet() throws IOException {
+    List<SerfNode> nodes = start("web1", "web2");
+    nodes.get(1).kill();
+    assertThat(Run.of(on(nodes.get(0), "rotate-keys")).status()).isEqualTo(1);
+    assertThat(Keyring.parse(Files.readString(keyringFile("web1")))).isEqualTo(original);
+  }
+
+  @Test
   void allNodesForgetARemovedNodeEvenIfOnlyOthersStillListIt() throws IOException {
     List<SerfNode> nodes = start("web1", "web2", "web3");
     SerfNode web1 = nodes.get(0);

@@ -24,8 +24,8 @@ import java.util.Map;
  * Persists the members last delivered to each handler, so that the next process can deliver the
  * changes that happened in between. Confined to one thread.
  */
-final class MembersFile {
-  private static final String NAME = "members.json";
+public final class MembersFile {
+  public static final String NAME = "members.json";
 
   private final FileStore store;
   private final Path confDir;

@@ -88,7 +88,8 @@ class ClusterProblemsTest {
         .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
         .hasToString(
             "web1: this node cannot reach any other node: web2, web3 failed; check this node's"
-                + " network and the encryption key (encrypt_key) of its Serf agent");
+                + " network and its gossip encryption key (if it missed rotate-keys, join again with"
+                + " a new token)");
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.RelayException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
+import io.github.serfhandler.app.diagnostics.SetupAdvice;
 import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
@@ -91,7 +92,7 @@ public final class ClusterStatusCommand {
     // Check after the wait, because during an upgrade the daemon starts only in the meantime.
     // Without the key, the error of the relay says the same.
     if (!agent.isRunning() && !Factories.isRpcKeyDenied(invocation.settings())) {
-      invocation.note(agent.notRunningWarning());
+      invocation.note(SetupAdvice.of(invocation.settings()).orElseGet(agent::notRunningWarning));
     }
     if (!invocation.value(WATCH)) {
       ClusterReport report = awaited == null ? read(Optional.empty()) : awaited;

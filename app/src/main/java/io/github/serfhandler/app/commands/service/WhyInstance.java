@@ -151,7 +151,7 @@ public record WhyInstance(String name, List<Step> steps) {
                 one -> one.status() == MemberStatus.ALIVE && !one.name().equals(snapshot.self()));
     String remedy =
         seesOthers
-            ? "check the Serf agent on " + node.name() + ": systemctl status serf"
+            ? "check that " + node.name() + " is running, and its Serf agent: systemctl status serf"
             : "this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY;
     for (RetainedInstance one : snapshot.view().retained()) {
       if (one.instance().equals(instance)) {

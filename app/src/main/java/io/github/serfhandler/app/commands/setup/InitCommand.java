@@ -81,6 +81,9 @@ public final class InitCommand {
           "The cluster is running. This node is %s at %s, in %s."
               .formatted(
                   node.nodeName(name), Addresses.text(binding.ip()), String.join(", ", products)));
+      if (!node.isMember() && node.lastSetup().isPresent()) {
+        invocation.print("Any configuration that it stored in its previous cluster was kept.");
+      }
       printInvitation(invocation, node, setup, keyring);
       options.printNextSteps();
     }

@@ -70,7 +70,7 @@ public final class LeaveCommand {
             command::leave);
     invocation.print(
         hasChanges
-            ? "This machine has left the cluster. Its settings and the data in %s were kept."
+            ? "This machine has left the cluster. Its settings, its generated files and the data in %s were kept, so a load balancer here still uses the last known instances."
                 .formatted(command.node.settings().value(SettingsTable.CONF_DIR))
             : "nothing to change");
     return ExitStatus.DONE;

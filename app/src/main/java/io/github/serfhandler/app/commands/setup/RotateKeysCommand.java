@@ -39,9 +39,9 @@ public final class RotateKeysCommand {
     // Without a keyring file, Serf would return to the old key at its next start.
     Path unused = InviteCommand.keyringFile(invocation.settings(), "rotate the keys");
     try (SerfClient client = Factories.client(invocation.settings())) {
-      requireAllNodes(client, invocation.settings());
       new KeyRotation(
               client,
+              () -> requireAllNodes(client, invocation.settings()),
               OVERLAP,
               line -> {
                 invocation.print(line);
@@ -70,7 +70,7 @@ public final class RotateKeysCommand {
     absent.removeAll(AbsentNodes.renamed(catalog));
     if (!absent.isEmpty()) {
       throw new FailedException(
-          "cannot rotate the keys: %s would miss the new key and be locked out; start each unavailable node, or remove it: serf-handler remove %s"
+          "cannot rotate the keys: %s would miss the new key and be locked out; before you run this command again, start each unavailable node, or remove it: serf-handler remove %s"
               .formatted(Names.of(absent), absent.iterator().next()));
     }
   }
