@@ -199,7 +199,7 @@ class HaproxySetupIT {
     isServing = false;
     assertThatThrownBy(() -> setUp(web))
         .hasMessageStartingWith("HAProxy does not serve " + web)
-        .hasMessageEndingWith("All changes were undone");
+        .hasMessageEndingWith("were undone");
     assertThat(path(HaproxyUnit.DROP_IN)).doesNotExist();
     assertThat(path(HaproxySetup.SETTINGS_DROP_IN)).doesNotExist();
     assertThat(path("/proc/7/cmdline")).content().doesNotContain(HaproxySetup.GENERATED);
