@@ -10,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -59,11 +60,11 @@ public final class EventLog extends OutputStream {
       return;
     }
     try {
-      FileChannel out = channel == null ? open(file, StandardOpenOption.APPEND) : channel;
+      FileChannel out = channel == null ? openLog() : channel;
       if (out.size() >= MAX_BYTES) {
         out.close();
         rotate();
-        out = open(file, StandardOpenOption.APPEND);
+        out = openLog();
       }
       channel = out;
       ByteBuffer buffer = ByteBuffer.wrap(bytes, from, length);
@@ -72,6 +73,14 @@ public final class EventLog extends OutputStream {
       }
     } catch (IOException e) {
       failure = e;
+    }
+  }
+
+  private FileChannel openLog() throws IOException {
+    try {
+      return open(file, StandardOpenOption.APPEND);
+    } catch (NoSuchFileException e) { // Another process has just rotated the file.
+      return open(file, StandardOpenOption.APPEND);
     }
   }
 
