@@ -104,7 +104,7 @@ class ClusterProblemsTest {
         .returns("it was connected to web2 until 1970-01-01T00:16:35Z", Problem::reason)
         .extracting(Problem::remedy)
         .asString()
-        .contains("encrypt_key")
+        .contains("gossip encryption key")
         .endsWith("; then run: serf-handler join 10.0.0.2:7946");
     known = known.with(Map.of("web2", Port.OPEN));
     assertThat(problems(node(1, ALIVE), node(3, ALIVE)))
