@@ -439,8 +439,8 @@ class OperatorFaultsIT {
                     ProblemCode.NODE_FAILED,
                     "warning web2: .*",
                     "2 of 3 in rotation",
-                    "encrypt_key"))
-            .on(web2, new Named(ProblemCode.NODE_ISOLATED, "critical web2: .*", "encrypt_key")),
+                    "encryption key"))
+            .on(web2, new Named(ProblemCode.NODE_ISOLATED, "critical web2: .*", "encryption key")),
         () -> restartSerf(web2, ""));
   }
 

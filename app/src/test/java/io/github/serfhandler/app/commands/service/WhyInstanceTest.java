@@ -157,7 +157,8 @@ class WhyInstanceTest {
     status = MemberStatus.FAILED;
     WhyInstance failed = why();
     assertThat(failed.answer()).startsWith(WEB + "is out of rotation: web1 has failed: ");
-    assertThat(failed.remedy()).endsWith("web1 is running, and its Serf agent: systemctl status serf");
+    assertThat(failed.remedy())
+        .endsWith("web1 is running, and its Serf agent: systemctl status serf");
     isRetained = true;
     assertThat(why().isUsed()).isTrue();
     assertThat(why().answer())
