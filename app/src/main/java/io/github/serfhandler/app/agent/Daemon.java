@@ -120,7 +120,7 @@ public final class Daemon {
       Function<Settings, Workload> planner,
       Function<Workload, String> greeting)
       throws IOException, InterruptedException {
-    StopSignal stop = StopSignal.install();
+    StopSignal stop = invocation.stopSignal();
     stop.reloadOnHangup();
     return run(invocation, invocation.settings(), Timing.DEFAULT, stop, planner, greeting);
   }

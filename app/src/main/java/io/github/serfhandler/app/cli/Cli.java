@@ -170,7 +170,11 @@ public final class Cli {
             "%s is ignored: only the last --config option applies; put all settings in one file"
                 .formatted(arguments.replacedFile));
       }
-      return flushed(command.run(call));
+      try {
+        return flushed(command.run(call));
+      } finally {
+        call.end();
+      }
     } catch (UsageException | InvalidValueException e) {
       int status = usageError(command.name(), String.valueOf(e.getMessage()));
       return command.isOptional(environment) ? ExitStatus.DONE : status;

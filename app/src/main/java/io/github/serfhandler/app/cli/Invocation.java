@@ -11,6 +11,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,7 @@ public final class Invocation {
   private final List<String> arguments;
   private final PrintStream out;
   private final PrintStream err;
+  private final AtomicReference<@Nullable StopSignal> stopSignal;
 
   @GuardedBy("this")
   private @Nullable ConfigStore configStore;
@@ -33,6 +35,17 @@ public final class Invocation {
       List<String> arguments,
       PrintStream out,
       PrintStream err) {
+    this(settings, options, arguments, out, err, new AtomicReference<>());
+  }
+
+  private Invocation(
+      Settings settings,
+      Map<Setting<?>, Object> options,
+      List<String> arguments,
+      PrintStream out,
+      PrintStream err,
+      AtomicReference<@Nullable StopSignal> stopSignal) {
+    this.stopSignal = stopSignal;
     this.settings = settings;
     this.options = options;
     this.arguments = arguments;
@@ -46,7 +59,28 @@ public final class Invocation {
 
   /** Returns this run with other settings, for a command that loads those of the service. */
   public Invocation with(Settings other) {
-    return new Invocation(other, options, arguments, out, err);
+    return new Invocation(other, options, arguments, out, err, stopSignal);
+  }
+
+  /**
+   * Returns the signal handling of this run. It applies from the first call, which must be made on
+   * the command's thread, until the command returns.
+   */
+  public StopSignal stopSignal() {
+    StopSignal signal = stopSignal.get();
+    if (signal == null) {
+      signal = StopSignal.install();
+      stopSignal.set(signal);
+    }
+    return signal;
+  }
+
+  /** Ends the signal handling of this run. */
+  void end() {
+    StopSignal signal = stopSignal.getAndSet(null);
+    if (signal != null) {
+      signal.uninstall();
+    }
   }
 
   /** Returns the positional arguments. */

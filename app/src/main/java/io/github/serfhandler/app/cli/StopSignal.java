@@ -43,16 +43,31 @@ public final class StopSignal {
   private volatile Runnable overdue = () -> {};
   private volatile Duration limit = SHUTDOWN_TIMEOUT;
   private boolean hadTerminal;
+  final Thread hook;
 
-  private StopSignal() {}
+  private StopSignal(Thread main) {
+    hook = new Thread(() -> runShutdownHook(main), "stop-signal");
+  }
 
-  /** Installs the signal handling. Call once, on the main thread. */
-  public static StopSignal install() {
-    StopSignal signal = new StopSignal();
-    Thread main = Thread.currentThread();
-    Thread hook = new Thread(() -> signal.runShutdownHook(main), "stop-signal");
-    Runtime.getRuntime().addShutdownHook(hook);
+  /** Installs the signal handling for a command that runs on the current thread. */
+  static StopSignal install() {
+    StopSignal signal = new StopSignal(Thread.currentThread());
+    Runtime.getRuntime().addShutdownHook(signal.hook);
     return signal;
+  }
+
+  /** Removes the shutdown hook, which would otherwise delay a normal exit and change its status. */
+  void uninstall() {
+    removeHook(hook);
+  }
+
+  /** Removes a shutdown hook, unless the process is already ending. */
+  public static void removeHook(Thread hook) {
+    try {
+      var unused = Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException e) {
+      // The hook is already running.
+    }
   }
 
   /** Makes SIGHUP request a reload. Requires the Java module {@code jdk.unsupported}. */

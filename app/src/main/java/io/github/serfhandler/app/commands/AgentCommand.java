@@ -95,7 +95,7 @@ final class AgentCommand {
       invocation.print("the settings are valid");
       return ExitStatus.DONE;
     }
-    StopSignal stop = StopSignal.install();
+    StopSignal stop = invocation.stopSignal();
     try (DevCluster cluster = isDev ? start(invocation, stop) : null) {
       return run(invocation, providers, cluster, stop);
     } catch (InterruptedException e) {

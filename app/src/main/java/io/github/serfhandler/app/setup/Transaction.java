@@ -8,6 +8,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.setup.SystemFile.Access;
 import io.github.serfhandler.app.text.LineDiff;
 import io.github.serfhandler.util.FileLock;
@@ -122,17 +123,9 @@ public final class Transaction {
       try {
         transaction.complete(work);
       } finally {
-        removeHook(onSignal);
+        StopSignal.removeHook(onSignal);
       }
       return transaction.hasChanges;
-    }
-  }
-
-  private static void removeHook(Thread hook) {
-    try {
-      var unused = Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException e) {
-      // The process is already ending.
     }
   }
 

@@ -72,7 +72,7 @@ public final class ShortTimingAgent implements CommandTable {
   }
 
   private static int run(Invocation invocation) throws IOException, InterruptedException {
-    StopSignal stop = StopSignal.install();
+    StopSignal stop = invocation.stopSignal();
     stop.reloadOnHangup();
     return Daemon.run(
         invocation,

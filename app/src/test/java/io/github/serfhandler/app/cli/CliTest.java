@@ -11,6 +11,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -34,6 +35,19 @@ class CliTest {
     assertThat(call.value(FakeCommand.FAST)).isTrue();
     assertThat(call.arguments()).containsExactly("thing");
     assertThat(err.toString(StandardCharsets.UTF_8)).isEmpty();
+  }
+
+  @Test
+  void removesTheShutdownHookWhenTheCommandReturns() {
+    List<Thread> hooks = new ArrayList<>();
+    command =
+        new FakeCommand(
+            invocation -> {
+              hooks.add(invocation.stopSignal().hook);
+              return ExitStatus.DONE;
+            });
+    assertThat(run("fake")).isZero();
+    assertThat(hooks).hasSize(1).noneMatch(Runtime.getRuntime()::removeShutdownHook);
   }
 
   @Test

@@ -99,7 +99,7 @@ public final class ClusterStatusCommand {
       print(report);
       return report.isHealthy() ? ExitStatus.DONE : ExitStatus.FAILED;
     }
-    StopSignal stop = StopSignal.install();
+    StopSignal stop = invocation.stopSignal();
     @Nullable List<Object> printed = null;
     ProblemDebouncer sightings = new ProblemDebouncer();
     do {
@@ -121,7 +121,7 @@ public final class ClusterStatusCommand {
    * last report.
    */
   private ClusterReport awaitHealthy() throws InterruptedException {
-    StopSignal stop = StopSignal.install();
+    StopSignal stop = invocation.stopSignal();
     long begin = System.nanoTime();
     HealthyWait wait = new HealthyWait(begin);
     while (true) {

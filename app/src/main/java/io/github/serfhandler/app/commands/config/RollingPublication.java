@@ -100,7 +100,8 @@ final class RollingPublication {
     // If a node has already staged the same content, resume that rolling update.
     long number = Math.max(update.version().number(), publication.highest(KeyStatus::trying));
     return publication.publish(
-        RollbackMarker.above(new LocalCopy(invocation).store(), update.withNumber(number)));
+        RollbackMarker.above(new LocalCopy(invocation).store(), update.withNumber(number)),
+        invocation.stopSignal());
   }
 
   /**
@@ -133,7 +134,7 @@ final class RollingPublication {
         }
         return isLast;
       }
-      publication.lead(publication.rollbackCoordinator(key, number), StopSignal.install());
+      publication.lead(publication.rollbackCoordinator(key, number), invocation.stopSignal());
       invocation.print(
           "%s version %d was rolled back and its rolling update aborted: all nodes have the published version again"
               .formatted(key, number));
@@ -204,8 +205,7 @@ final class RollingPublication {
         .orElse(-1);
   }
 
-  private int publish(Update next) throws InterruptedException {
-    StopSignal stop = StopSignal.install();
+  private int publish(Update next, StopSignal stop) throws InterruptedException {
     RolloutCoordinator lead = RolloutCoordinator.of(host, options, output, next);
     lead(lead, stop);
     Update update = lead.update();
