@@ -53,6 +53,7 @@ public final class Benchmarks {
           new ChangeTimes(folder, report, report.rounds(5, 20)).run();
         });
     if (!quick) {
+      all.put("failover", (folder, report) -> new Failover(folder, report).run());
       all.put(
           "rollout",
           (folder, report) -> {

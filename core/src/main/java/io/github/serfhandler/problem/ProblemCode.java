@@ -116,7 +116,8 @@ public enum ProblemCode {
   TAG_INVALID(101, Kind.TAGS),
   GUARD_ACTIVE(102, Kind.GUARD),
   KEYRING_UNREADABLE(103, Kind.MACHINE),
-  KEY_ROTATION_INCOMPLETE(104, Kind.MACHINE);
+  KEY_ROTATION_INCOMPLETE(104, Kind.MACHINE),
+  INSTANCE_RESTARTING(105, Kind.SERVICE);
 
   private final int number;
   private final Kind kind;

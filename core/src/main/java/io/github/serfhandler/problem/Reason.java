@@ -38,6 +38,8 @@ public record Reason(
     RETURNING,
     /** A check has been failing from {@code since} on; {@code detail} is its output. */
     CHECK_FAILED,
+    /** Like {@link #CHECK_FAILED}, but the port has only just closed, as it does in a restart. */
+    PORT_CLOSED,
     /** The drained service {@code subject} stays in rotation because it fails open. */
     FAIL_OPEN,
     /** A consumer cannot reach the service {@code subject}, because of {@code cause}. */
@@ -108,6 +110,7 @@ public record Reason(
       case AWAITING_CHECK -> "undrained; waiting for a passing check";
       case RETURNING -> "its checks pass again; it returns to rotation within seconds";
       case CHECK_FAILED -> "check failed at " + since + ": " + detail;
+      case PORT_CLOSED -> "check failed at " + since + ": " + detail + " (it may be restarting)";
       case FAIL_OPEN -> subject + " stays in rotation because no instance is healthy (fail-open)";
       case UNREACHABLE -> consumer + " cannot reach " + subject + at + ": " + cause().text();
       case CONNECTING -> "connecting";

@@ -21,6 +21,9 @@ final class ServiceModule implements AgentModule {
     monitor =
         new ServiceMonitor(
             services, context.client(), context.store(), context.confDir(), System.nanoTime());
+    if (context.settings().value(SettingsTable.WATCH_PORTS)) {
+      monitor.watchPorts();
+    }
   }
 
   @Override

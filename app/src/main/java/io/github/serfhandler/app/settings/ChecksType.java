@@ -129,6 +129,7 @@ final class ChecksType extends MappingType<CheckSpec> {
         0,
         /* separate= */ false,
         JsonObject.EMPTY,
-        fields.get(CheckFields.TLS_VERIFY).orElse(false));
+        fields.get(CheckFields.TLS_VERIFY).orElse(false),
+        /* hasExplicitFall= */ fields.get(CheckFields.FALL).orElse(0) == CheckSpec.DEFAULT_FALL);
   }
 }

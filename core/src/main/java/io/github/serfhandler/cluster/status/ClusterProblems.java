@@ -79,6 +79,14 @@ public final class ClusterProblems {
     /** The alive nodes on which the service is down unexpectedly. */
     final Set<String> broken = new TreeSet<>();
 
+    /** The alive nodes on which the port of the service has only just closed. */
+    final Set<String> restarting = new TreeSet<>();
+
+    /** Returns whether closed ports are the only unplanned reason for instances being down. */
+    boolean mayBeRestarting() {
+      return !restarting.isEmpty() && broken.isEmpty();
+    }
+
     /** Whether all instances are down, so that the service fails open. */
     boolean failsOpen;
 
@@ -100,7 +108,7 @@ public final class ClusterProblems {
       reasons.put(node.name(), reason);
       // Without a reason, no health check is involved: the tag was set manually.
       if (!reason.equals(Reason.NONE) && !reason.isPlanned() && !service.isStandby()) {
-        broken.add(node.name());
+        (reason.code() == Code.PORT_CLOSED ? restarting : broken).add(node.name());
       }
     }
 
@@ -238,11 +246,16 @@ public final class ClusterProblems {
     List<Problem> drained = new ArrayList<>();
     List<Problem> out = new ArrayList<>();
     List<Problem> broken = new ArrayList<>();
+    List<String> restarting = new ArrayList<>();
+    Set<String> restartingNodes = new TreeSet<>();
     services()
         .forEach(
             (name, service) -> {
               RotationCount count = inUse.getOrDefault(name, new RotationCount(0, 0));
-              if (service.inService == 0 && service.reasons.isEmpty()) {
+              if (service.mayBeRestarting()) {
+                restarting.add(name);
+                restartingNodes.addAll(service.restarting);
+              } else if (service.inService == 0 && service.reasons.isEmpty()) {
                 lost.computeIfAbsent(service.failed, nodes -> new ArrayList<>()).add(name);
               } else if (service.inService == 0) {
                 (service.isInUse() ? drained : out).add(out(name, service, count));
@@ -261,6 +274,16 @@ public final class ClusterProblems {
                 reduced.add(name + " has " + count);
               }
             });
+    if (!restarting.isEmpty()) {
+      problems.add(
+          Problem.of(
+                  Problem.Severity.NOTE,
+                  ProblemCode.INSTANCE_RESTARTING,
+                  "an instance is restarting or has just crashed")
+              .because("its port is closed, so it is out of rotation: " + Names.of(restarting))
+              .fix("wait; it is reported as unhealthy unless it returns within 30 s")
+              .on(restartingNodes));
+    }
     addMerged(out, names -> Problem.critical(ProblemCode.SERVICE_DOWN, outText(names)));
     addMerged(drained, names -> Problem.warning(ProblemCode.SERVICE_DRAINED, drainedText(names)));
     addMerged(

@@ -26,6 +26,7 @@ public final class LegacyReasons {
   private static final String FAIL_OPEN = "because all its instances are out of service";
   private static final String CONNECTING = "connecting";
   private static final String REFUSED = "connection refused";
+  private static final String RESTARTING = " (it may be restarting)";
   private static final String WAITING = "waiting for ";
   private static final String AT = " at ";
   private static final Pattern TIMED =
@@ -49,6 +50,7 @@ public final class LegacyReasons {
       case AWAITING_CHECK -> "returns after the next successful check, as it was drained";
       case RETURNING -> "works again, announced within seconds";
       case CHECK_FAILED -> "check failed at " + reason.since() + ": " + detail;
+      case PORT_CLOSED -> "check failed at " + reason.since() + ": " + detail + RESTARTING;
       case FAIL_OPEN -> subject + " stays in use, " + FAIL_OPEN;
       case UNREACHABLE -> UNREACHABLE + writeDoubt(reason);
       case CONNECTING -> CONNECTING;
@@ -72,6 +74,8 @@ public final class LegacyReasons {
   public static Reason readDown(String text) {
     if (text.startsWith("drained")) {
       return timed(Code.DRAINED, text);
+    } else if (text.startsWith("check failed") && text.endsWith(RESTARTING)) {
+      return timed(Code.PORT_CLOSED, text.substring(0, text.length() - RESTARTING.length()));
     } else if (text.startsWith("check failed")) {
       return timed(Code.CHECK_FAILED, text);
     } else if (text.startsWith("set by hand")) {

@@ -22,6 +22,8 @@ import java.util.TreeMap;
  * @param unused JSON fields of the registration that have no effect, kept for clients that compare
  *     them
  * @param verifiesCertificate whether a check over TLS verifies the server's certificate and name
+ * @param hasExplicitFall whether the user has set {@code fall} to its default value; see {@link
+ *     CheckSpec#hasExplicitFall}
  */
 public record CheckOptions(
     String notes,
@@ -32,7 +34,8 @@ public record CheckOptions(
     int warnAfter,
     boolean separate,
     JsonObject unused,
-    boolean verifiesCertificate) {
+    boolean verifiesCertificate,
+    boolean hasExplicitFall) {
 
   /** The defaults, with no option set. */
   public static final CheckOptions NONE =
@@ -111,7 +114,8 @@ public record CheckOptions(
         warnAfter,
         separate,
         unused,
-        /* verifiesCertificate= */ false);
+        /* verifiesCertificate= */ false,
+        /* hasExplicitFall= */ false);
   }
 
   /** Returns the TLS settings for a connection to the endpoint. */
@@ -134,6 +138,7 @@ public record CheckOptions(
         warnAfter,
         /* separate= */ true,
         unused,
-        verifiesCertificate);
+        verifiesCertificate,
+        hasExplicitFall);
   }
 }

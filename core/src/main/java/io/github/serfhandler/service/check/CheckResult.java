@@ -9,13 +9,23 @@ import io.github.serfhandler.client.SafeText;
  * @param output one line that explains the status
  * @param problem why the check could not run, which says nothing about the health of the service;
  *     empty if it ran
+ * @param isRefused whether the check failed because a port of this machine refused the connection
  */
-public record CheckResult(HealthStatus status, String output, String problem) {
+public record CheckResult(HealthStatus status, String output, String problem, boolean isRefused) {
   private static final int MAX_OUTPUT = 500;
 
   public CheckResult {
     output = line(output);
     problem = line(problem);
+  }
+
+  public CheckResult(HealthStatus status, String output, String problem) {
+    this(status, output, problem, /* isRefused= */ false);
+  }
+
+  /** Returns whether the check failed or could not run. */
+  boolean fails() {
+    return status == HealthStatus.CRITICAL;
   }
 
   private static String line(String text) {

@@ -9,6 +9,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.ConnectException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -305,6 +306,16 @@ public final class CheckRunner implements Closeable {
     /** Whether the check probes the service's advertised port on a loopback address. */
     private boolean isLoopbackProbe;
 
+    /** The address of the current connection, if that is the check's own target on this machine. */
+    private @Nullable InetAddress localTarget;
+
+    /** The error with which such an address has refused the connection. */
+    private @Nullable String refusal;
+
+    private boolean lacksPorts;
+
+    private boolean isRedirected;
+
     /** The result from the loopback address, held while the advertised address is probed. */
     private @Nullable CheckResult loopbackResult;
 
@@ -362,15 +373,37 @@ public final class CheckRunner implements Closeable {
       }
       deadline = System.nanoTime() + remainingNanos;
       addresses = new ArrayDeque<>(found);
+      forgetFailures();
       next(new IOException("no address"));
+    }
+
+    /** Notes what a failed connection to this machine says. Java offers only the error's text. */
+    private void classify(IOException failure) {
+      String error = String.valueOf(failure.getMessage());
+      if (localTarget != null && failure instanceof ConnectException && error.contains("refused")) {
+        refusal = error;
+      }
+      // For IPv6, the same error also means that this machine has no IPv6.
+      lacksPorts |=
+          localTarget instanceof Inet4Address && error.contains("Cannot assign requested address");
+      localTarget = null;
     }
 
     /** Tries the next address. */
     private void next(IOException failure) {
       close();
+      classify(failure);
       InetAddress address = addresses.poll();
       if (address == null && loopbackResult != null && failure instanceof ConnectException) {
         end(CheckResult.of(HealthStatus.CRITICAL, refusal(probe.place())));
+        return;
+      } else if (address == null && lacksPorts) {
+        end(
+            CheckResult.problem(
+                "cannot open a connection: no local port is free; find the program that uses them with ss -s, or widen net.ipv4.ip_local_port_range"));
+        return;
+      } else if (address == null && refusal != null) {
+        end(new CheckResult(HealthStatus.CRITICAL, refusal, "", /* isRefused= */ true));
         return;
       } else if (address == null) {
         fail(Objects.requireNonNullElse(failure.getMessage(), "the connection was closed"));
@@ -391,6 +424,10 @@ public final class CheckRunner implements Closeable {
       }
       link = opened;
       int port = probe.place().getPort();
+      boolean isLocal =
+          address.isLoopbackAddress()
+              || (advertised != null && address.equals(advertised.getAddress()));
+      localTarget = isLocal && !isRedirected && loopbackResult == null ? address : null;
       try {
         if (loopbackResult != null) {
           opened.bind(new InetSocketAddress(address, 0));
@@ -401,6 +438,12 @@ public final class CheckRunner implements Closeable {
       } catch (IOException e) {
         next(e);
       }
+    }
+
+    private void forgetFailures() {
+      localTarget = null;
+      refusal = null;
+      lacksPorts = false;
     }
 
     void proceed() {
@@ -418,6 +461,7 @@ public final class CheckRunner implements Closeable {
       } catch (IOException e) {
         if (current.isConnected()) {
           addresses.clear(); // A server accepted the connection, so do not try the other addresses.
+          forgetFailures();
         }
         next(e);
       } catch (RuntimeException | Error e) {
@@ -438,6 +482,7 @@ public final class CheckRunner implements Closeable {
       } else {
         remainingNanos = deadline - System.nanoTime();
         probe = redirect.get();
+        isRedirected = true;
         start();
       }
     }

@@ -158,6 +158,11 @@ public record CheckSpec(
     return kind != CheckKind.TTL && kind != CheckKind.ALIAS;
   }
 
+  /** Returns whether the user has chosen {@code fall}, so that it applies to a closed port too. */
+  public boolean hasExplicitFall() {
+    return fall != DEFAULT_FALL || options.hasExplicitFall();
+  }
+
   /** Returns the effective interval between runs or reports, which is at least 1 s. */
   public Duration period() {
     return interval.compareTo(MIN_INTERVAL) < 0 ? MIN_INTERVAL : interval;

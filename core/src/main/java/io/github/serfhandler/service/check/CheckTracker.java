@@ -21,9 +21,18 @@ import org.jspecify.annotations.Nullable;
  * every result applies immediately, and the check is retried after 1, 2, 4, … seconds, however long
  * its interval is. A service that registers a second before it starts listening is therefore in
  * rotation after its first success.
+ *
+ * <p>If the service's port is {@linkplain #seePort watched}, a closed port makes the check critical
+ * at once, see {@link QuickRuns}. Until {@code fall} regular runs would have failed, but at most
+ * for 30 s, the service {@linkplain #mayBeRestarting may be restarting}. That does not apply from
+ * the third time in a row that its port closes within a minute of its recovery.
  */
 public final class CheckTracker {
   private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
+
+  private static final long MAX_RESTART_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long STABLE_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final int MAX_QUICK_RESTARTS = 2;
 
   private enum Phase {
     /** The service is new or was restarted, and the check has had no result since. */
@@ -95,6 +104,19 @@ public final class CheckTracker {
   private Phase phase;
 
   private final Backoff startupBackoff;
+
+  /** Null while the port of the service is not watched. */
+  private @Nullable QuickRuns quickRuns;
+
+  private boolean isPortOpen;
+
+  /** Whether the current or last run is an extra one, which does not count towards {@code fall}. */
+  private boolean isQuickRun;
+
+  /** Until when a closed port may be due to a restart; null if it is not closed, or no longer. */
+  private @Nullable Long restartEnd;
+
+  private int quickRestarts;
 
   public CheckTracker(
       CheckSpec spec, String serviceId, HealthStatus status, Instant time, long now) {
@@ -168,8 +190,42 @@ public final class CheckTracker {
     }
   }
 
+  /**
+   * Records the state of the service's port, and returns whether a change has made a run due. Has
+   * no effect on a passive check, or if the user has set {@code fall}.
+   */
+  boolean seePort(boolean isOpen, long now) {
+    if (!spec.isActive() || spec.hasExplicitFall() || (quickRuns != null && isOpen == isPortOpen)) {
+      return false;
+    }
+    QuickRuns runs = quickRuns == null ? new QuickRuns() : quickRuns;
+    quickRuns = runs;
+    isPortOpen = isOpen;
+    if (isOpen && status == HealthStatus.CRITICAL) {
+      runs.recover(now);
+    } else if (!isOpen && isSettledAndHealthy() && spec.kind() != CheckKind.RUN) {
+      runs.confirm(now);
+    }
+    return runs.dueIn(now) == 0;
+  }
+
+  /** Returns to the regular schedule, because the port is no longer watched. */
+  public void forgetPort() {
+    quickRuns = null;
+  }
+
+  private boolean isSettledAndHealthy() {
+    return phase == Phase.SETTLED && status.compareTo(HealthStatus.WARNING) <= 0;
+  }
+
+  /** Returns whether the check is critical only because the port has closed a moment ago. */
+  public boolean mayBeRestarting() {
+    return restartEnd != null;
+  }
+
   /** Records the start of a run. */
   public void start(long now) {
+    isQuickRun = due - now > 0;
     isRunning = true;
     startedAt = now;
   }
@@ -205,6 +261,9 @@ public final class CheckTracker {
 
   /** Schedules the next run after a run has ended. */
   public void scheduleNextRun(long now) {
+    if (isQuickRun) {
+      return;
+    }
     long next =
         phase != Phase.SETTLED
             ? now + startupBackoff.next().toNanos()
@@ -215,7 +274,11 @@ public final class CheckTracker {
   /** Returns the nanoseconds until the next run is due or the TTL expires. */
   public long dueIn(long now) {
     boolean isAlias = spec.kind() == CheckKind.ALIAS;
-    return isRunning || isAlias ? WorkerThread.NEVER : Math.max(0, due - now);
+    if (isRunning || isAlias) {
+      return WorkerThread.NEVER;
+    }
+    long next = quickRuns == null ? due - now : Math.min(due - now, quickRuns.dueIn(now));
+    return Math.max(0, restartEnd == null ? next : Math.min(next, restartEnd - now));
   }
 
   /**
@@ -256,6 +319,35 @@ public final class CheckTracker {
 
   /** Applies the result of a run or a report. */
   void record(CheckResult result, Instant time, long now) {
+    QuickRuns runs = quickRuns;
+    if (runs != null && isSettledAndHealthy() && runs.confirms(result, startedAt, now)) {
+      portClosed(result, time, now);
+      return;
+    }
+    boolean wasHealthy = isSettledAndHealthy();
+    if (!(isQuickRun && wasHealthy && result.fails())) {
+      apply(result, time, now);
+    }
+    if (runs != null && status == HealthStatus.CRITICAL) {
+      runs.stillCritical(result, now);
+    } else if (runs != null && !wasHealthy) {
+      runs.stop();
+    }
+    if (restartEnd != null && (status != HealthStatus.CRITICAL || restartEnd - now <= 0)) {
+      restartEnd = null;
+    }
+  }
+
+  private void portClosed(CheckResult result, Instant time, long now) {
+    quickRestarts = now - changed < STABLE_NANOS ? quickRestarts + 1 : 1;
+    long restartTime = Math.min(MAX_RESTART_NANOS, spec.fall() * spec.period().toNanos());
+    restartEnd = quickRestarts > MAX_QUICK_RESTARTS ? null : (Long) (now + restartTime);
+    isPortOpen = false; // The watch may have missed a short outage.
+    problem = "";
+    set(HealthStatus.CRITICAL, result.output(), time, now);
+  }
+
+  private void apply(CheckResult result, Instant time, long now) {
     resultGap = now - resultAt;
     resultAt = now;
     boolean wasDoubted = isStatusProvisional;

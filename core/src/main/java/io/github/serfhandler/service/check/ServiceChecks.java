@@ -101,6 +101,22 @@ public final class ServiceChecks {
     checks.values().forEach(check -> check.restart(now));
   }
 
+  /** Passes the state of the service's port to its checks, and returns whether a run is due. */
+  public boolean seePort(boolean isOpen, long now) {
+    boolean isDue = false;
+    for (CheckTracker check : checks.values()) {
+      isDue |= check.seePort(isOpen, now);
+    }
+    return isDue;
+  }
+
+  /** Returns whether the service is unhealthy only because its port has closed a moment ago. */
+  public boolean mayBeRestarting() {
+    return worst() == HealthStatus.CRITICAL
+        && checks.values().stream()
+            .allMatch(check -> check.status() != HealthStatus.CRITICAL || check.mayBeRestarting());
+  }
+
   /** Reruns the failing checks immediately, because the service may have been restarted. */
   public void retry(long now) {
     checks.values().stream()
@@ -141,9 +157,10 @@ public final class ServiceChecks {
   public boolean record(CheckTracker check, CheckResult result, Instant time, long now) {
     CheckState old = check.state();
     boolean wasAwaited = isStartingAfterDrain();
+    boolean mayHaveBeenRestarting = check.mayBeRestarting();
     check.record(result, time, now);
     settle();
-    return wasAwaited || !check.state().equals(old);
+    return wasAwaited || mayHaveBeenRestarting != check.mayBeRestarting() || !check.state().equals(old);
   }
 
   /**
@@ -160,7 +177,7 @@ public final class ServiceChecks {
       isRestarting = isOut || fails;
       return false;
     }
-    return isDamped && damper.update(fails, now) && !fails;
+    return isDamped && damper.update(fails && !mayBeRestarting(), now) && !fails;
   }
 
   /** Returns the nanoseconds until {@link #updateHoldDown} may change without a new result. */

@@ -419,7 +419,8 @@ public final class RegistrationBody {
         Math.max(0, number("FailuresBeforeWarning")),
         isSet("Separate"),
         unused.build(),
-        verifies);
+        verifies,
+        /* hasExplicitFall= */ number("FailuresBeforeCritical") == CheckSpec.DEFAULT_FALL);
   }
 
   private String notes() {

@@ -213,6 +213,7 @@ final class CheckScheduler {
     Set<String> failing = new HashSet<>();
     all()
         .filter(check -> check.status().compareTo(HealthStatus.PENDING) >= 0)
+        .filter(check -> !check.mayBeRestarting())
         .forEach(check -> failing.add(name(check)));
     return failing;
   }
@@ -237,7 +238,8 @@ final class CheckScheduler {
         if (check.status() == HealthStatus.CRITICAL) {
           String output = check.state().output();
           return new HealthGate.Result(
-              hasPassed, service + " is unhealthy" + (output.isEmpty() ? "" : ": " + output));
+              hasPassed && !check.mayBeRestarting(),
+              service + " is unhealthy" + (output.isEmpty() ? "" : ": " + output));
         } else if (!hasPassed && check.state().problem().isEmpty()) {
           return new HealthGate.Result(
               false, "the check %s of %s has not passed yet".formatted(check.spec.id(), service));
@@ -396,6 +398,7 @@ final class CheckScheduler {
   void startMonitoring() {
     isMonitored = true;
     all().forEach(check -> check.isRunning = false);
+    all().forEach(CheckTracker::forgetPort);
   }
 
   private boolean record(CheckTracker check, CheckResult found, Registration service) {

@@ -397,6 +397,18 @@ public final class LocalServices {
         : new InetSocketAddress(address, one.service.port());
   }
 
+  /** Returns all registrations, including those of node checks. */
+  synchronized List<Registration> checked() {
+    return registrations.checked();
+  }
+
+  /** Records whether the port of a service accepts connections, and wakes the monitor if needed. */
+  synchronized void seePort(Registration service, boolean isOpen) {
+    if (service.checks.seePort(isOpen, nanoTime.getAsLong())) {
+      monitor.run();
+    }
+  }
+
   /** Applies the result of a run. If the result is null, the check runs again shortly. */
   synchronized void finish(CheckTracker check, @Nullable CheckResult result) {
     if (registrations.checks.finish(check, result)) {

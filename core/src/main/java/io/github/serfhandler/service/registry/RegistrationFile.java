@@ -180,8 +180,17 @@ final class RegistrationFile {
 
   private static JsonArray checks(List<CheckSpec> checks) {
     List<JsonObject> all = new ArrayList<>();
-    checks.forEach(check -> all.add(ServiceJson.check(check, /* hasSecrets= */ true)));
+    checks.forEach(
+        check ->
+            all.add(
+                ServiceJson.check(check, /* hasSecrets= */ true)
+                    .with("FailuresBeforeCritical", JsonValue.of(storedFall(check)))));
     return JsonArray.of(all);
+  }
+
+  /** Returns {@code fall} as it was registered, which is 0 for the default. */
+  private static int storedFall(CheckSpec check) {
+    return check.hasExplicitFall() ? check.fall() : 0;
   }
 
   /**
@@ -206,7 +215,7 @@ final class RegistrationFile {
             .put("Interval", interval)
             .put("Timeout", check.timeout().toNanos())
             .put("SuccessBeforePassing", check.rise())
-            .put("FailuresBeforeCritical", check.fall())
+            .put("FailuresBeforeCritical", storedFall(check))
             .put("DeregisterCriticalServiceAfter", check.deregisterAfter().toNanos());
     if (check.first() != HealthStatus.PENDING) {
       json.put("Status", check.first().word());

@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * Runs the checks of the {@link LocalServices} when they are due, and announces the services'
  * states in the tags of the Serf agent. Thread-safe.
  *
- * <p>One thread runs the checks with a {@link CheckRunner}, and another sets the tags. Both threads
- * start once a snapshot has arrived and there is work to do.
+ * <p>One thread runs the checks with a {@link CheckRunner}, one sets the tags, and one runs
+ * the {@link PortWatch}. The threads start once a snapshot has arrived and there is work to do.
  */
 public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
@@ -104,6 +104,10 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private final CheckRunner runner = new CheckRunner();
   private final WorkerThread checker = new WorkerThread();
   private final WorkerThread announcer = new WorkerThread();
+  private final WorkerThread watcher = new WorkerThread();
+
+  /** Null if ports are not watched. */
+  private volatile @Nullable PortWatch ports;
 
   /** The checks that are currently running. */
   private final Set<CheckTracker> running = ConcurrentHashMap.newKeySet();
@@ -150,6 +154,11 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     services.onChange(this::changed);
   }
 
+  /** Makes the checks run as soon as a port closes or opens. Call it before the first snapshot. */
+  public void watchPorts() {
+    ports = new PortWatch(services);
+  }
+
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
     isAgentAvailable = false;
@@ -184,6 +193,11 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
     runner.wakeup();
     announcer.signal();
+    PortWatch watch = ports;
+    if (watch != null) {
+      watcher.start("check-ports", () -> watch.step(address), LOG);
+      watcher.signal();
+    }
   }
 
   /**
@@ -405,7 +419,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     services.onChange(() -> {});
     checker.close();
     runner.wakeup();
-    WorkerThread.closeAll(List.of(checker, announcer), CheckRunner.CLOSE_TIMEOUT);
+    WorkerThread.closeAll(List.of(checker, announcer, watcher), CheckRunner.CLOSE_TIMEOUT);
     if (announcer.isStarted() && !announcer.isAlive()) {
       statusFile.writeUnsynced(services.lastStatus());
     }

@@ -16,13 +16,19 @@ import java.time.Instant;
  *     privileged readers, see {@link CheckSecrets}
  * @param since when the service entered this status or was drained
  * @param drained whether the service is drained, which overrides its checks
+ * @param mayBeRestarting whether the service is unhealthy only because its port has just closed
  */
 public record ServiceState(
     LocalService service,
     HealthStatus status,
     Reason unmaskedReason,
     Instant since,
-    boolean drained) {
+    boolean drained,
+    boolean mayBeRestarting) {
+  public ServiceState(
+      LocalService service, HealthStatus status, Reason reason, Instant since, boolean drained) {
+    this(service, status, reason, since, drained, /* mayBeRestarting= */ false);
+  }
   /**
    * Returns the masked reason, which all local users and other nodes may read. The reason for a
    * drain is not masked, because it was written for them.

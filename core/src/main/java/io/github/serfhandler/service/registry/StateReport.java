@@ -127,7 +127,7 @@ record StateReport(
     }
     boolean isAwaited = checks.isStartingAfterDrain() && status != HealthStatus.CRITICAL;
     Reason why = isAwaited ? Reason.of(Code.AWAITING_CHECK) : Reason.other(reason);
-    return new ServiceState(service, status, why, since, /* drained= */ false);
+    return new ServiceState(service, status, why, since, /* drained= */ false, checks.mayBeRestarting());
   }
 
   /**
@@ -187,7 +187,8 @@ record StateReport(
 
   static Reason downReason(ServiceState state) {
     if (state.status() == HealthStatus.CRITICAL && !state.drained()) {
-      return Reason.since(Code.CHECK_FAILED, state.since().truncatedTo(SECONDS), state.reason());
+      Code code = state.mayBeRestarting() ? Code.PORT_CLOSED : Code.CHECK_FAILED;
+      return Reason.since(code, state.since().truncatedTo(SECONDS), state.reason());
     }
     return state.reason().isEmpty() ? Reason.of(Code.RETURNING) : state.maskedReason();
   }

@@ -1,0 +1,129 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.check.Probe;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Probes the ports of local services, so that their checks run as soon as a port closes or opens.
+ * Confined to one thread.
+ *
+ * <p>Each round probes ten ports in turn, so the cost does not grow with the number of services.
+ * The probe is only a hint: the checks alone decide whether a service is healthy. A probe that is
+ * neither accepted nor refused, as with a full accept queue, is ignored.
+ */
+final class PortWatch {
+  private static final long ROUND_NANOS = Duration.ofMillis(250).toNanos();
+  private static final int PORTS_PER_ROUND = 10;
+
+  /** A port of this machine responds immediately or not at all. */
+  private static final Duration TIMEOUT = Duration.ofMillis(10);
+
+  private final LocalServices services;
+
+  /** The port of each service, which is expensive to derive from its checks. */
+  private final Map<Registration, Optional<InetSocketAddress>> ports = new WeakHashMap<>();
+
+  private @Nullable InetAddress node;
+  private int position;
+  private long due = System.nanoTime();
+
+  PortWatch(LocalServices services) {
+    this.services = services;
+  }
+
+  /**
+   * Probes the next ports if a round is due, and returns the nanoseconds until the next call.
+   *
+   * @param address the address of this node; null while it is unknown
+   */
+  long step(@Nullable InetAddress address) {
+    long now = System.nanoTime();
+    if (due - now > 0) {
+      return due - now;
+    }
+    if (!Objects.equals(address, node)) {
+      node = address;
+      ports.clear();
+    }
+    List<Registration> all = services.checked();
+    Map<Registration, InetSocketAddress> round = new HashMap<>();
+    for (int i = 0; i < all.size() && round.size() < PORTS_PER_ROUND; i++) {
+      position = (position + 1) % all.size();
+      Registration service = all.get(position);
+      ports
+          .computeIfAbsent(service, one -> portOf(one.service, address))
+          .ifPresent(port -> round.put(service, port));
+    }
+    due = now + ROUND_NANOS;
+    if (round.isEmpty()) {
+      return WorkerThread.NEVER;
+    }
+    probe(round);
+    return ROUND_NANOS;
+  }
+
+  private void probe(Map<Registration, InetSocketAddress> round) {
+    Map<Registration, String> failures;
+    try {
+      failures = ConnectProbe.failures(round, TIMEOUT);
+    } catch (UncheckedIOException e) {
+      return; // There are too many open files, which the checks report.
+    }
+    for (Registration service : round.keySet()) {
+      String failure = failures.get(service);
+      if (failure == null || failure.equals(ConnectProbe.REFUSED)) {
+        services.seePort(service, /* isOpen= */ failure == null);
+      }
+    }
+  }
+
+  /**
+   * Returns the port to watch: a local one that a check connects to, preferably the service's own,
+   * or else the service's port at the node's address. Empty if the service has no TCP-based check
+   * that would use the hint, or runs on another host.
+   */
+  static Optional<InetSocketAddress> portOf(LocalService service, @Nullable InetAddress node) {
+    InetSocketAddress found = null;
+    boolean hasCheck = false;
+    for (CheckSpec check : service.checks()) {
+      Probe probe = check.probe();
+      if (probe == null || check.kind() == CheckKind.UDP || check.hasExplicitFall()) {
+        continue;
+      }
+      hasCheck = true;
+      InetAddress host = localHost(probe.place().getHostString(), node);
+      if (host != null && (found == null || probe.place().getPort() == service.port())) {
+        found = new InetSocketAddress(host, probe.place().getPort());
+      }
+    }
+    boolean isAtNode = service.addr() == null || service.addr().equals(node);
+    if (found == null && hasCheck && isAtNode && node != null && service.port() > 0) {
+      found = new InetSocketAddress(node, service.port());
+    }
+    return service.isNode() ? Optional.empty() : Optional.ofNullable(found);
+  }
+
+  private static @Nullable InetAddress localHost(String host, @Nullable InetAddress node) {
+    InetAddress address =
+        host.equals("localhost")
+            ? InetAddress.getLoopbackAddress()
+            : Addresses.parse(host.replaceAll("^\\[|]$", ""));
+    return address != null && (address.isLoopbackAddress() || address.equals(node)) ? address : null;
+  }
+}
