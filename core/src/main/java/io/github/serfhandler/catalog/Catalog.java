@@ -16,6 +16,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** All nodes of the cluster and the services that their tags describe. Immutable. */
 public final class Catalog {
@@ -32,10 +33,45 @@ public final class Catalog {
   record Instances(
       List<Instance> up, List<Instance> down, List<Instance> excluded, List<Instance> failed) {
     static final Instances NONE = new Instances(List.of(), List.of(), List.of(), List.of());
+
+    static Instances mutable() {
+      return new Instances(
+          new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    }
+
+    /** Returns these instances without those of the given nodes, and with the added ones. */
+    Instances replace(Set<String> nodes, Instances added) {
+      return new Instances(
+          replace(up, nodes, added.up),
+          replace(down, nodes, added.down),
+          replace(excluded, nodes, added.excluded),
+          replace(failed, nodes, added.failed));
+    }
+
+    private static List<Instance> replace(
+        List<Instance> before, Set<String> nodes, List<Instance> added) {
+      List<Instance> all = new ArrayList<>(before.size() + added.size());
+      int next = 0;
+      for (Instance one : before) {
+        if (!nodes.contains(one.node())) {
+          while (next < added.size()
+              && NaturalOrder.INSTANCE.compare(added.get(next).node(), one.node()) < 0) {
+            all.add(added.get(next++));
+          }
+          all.add(one);
+        }
+      }
+      all.addAll(added.subList(next, added.size()));
+      return SortedInstances.copyOf(all);
+    }
+
+    boolean isEmpty() {
+      return up.isEmpty() && down.isEmpty() && excluded.isEmpty() && failed.isEmpty();
+    }
   }
 
   /** The catalog of an empty cluster. */
-  public static final Catalog EMPTY = new Catalog(Map.of(), new ArrayList<>());
+  public static final Catalog EMPTY = new Catalog(Map.of(), new ArrayList<>(), null);
 
   private final Map<String, Node> byName;
   private final List<Node> nodes;
@@ -46,7 +82,7 @@ public final class Catalog {
   private final int failed;
   private final int alive;
 
-  private Catalog(Map<String, Node> byName, List<Node> sorted) {
+  private Catalog(Map<String, Node> byName, List<Node> sorted, @Nullable Catalog similar) {
     this.byName = byName;
     Collections.sort(sorted);
     List<Member> sortedMembers = new ArrayList<>(sorted.size());
@@ -61,8 +97,11 @@ public final class Catalog {
       if (isAlive || node.status() == MemberStatus.FAILED) {
         failures += isAlive ? 0 : 1;
         running += isAlive ? 1 : 0;
-        add(node, isAlive, found, ofNodes);
+        add(node, found, ofNodes);
       }
+    }
+    if (similar != null) {
+      index(sorted, similar);
     }
     ofNodes.addAll(services.keySet());
     this.products = Collections.unmodifiableSortedSet(new TreeSet<>(ofNodes));
@@ -74,27 +113,65 @@ public final class Catalog {
   }
 
   /**
-   * Adds a node's problems, products and services. This is a separate method so that the JIT
-   * compiles it early.
+   * Adds a node's problems and products. This is a separate method so that the JIT compiles it
+   * early.
    */
-  private void add(
-      Node node, boolean isAlive, List<TagProblem> allProblems, Set<String> allProducts) {
+  private static void add(Node node, List<TagProblem> allProblems, Set<String> allProducts) {
     if (!node.problems().isEmpty()) {
       allProblems.addAll(node.problems());
     }
     allProducts.addAll(node.products());
+  }
+
+  /**
+   * Fills {@link #services}. Only the services of nodes that differ from those of a similar catalog
+   * are built; the others are shared with that catalog.
+   */
+  @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
+  private void index(List<Node> sorted, Catalog similar) {
+    Set<String> outdated = new HashSet<>();
+    Map<String, Map<String, Instances>> added = new HashMap<>();
+    for (Node node : similar.nodes) {
+      if (node != byName.get(node.name())) {
+        outdated.add(node.name());
+        for (ServiceRegistration service : node.services()) {
+          Instances unused = instancesIn(added, service);
+        }
+      }
+    }
+    for (Node node : sorted) {
+      if (node != similar.byName.get(node.name())) {
+        addInstances(node, added);
+      }
+    }
+    services.putAll(similar.services);
+    for (Map.Entry<String, Map<String, Instances>> product : added.entrySet()) {
+      SortedMap<String, Instances> next = new TreeMap<>(similar.instances(product.getKey()));
+      for (Map.Entry<String, Instances> service : product.getValue().entrySet()) {
+        Instances instances =
+            next.getOrDefault(service.getKey(), Instances.NONE)
+                .replace(outdated, service.getValue());
+        if (instances.isEmpty()) {
+          next.remove(service.getKey());
+        } else {
+          next.put(service.getKey(), instances);
+        }
+      }
+      if (next.isEmpty()) {
+        services.remove(product.getKey());
+      } else {
+        services.put(product.getKey(), next);
+      }
+    }
+  }
+
+  private static void addInstances(Node node, Map<String, Map<String, Instances>> all) {
+    boolean isAlive = node.status() == MemberStatus.ALIVE;
+    if (!isAlive && node.status() != MemberStatus.FAILED) {
+      return;
+    }
     for (ServiceRegistration service : node.services()) {
-      Instances instances =
-          services
-              .computeIfAbsent(service.product(), product -> new TreeMap<>())
-              .computeIfAbsent(
-                  service.service(),
-                  name ->
-                      new Instances(
-                          new ArrayList<>(),
-                          new ArrayList<>(),
-                          new ArrayList<>(),
-                          new ArrayList<>()));
+      Instances instances = instancesIn(all, service);
       List<Instance> list =
           !isAlive
               ? instances.failed
@@ -103,6 +180,12 @@ public final class Catalog {
                   : service.down() ? instances.down : instances.up;
       list.add(node.instance(service));
     }
+  }
+
+  private static Instances instancesIn(
+      Map<String, Map<String, Instances>> all, ServiceRegistration service) {
+    return all.computeIfAbsent(service.product(), product -> new HashMap<>())
+        .computeIfAbsent(service.service(), name -> Instances.mutable());
   }
 
   /** Returns the catalog of these members. */
@@ -141,11 +224,19 @@ public final class Catalog {
         almostSorted.add(node);
       }
     }
-    return new Catalog(next, almostSorted);
+    return new Catalog(next, almostSorted, this);
   }
 
   /** Returns a copy in which the given nodes replace those with the same names. */
   public Catalog with(List<Node> changed) {
+    return with(changed, this);
+  }
+
+  /**
+   * Returns the same as {@link #with(List)}, but faster if the result has most of its {@link Node}
+   * objects in common with another catalog.
+   */
+  public Catalog with(List<Node> changed, Catalog similar) {
     if (changed.isEmpty()) {
       return this;
     }
@@ -153,7 +244,7 @@ public final class Catalog {
     changed.forEach(node -> next.replace(node.name(), node));
     List<Node> sorted = new ArrayList<>(nodes);
     sorted.replaceAll(node -> next.getOrDefault(node.name(), node));
-    return new Catalog(next, sorted);
+    return new Catalog(next, sorted, similar);
   }
 
   /**

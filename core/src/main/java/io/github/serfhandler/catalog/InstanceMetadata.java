@@ -8,6 +8,7 @@ import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -123,6 +124,22 @@ public record InstanceMetadata(
     return weights.equals(others)
         ? this
         : new InstanceMetadata(labels, taggedAddresses, others, isWarning, listing, checks);
+  }
+
+  /**
+   * Returns only what describes the instance's state, without tags, metadata, addresses and IDs.
+   */
+  public InstanceMetadata withoutDetails() {
+    if (!hasWeights() && !isWarning && !listing.isInMaintenance() && checks.isEmpty()) {
+      return NONE;
+    }
+    return new InstanceMetadata(
+        ServiceMetadata.NONE,
+        Collections.emptySortedMap(),
+        weights,
+        isWarning,
+        listing.isInMaintenance() ? new Listing(List.of(), true) : Listing.NONE,
+        checks);
   }
 
   /** Returns whether the application has registered weights. */

@@ -180,7 +180,7 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
       entries.add(
           new Entry(
               text(entry, "id"),
-              text(entry, "name"),
+              Interner.text(text(entry, "name")),
               isSet(entry, "address"),
               withIds(entry, "checks", MAX_CHECKS).stream().map(Listing::check).toList(),
               unused(entry),
@@ -191,14 +191,14 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
   }
 
   private static Check check(JsonObject json) {
-    String status = text(json, "status");
+    String status = Interner.text(text(json, "status"));
     return new Check(
         text(json, "id"),
-        text(json, "name"),
-        text(json, "type"),
+        Interner.text(text(json, "name")),
+        Interner.text(text(json, "type")),
         status.equals(Check.PASSING) || status.equals(Check.WARNING) ? status : Check.CRITICAL,
-        text(json, "notes"),
-        text(json, "output"),
+        Interner.text(text(json, "notes")),
+        Interner.text(text(json, "output")),
         isSet(json, "node"));
   }
 

@@ -5,7 +5,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,8 +31,8 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   private static final List<String> TRUE = List.of("true", "on", "yes", "1");
 
   public ServiceMetadata {
-    tags = tags.stream().distinct().toList();
-    meta = Collections.unmodifiableSortedMap(new TreeMap<>(meta));
+    tags = tags.isEmpty() ? List.of() : Interner.texts(new ArrayList<>(new LinkedHashSet<>(tags)));
+    meta = CompactMap.copyOf(meta);
   }
 
   /** Creates metadata from any map. */
@@ -62,7 +62,7 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
       }
     }
     ServiceMetadata found = new ServiceMetadata(tags, meta);
-    return found.isTooLong() ? NONE : found;
+    return found.isEmpty() || found.isTooLong() ? NONE : found;
   }
 
   /**

@@ -121,6 +121,13 @@ public record ServiceRegistration(
         product, service, port, weight, check, addr, down, starting, metadata, why);
   }
 
+  /** Returns a copy whose metadata is {@link InstanceMetadata#withoutDetails}. */
+  public ServiceRegistration withoutDetails() {
+    InstanceMetadata brief = metadata.withoutDetails();
+    return new ServiceRegistration(
+        product, service, port, weight, check, addr, down, starting, brief, reason);
+  }
+
   ServiceRegistration withDown() {
     return new ServiceRegistration(
         product, service, port, weight, check, addr, true, false, metadata, reason);

@@ -249,8 +249,9 @@ final class TagReader {
       return null;
     }
     int colon = entry.indexOf(':', slash);
-    String product = entry.substring(0, slash).strip();
-    String service = entry.substring(slash + 1, colon < 0 ? entry.length() : colon).strip();
+    String product = Interner.text(entry.substring(0, slash).strip());
+    String service =
+        Interner.text(entry.substring(slash + 1, colon < 0 ? entry.length() : colon).strip());
     if (!NameRules.isLegal(product) || !NameRules.isLegal(service)) {
       report(tag, entry, NameRules.RULE);
       return null;

@@ -52,22 +52,14 @@ public record View(
           services.forEach(
               (service, instances) -> {
                 if (!instances.isEmpty()) {
-                  lists.put(NameRules.requireLegal("service", service), sorted(instances));
+                  lists.put(
+                      NameRules.requireLegal("service", service), SortedInstances.of(instances));
                 }
               });
           copy.put(
               NameRules.requireLegal("product", product), Collections.unmodifiableSortedMap(lists));
         });
     return Collections.unmodifiableSortedMap(copy);
-  }
-
-  private static List<Instance> sorted(List<Instance> instances) {
-    for (int i = 1; i < instances.size(); i++) {
-      if (instances.get(i - 1).compareTo(instances.get(i)) >= 0) {
-        return instances.stream().sorted().distinct().toList();
-      }
-    }
-    return List.copyOf(instances);
   }
 
   /**
@@ -140,29 +132,30 @@ public record View(
   /** Returns a copy in which {@code by} has been applied to every instance in {@code products}. */
   public View with(UnaryOperator<Instance> by) {
     SortedMap<String, SortedMap<String, List<Instance>>> changed = mutableCopy(products);
-    changed
-        .values()
-        .forEach(services -> services.values().forEach(instances -> instances.replaceAll(by)));
+    for (SortedMap<String, List<Instance>> services : changed.values()) {
+      services.replaceAll((service, instances) -> instances.stream().map(by).toList());
+    }
     return new View(changed, down, retained);
   }
 
-  /** Returns a copy whose maps and lists can be changed. */
+  /** Returns a copy whose maps can be changed. */
   static SortedMap<String, SortedMap<String, List<Instance>>> mutableCopy(
       SortedMap<String, SortedMap<String, List<Instance>>> products) {
     SortedMap<String, SortedMap<String, List<Instance>>> copy = new TreeMap<>(products);
-    copy.replaceAll(
-        (product, services) -> {
-          SortedMap<String, List<Instance>> lists = new TreeMap<>(services);
-          lists.replaceAll((service, instances) -> new ArrayList<>(instances));
-          return lists;
-        });
+    copy.replaceAll((product, services) -> new TreeMap<>(services));
     return copy;
   }
 
   /** Adds instances to a service of a {@link #mutableCopy}. */
   static void add(
       SortedMap<String, List<Instance>> services, String service, List<Instance> instances) {
-    services.computeIfAbsent(service, name -> new ArrayList<>()).addAll(instances);
+    if (instances.isEmpty()) {
+      return;
+    }
+    List<Instance> present = services.getOrDefault(service, List.of());
+    List<Instance> all = present instanceof ArrayList ? present : new ArrayList<>(present);
+    all.addAll(instances);
+    services.put(service, all);
   }
 
   /** Returns the number of instances. */

@@ -82,7 +82,11 @@ public final class Discovery {
   private final LongSupplier nanoTime;
   private final List<ManagedFile> files = new ArrayList<>();
   private final WriteBatch batch;
-  private final Utf8Buffer buffer = new Utf8Buffer();
+  private Utf8Buffer buffer = new Utf8Buffer();
+
+  /** The file size above which {@link #fitBuffer} replaces the buffer, in bytes. */
+  private int fittedBytes = 4 << 20;
+
   private final GuardStateFile guardFile;
   private final MassLossGuard guard;
   private Instant guardTime;
@@ -204,6 +208,7 @@ public final class Discovery {
         if (file.update(snapshot, buffer, batch) != WriteResult.UNCHANGED) {
           updated.add(file.path());
         }
+        fitBuffer();
       } catch (MissingInputException e) {
         withoutInput.add(String.valueOf(e.getMessage()));
       } catch (StoreException | RenderException e) {
@@ -229,6 +234,15 @@ public final class Discovery {
     }
     return new PassResult(
         snapshot, guard.added(), updated, failures, withoutInput, Optional.ofNullable(nextChange));
+  }
+
+  /** Replaces a large buffer that has just grown, because up to a third of it is then unused. */
+  private void fitBuffer() {
+    if (buffer.length() > fittedBytes) {
+      fittedBytes = buffer.length() + buffer.length() / 16;
+      buffer = new Utf8Buffer(); // Release the old buffer before the new one is allocated.
+      buffer.raw(new byte[fittedBytes]).clear();
+    }
   }
 
   /**

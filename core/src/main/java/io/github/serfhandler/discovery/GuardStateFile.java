@@ -110,9 +110,9 @@ public final class GuardStateFile {
         || !areSame(state.alive().down(), last.alive().down())
         || !fingerprint.equals(FileFingerprint.of(file))) {
       store.write(file, format(state).getBytes(UTF_8));
-      last = state;
       fingerprint = FileFingerprint.of(file);
     }
+    last = state; // Also if it is unchanged, so that the previous instances can be collected.
   }
 
   /**

@@ -32,6 +32,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster snapshot in the form of Consul's catalog, in which each product is a datacenter.
@@ -90,7 +91,23 @@ final class CatalogData {
     }
   }
 
+  /** The entries of one service under one name, and the instances from which they were built. */
+  private record Built(
+      List<Instance> instances,
+      List<Instance> passing,
+      List<Instance> down,
+      List<ServiceEntry> entries,
+      Map<String, Set<String>> tags) {}
+
   private final Snapshot snapshot;
+  private final Map<String, NodeEntry> nodes = new LinkedHashMap<>();
+
+  /** The entries that the next catalog may reuse, by product, service and name. */
+  private final Map<String, Built> built = new HashMap<>();
+
+  /** The tags of each service, by datacenter key and service name. */
+  private final Map<String, Map<String, Set<String>>> tags = new HashMap<>();
+
   private final DownReasons reasons;
   private final String defaultName;
   private final SortedMap<String, Datacenter> datacenters = new TreeMap<>();
@@ -113,10 +130,17 @@ final class CatalogData {
    *     {@code PRODUCT-SERVICE}
    */
   CatalogData(Snapshot snapshot, DownReasons reasons, boolean joined) {
+    this(snapshot, reasons, joined, null);
+  }
+
+  /** Creates the catalog, and reuses the entries of a previous one for unchanged services. */
+  CatalogData(
+      Snapshot snapshot, DownReasons reasons, boolean joined, @Nullable CatalogData previous) {
     this.snapshot = snapshot;
     this.reasons = reasons;
     this.defaultName = snapshot.defaultProduct().orElse("serf");
-    Map<String, NodeEntry> nodes = nodes(snapshot);
+    addNodes(previous);
+    Map<String, Built> earlier = previous == null ? Map.of() : previous.built;
     SortedMap<String, List<ServiceEntry>> all = new TreeMap<>();
     snapshot
         .withFailed()
@@ -126,21 +150,28 @@ final class CatalogData {
               SortedMap<String, List<ServiceEntry>> entries = new TreeMap<>();
               services.forEach(
                   (service, instances) -> {
-                    entries.put(service, entries(product, service, service, instances, nodes));
+                    Built own = entries(product, service, service, instances, earlier);
+                    entries.put(service, own.entries());
+                    addTags(product, own);
                     if (joined) {
                       String name = product + "-" + service;
-                      all.merge(
-                          name,
-                          entries(product, service, name, instances, nodes),
-                          CatalogData::joined);
+                      Built named = entries(product, service, name, instances, earlier);
+                      all.merge(name, named.entries(), CatalogData::joined);
+                      addTags(JOINED, named);
                     }
                   });
-              datacenters.put(
-                  product, new Datacenter(product, members(product, entries, nodes), entries));
+              datacenters.put(product, new Datacenter(product, members(product, entries), entries));
             });
     if (joined) {
       datacenters.put(JOINED, new Datacenter(defaultName, List.copyOf(nodes.values()), all));
     }
+  }
+
+  private void addTags(String datacenter, Built service) {
+    Map<String, Set<String>> all = tags.computeIfAbsent(datacenter, key -> new HashMap<>());
+    service
+        .tags()
+        .forEach((name, own) -> all.computeIfAbsent(name, key -> new HashSet<>()).addAll(own));
   }
 
   /** Concatenates the entries of services whose names collide, such as a-b/c and a/b-c. */
@@ -151,41 +182,93 @@ final class CatalogData {
   }
 
   /**
-   * Returns the live and failed nodes, plus any others whose instances the mass-loss guard retains.
+   * Adds the live and failed nodes, plus any others whose instances the mass-loss guard retains. An
+   * unchanged node keeps its entry.
    */
-  private static Map<String, NodeEntry> nodes(Snapshot snapshot) {
+  @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
+  private void addNodes(@Nullable CatalogData previous) {
     Map<String, String> retained = new HashMap<>();
     for (RetainedInstance one : snapshot.view().retained()) {
       retained.put(one.instance().node(), note(one));
     }
-    Map<String, NodeEntry> entries = new LinkedHashMap<>();
     for (Node node : snapshot.nodes()) {
       boolean alive = node.status() == MemberStatus.ALIVE;
       String note = alive ? ALIVE : retained.get(node.name());
-      if (note != null || node.status() == MemberStatus.FAILED) {
-        entries.put(
-            node.name(),
-            new NodeEntry(
-                node.name(),
-                node.addr(),
-                note != null,
-                note == null ? "failed" : note,
-                UserTags.of(node)));
+      if (note == null && node.status() != MemberStatus.FAILED) {
+        continue;
       }
+      String state = note == null ? "failed" : note;
+      NodeEntry entry =
+          previous != null && previous.snapshot.node(node.name()).orElse(null) == node
+              ? previous.nodes.get(node.name())
+              : null;
+      if (entry == null || !entry.note().equals(state)) {
+        entry = new NodeEntry(node.name(), node.addr(), note != null, state, UserTags.of(node));
+      }
+      nodes.put(node.name(), entry);
     }
-    return entries;
   }
 
   private static String note(RetainedInstance retained) {
     return retained.cause().reason() + "; the mass-loss guard retains it until " + retained.until();
   }
 
-  private List<ServiceEntry> entries(
+  private Built entries(
       String product,
       String service,
       String name,
       List<Instance> instances,
-      Map<String, NodeEntry> nodes) {
+      Map<String, Built> earlier) {
+    List<Instance> passing = snapshot.view().instances(product, service);
+    List<Instance> down = snapshot.view().down(product, service);
+    String key = product + "/" + service + "/" + name;
+    Built last = earlier.get(key);
+    if (last != null
+        && isSame(last.instances(), instances)
+        && isSame(last.passing(), passing)
+        && isSame(last.down(), down)
+        && hasSameNodes(last.entries())) {
+      built.put(key, last);
+      return last;
+    }
+    List<ServiceEntry> entries = build(product, service, name, instances);
+    Built next = new Built(instances, passing, down, entries, new HashMap<>());
+    Datacenter.addTags(entries, entry -> true, next.tags());
+    // A reason that the registration does not give can arrive later.
+    if (down.stream().allMatch(one -> !reasonOf(one).isEmpty())) {
+      built.put(key, next);
+    }
+    return next;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Instance.equals ignores the registration.
+  private static boolean isSame(List<Instance> before, List<Instance> now) {
+    if (before == now) {
+      return true;
+    }
+    boolean isSame = before.size() == now.size();
+    for (int i = 0; isSame && i < now.size(); i++) {
+      isSame = before.get(i) == now.get(i);
+    }
+    return isSame;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // An unchanged node keeps its entry.
+  private boolean hasSameNodes(List<ServiceEntry> entries) {
+    for (ServiceEntry entry : entries) {
+      if (entry.node() != nodes.get(entry.node().name())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static String reasonOf(Instance instance) {
+    return LegacyReasons.readDown(instance.source().reason()).text();
+  }
+
+  private List<ServiceEntry> build(
+      String product, String service, String name, List<Instance> instances) {
     Set<Instance> passing = new HashSet<>(snapshot.view().instances(product, service));
     Set<Instance> down = new HashSet<>(snapshot.view().down(product, service));
     List<ServiceEntry> entries = new ArrayList<>(instances.size());
@@ -197,12 +280,12 @@ final class CatalogData {
                     !one.metadata().hasWeights()
                         && one.weight() == ServiceRegistration.DEFAULT_WEIGHT);
     for (Instance instance : instances) {
-      NodeEntry node =
-          nodes.getOrDefault(
-              instance.node(),
-              new NodeEntry(instance.node(), instance.addr(), true, ALIVE, Map.of()));
+      NodeEntry node = nodes.get(instance.node());
+      if (node == null) {
+        node = new NodeEntry(instance.node(), instance.addr(), true, ALIVE, Map.of());
+      }
       boolean passes = passing.contains(instance);
-      String note = LegacyReasons.readDown(instance.source().reason()).text();
+      String note = reasonOf(instance);
       if (passes) {
         note = instance.source().down() ? ALL_DOWN : note.isEmpty() ? node.note() : note;
       } else if (!down.contains(instance)) {
@@ -250,11 +333,12 @@ final class CatalogData {
         entry.id().startsWith(instance.node() + ":")
             ? snapshot.node(instance.node()).orElse(null)
             : null;
-    for (ServiceRegistration other :
-        node == null ? List.<ServiceRegistration>of() : node.services()) {
+    if (node == null) {
+      return entry;
+    }
+    for (ServiceRegistration other : node.services()) {
       for (String name : List.of(other.service(), other.product() + "-" + other.service())) {
-        if (node != null
-            && other.metadata().listing().entries().isEmpty()
+        if (other.metadata().listing().entries().isEmpty()
             && entry
                 .id()
                 .equals(
@@ -270,10 +354,7 @@ final class CatalogData {
    * Returns the nodes of a product's datacenter: those that belong to the product or run one of its
    * services, and those without any product or service.
    */
-  private List<NodeEntry> members(
-      String product,
-      SortedMap<String, List<ServiceEntry>> services,
-      Map<String, NodeEntry> nodes) {
+  private List<NodeEntry> members(String product, SortedMap<String, List<ServiceEntry>> services) {
     Set<String> running = new HashSet<>();
     services.values().forEach(entries -> entries.forEach(one -> running.add(one.node().name())));
     List<NodeEntry> members = new ArrayList<>();
@@ -295,7 +376,7 @@ final class CatalogData {
         (key, datacenter) -> {
           parts.put(key + " all", datacenter);
           parts.put(key + " nodes", datacenter.nodes());
-          parts.put(key + " services", datacenter.tags(entry -> true));
+          parts.put(key + " services", tags.getOrDefault(key, Map.of()));
           datacenter
               .services()
               .forEach(

@@ -92,7 +92,8 @@ public final class ConsulApi implements AutoCloseable {
 
   private void updateCatalog() {
     if (shown != null) {
-      CatalogData data = new CatalogData(shown, reasons.reasons(shown.catalog()), joined);
+      CatalogData data =
+          new CatalogData(shown, reasons.reasons(shown.catalog()), joined, catalog.read("").data());
       catalog.update(data, data.parts());
       ready = true;
     }

@@ -89,16 +89,24 @@ record Datacenter(
    */
   SortedMap<String, Set<String>> tags(Predicate<ServiceEntry> filter) {
     SortedMap<String, Set<String>> tags = new TreeMap<>();
-    services.forEach(
-        (service, entries) -> {
-          for (ServiceEntry entry : entries) {
-            if (filter.test(entry)) {
-              tags.computeIfAbsent(entry.service(), unused -> new LinkedHashSet<>())
-                  .addAll(entry.metadata().labels().tags());
-            }
-          }
-        });
+    services.values().forEach(entries -> addTags(entries, filter, tags));
     return tags;
+  }
+
+  /** Adds the tags of the entries that match the filter, by service name. */
+  @SuppressWarnings("ReferenceEquality") // A fast path: most instances share one list of tags.
+  static void addTags(
+      List<ServiceEntry> entries, Predicate<ServiceEntry> filter, Map<String, Set<String>> tags) {
+    String lastName = "";
+    List<String> lastTags = null;
+    for (ServiceEntry entry : entries) {
+      List<String> own = entry.metadata().labels().tags();
+      if (filter.test(entry) && (own != lastTags || !entry.service().equals(lastName))) {
+        tags.computeIfAbsent(entry.service(), unused -> new LinkedHashSet<>()).addAll(own);
+        lastName = entry.service();
+        lastTags = own;
+      }
+    }
   }
 
   /** Returns the instances of a service; none if it does not exist. */

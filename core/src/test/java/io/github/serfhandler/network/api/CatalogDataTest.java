@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.SharedInstances;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.network.api.CatalogData.AnswerKey;
 import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
@@ -16,6 +17,9 @@ import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.http.ServerResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class CatalogDataTest {
@@ -86,6 +90,52 @@ class CatalogDataTest {
           .filteredOn(ServiceEntry::isPassing)
           .extracting(one -> one.node().name() + " " + one.id())
           .containsExactly("db1 primary", "db2 replica");
+    }
+  }
+
+  private static CatalogData shown(Catalog catalog, @Nullable CatalogData previous) {
+    View view = catalog.view(ProductSubscription.of(List.of("shop", "blog"), List.of()));
+    return new CatalogData(
+        new Snapshot("n0", catalog, view, Map.of()), DownReasons.NONE, true, previous);
+  }
+
+  @Test
+  void reusesTheEntriesOfServicesOnUnchangedNodes() {
+    Member db = member("a", MemberStatus.ALIVE, "svc=shop/db:1");
+    Catalog first = Catalog.of(List.of(db, member("b", MemberStatus.ALIVE, "svc=shop/web:80")));
+    Catalog second = first.update(List.of(db, member("b", MemberStatus.ALIVE, "svc=shop/web:81")));
+    CatalogData before = shown(first, null);
+    assertThat(shown(second, before).datacenter("shop").services().get("db"))
+        .isSameAs(before.datacenter("shop").services().get("db"));
+  }
+
+  @Test
+  void aCatalogThatFollowsRandomChangesEqualsANewOne() {
+    Random random = new Random(1);
+    List<String> services = List.of("shop/web:80", "shop/web:81,shop/web:80", "blog/db:1", "");
+    List<String> others = List.of("down=shop/web", "down=blog/db", "zone=a", "zone=b");
+    MemberStatus[] states = {
+      MemberStatus.ALIVE, MemberStatus.ALIVE, MemberStatus.FAILED, MemberStatus.LEFT
+    };
+    Map<String, Member> members = new TreeMap<>();
+    Catalog catalog = Catalog.EMPTY;
+    CatalogData followed = null;
+    for (int step = 0; step < 1000; step++) {
+      String name = "n" + 3 * random.nextInt(6);
+      String svc = "svc=" + services.get(random.nextInt(4));
+      members.put(
+          name, member(name, states[random.nextInt(4)], svc, others.get(random.nextInt(4))));
+      if (random.nextInt(6) == 0) {
+        members.remove(name);
+      }
+      catalog = catalog.update(List.copyOf(members.values()));
+      followed = shown(catalog, followed);
+      Catalog fresh = Catalog.of(List.copyOf(members.values()));
+      assertThat(catalog.products()).isEqualTo(fresh.products());
+      assertThat(catalog.services("shop")).isEqualTo(fresh.services("shop"));
+      assertThat(catalog.healthy("shop", "web")).isEqualTo(fresh.healthy("shop", "web"));
+      assertThat(followed.parts()).isEqualTo(shown(fresh, null).parts());
+      assertThat(followed.withoutReason()).isEqualTo(shown(fresh, null).withoutReason());
     }
   }
 
