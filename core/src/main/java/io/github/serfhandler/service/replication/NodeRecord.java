@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * A service record: the list of all services of a node, with their states and metadata. Immutable.
@@ -48,11 +49,18 @@ final class NodeRecord {
   /** The length of a record hash, in characters. */
   static final int HASH_CHARACTERS = 11;
 
+  // The terms of the memory estimate, in bytes. ADR 28 has the measurements.
+  private static final int MEMORY_PER_RECORD = 1000;
+  private static final int MEMORY_PER_SERVICE = 700;
+  private static final int MEMORY_PER_VALUE = 64;
+  private static final int MEMORY_PER_BYTE = 3;
+
   private final String node;
   private final String next;
-  private final SortedMap<String, String> services;
+  private final Supplier<SortedMap<String, String>> services;
   private final String hash;
   private final int size;
+  private final long memory;
 
   /**
    * Creates a record.
@@ -63,16 +71,48 @@ final class NodeRecord {
   NodeRecord(String node, String next, SortedMap<String, String> services) {
     this.node = node;
     this.next = next;
-    this.services = Collections.unmodifiableSortedMap(services);
+    SortedMap<String, String> plain = Collections.unmodifiableSortedMap(services);
+    this.services = () -> plain;
     MessageDigest digest = Sha256.digest();
     add(digest, node);
     add(digest, next);
     int bytes = 0;
+    long values = 0;
     for (Map.Entry<String, String> one : services.entrySet()) {
       bytes += add(digest, one.getKey()) + add(digest, one.getValue());
+      values += commas(one.getValue());
     }
     this.size = bytes;
     this.hash = text(digest.digest()).substring(0, HASH_CHARACTERS);
+    // Generated files repeat the node's name for each service.
+    long text = bytes + (long) services.size() * node.length();
+    this.memory =
+        MEMORY_PER_RECORD
+            + (long) MEMORY_PER_SERVICE * services.size()
+            + MEMORY_PER_VALUE * values
+            + MEMORY_PER_BYTE * text;
+  }
+
+  private NodeRecord(NodeRecord same, CompressedServices services) {
+    this.node = same.node;
+    this.next = same.next;
+    this.services = services::expand;
+    this.hash = same.hash;
+    this.size = same.size;
+    this.memory = same.memory;
+  }
+
+  /** Returns an equal record that needs less memory, but decompresses its services on each use. */
+  NodeRecord compressed() {
+    return new NodeRecord(this, new CompressedServices(services()));
+  }
+
+  private static int commas(String text) {
+    int count = 0;
+    for (int i = text.indexOf(','); i >= 0; i = text.indexOf(',', i + 1)) {
+      count++;
+    }
+    return count;
   }
 
   private static int add(MessageDigest digest, String text) {
@@ -100,7 +140,7 @@ final class NodeRecord {
 
   /** Returns the JSON object of each service, keyed as in the tag {@code svc}. */
   SortedMap<String, String> services() {
-    return services;
+    return services.get();
   }
 
   String hash() {
@@ -112,11 +152,19 @@ final class NodeRecord {
     return size;
   }
 
+  /**
+   * Returns an estimate of the heap that the services need at most, in bytes: in the catalog, and
+   * while files and responses are rendered from it.
+   */
+  long memory() {
+    return memory;
+  }
+
   JsonObject json() {
     return JsonObject.builder()
         .put("node", node)
         .put("next", next)
-        .put("services", objects(services))
+        .put("services", objects(services()))
         .build();
   }
 
@@ -125,7 +173,7 @@ final class NodeRecord {
    */
   String jsonText() {
     StringJoiner all = new StringJoiner(",");
-    services.forEach((place, service) -> all.add(quoted(place) + ":" + service));
+    services().forEach((place, service) -> all.add(quoted(place) + ":" + service));
     return "{\"next\":%s,\"node\":%s,\"services\":{%s}}".formatted(quoted(next), quoted(node), all);
   }
 
@@ -181,10 +229,12 @@ final class NodeRecord {
    * @param secret the secret whose hash this record contains
    */
   JsonObject changeTo(NodeRecord later, String secret) {
-    SortedMap<String, String> set = new TreeMap<>(later.services);
-    set.entrySet().removeAll(services.entrySet());
-    SortedMap<String, String> removed = new TreeMap<>(services);
-    removed.keySet().removeAll(later.services.keySet());
+    SortedMap<String, String> before = services();
+    SortedMap<String, String> after = later.services();
+    SortedMap<String, String> set = new TreeMap<>(after);
+    set.entrySet().removeAll(before.entrySet());
+    SortedMap<String, String> removed = new TreeMap<>(before);
+    removed.keySet().removeAll(after.keySet());
     JsonObject.Builder change =
         JsonObject.builder()
             .put("node", node)
@@ -215,7 +265,7 @@ final class NodeRecord {
    * @throws IllegalArgumentException if the result does not have the hash stated in the change
    */
   NodeRecord after(JsonObject change) {
-    SortedMap<String, String> all = new TreeMap<>(services);
+    SortedMap<String, String> all = new TreeMap<>(services());
     change
         .member("remove")
         .ifPresent(removed -> removed.asArray().forEach(place -> all.remove(place.asText())));
@@ -232,7 +282,7 @@ final class NodeRecord {
     return other instanceof NodeRecord that
         && hash.equals(that.hash)
         && node.equals(that.node)
-        && services.equals(that.services);
+        && services().equals(that.services());
   }
 
   @Override

@@ -3,7 +3,9 @@ package io.github.serfhandler.service.replication;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
 import java.lang.System.Logger.Level;
@@ -13,10 +15,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
@@ -34,6 +40,14 @@ import org.jspecify.annotations.Nullable;
  * a copy, the tags apply. Unless the copy is newer than the tags, the tags decide whether the
  * services that they list exist and are down: the tags may have been edited while serf-handler was
  * not running on that node, or this node may have missed the latest changes.
+ *
+ * <p>The {@linkplain NodeRecord#memory estimated memory} of all copies is limited. At the limit,
+ * the record of a further node is refused, and the copies that are in use stay and keep receiving
+ * changes. Only a copy that is more than twice as large makes room, so that a few large records
+ * cannot keep out all others.
+ *
+ * <p>In a large cluster, all but the most recently changed copies are compressed. The catalog then
+ * omits the tags, metadata and IDs of their services in products that this node does not use.
  */
 public final class NodeRecords implements UnaryOperator<Catalog> {
   /** A placeholder with the length of a record hash that matches no record. */
@@ -50,18 +64,18 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   private static final int MAX_REPLACED = 64;
 
-  /**
-   * Maximum total size of all copies, in bytes. In parsed form they need several times as much
-   * memory.
-   */
-  private static final long MAX_SIZE = Runtime.getRuntime().maxMemory() / 8;
+  /** Maximum estimated memory of all copies, in bytes. */
+  private static final long MAX_SIZE = Runtime.getRuntime().maxMemory() / 5 * 2;
 
-  /** Fixed overhead of a copy, in bytes. */
-  private static final int COPY_SIZE = 500;
+  /** Copies that are in use may exceed the limit by one part in this many. */
+  private static final int GROWTH_DIVISOR = 8;
+
+  /** Total size of the most recently stored records that stay uncompressed, in bytes. */
+  private static final int MAX_UNCOMPRESSED = NodeRecord.MAX_SIZE;
 
   /** The copy of one node's record. */
   private static final class Copy {
-    final NodeRecord record;
+    NodeRecord record;
 
     /**
      * The hashes that this copy supersedes, each with the time at which it was superseded, oldest
@@ -87,6 +101,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     boolean fromNewer;
     @Nullable Node to;
 
+    /** Whether {@link #to} lacks the details of unused products. */
+    boolean isBrief;
+
     Copy(NodeRecord record, Instant writtenAt) {
       this.record = record;
       this.writtenAt = writtenAt;
@@ -102,7 +119,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   /** A record that was not kept, and the bytes that a copy of it needs. */
-  private record Refusal(MissingRecords.Cause cause, String hash, int size) {}
+  private record Refusal(MissingRecords.Cause cause, String hash, long size) {}
 
   private final LongSupplier nanoTime;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -110,9 +127,17 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   private final Map<String, Copy> copies = new HashMap<>();
 
-  /** Total size of all copies, in bytes. */
+  /** Estimated memory of all copies, in bytes. */
   @GuardedBy("this")
   private long size;
+
+  /** The copies of other nodes' records that are not compressed, by node, oldest first. */
+  @GuardedBy("this")
+  private final Map<String, Copy> uncompressed = new LinkedHashMap<>();
+
+  /** Total size of the records in {@link #uncompressed}, in bytes. */
+  @GuardedBy("this")
+  private long uncompressedSize;
 
   /**
    * Cache of the parsed services, keyed by their JSON text. In a large cluster, many nodes run
@@ -144,6 +169,10 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   /** The node whose record this process writes; empty until it writes one. */
   @GuardedBy("this")
   private String own = "";
+
+  /** The products that this node sees or runs services of; null if it may see any product. */
+  @GuardedBy("this")
+  private @Nullable Set<String> used;
 
   // Cache of the last result of apply().
 
@@ -220,6 +249,35 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     listeners.remove(listener);
   }
 
+  /** Learns from a snapshot which products this node uses. */
+  void useProductsOf(Snapshot snapshot) {
+    ProductSubscription subscription = snapshot.subscription();
+    Set<String> products = new HashSet<>(subscription.products());
+    products.addAll(subscription.observed());
+    snapshot
+        .node(snapshot.self())
+        .ifPresent(self -> self.services().forEach(service -> products.add(service.product())));
+    Set<String> next = subscription.open() ? null : products;
+    synchronized (this) {
+      if (Objects.equals(used, next)) {
+        return;
+      }
+      used = next;
+      if (copies.keySet().stream().noneMatch(this::isCompressed)) {
+        return;
+      }
+      for (Copy copy : copies.values()) {
+        copy.to = copy.isBrief ? null : copy.to;
+      }
+      isChanged = true;
+    }
+    listeners.forEach(Runnable::run);
+  }
+
+  private synchronized boolean isCompressed(String node) {
+    return !node.equals(own) && !uncompressed.containsKey(node);
+  }
+
   /** Returns the copy of a node's record. */
   synchronized Optional<NodeRecord> get(String node) {
     return Optional.ofNullable(copies.get(node)).map(copy -> copy.record);
@@ -256,6 +314,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
         copy.isConfirmed = old.isConfirmed;
         copy.lostAt = old.lostAt;
         copy.replaced.putAll(old.replaced);
+        copy.replaced.values().removeIf(since -> now - since > GRACE_NANOS);
         copy.replaced.put(old.record.hash(), now);
       }
       copy.replaced.put(older, now);
@@ -263,42 +322,73 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       if (copy.replaced.size() > MAX_REPLACED) {
         copy.replaced.remove(copy.replaced.keySet().iterator().next());
       }
-      keep(copy);
+      keep(copy, /* isInUse= */ old != null || record.node().equals(own));
       hasCopy = copies.containsKey(record.node());
     }
     listeners.forEach(Runnable::run);
     return hasCopy;
   }
 
-  /** Stores a copy, and evicts the largest copies while the total size exceeds the limit. */
+  /** Stores a copy, and evicts it or much larger ones while the total size exceeds the limit. */
   @GuardedBy("this")
-  private void keep(Copy copy) {
-    size += size(copy) - size(copies.put(copy.record.node(), copy));
-    awaited.remove(copy.record.node());
-    refusals.remove(copy.record.node());
+  private void keep(Copy copy, boolean isInUse) {
+    String node = copy.record.node();
+    forget(node);
+    copies.put(node, copy);
+    size += copy.record.memory();
+    if (!node.equals(own)) {
+      uncompressed.put(node, copy);
+      uncompressedSize += copy.record.size();
+    }
+    awaited.remove(node);
+    refusals.remove(node);
     isChanged = true;
-    String self = own;
-    while (size > maxSize) {
-      NodeRecord largest =
-          copies.values().stream()
-              .map(one -> one.record)
-              .filter(one -> !one.node().equals(self))
-              .max(Comparator.comparing(NodeRecord::size))
-              .orElse(copy.record);
+    long limit = isInUse ? maxSize + maxSize / GROWTH_DIVISOR : maxSize;
+    while (size > limit && copies.containsKey(node)) {
+      NodeRecord evicted = toEvict(copy.record);
       log()
           .log(
               Level.WARNING,
               "not enough memory for %s (%d bytes), so only the services in its tags are known; set SERF_HANDLER_HEAP in the environment"
-                  .formatted(largest, largest.size()));
-      drop(largest.node());
+                  .formatted(evicted, evicted.size()));
+      drop(evicted.node());
       refusals.put(
-          largest.node(),
-          new Refusal(MissingRecords.Cause.NO_MEMORY, largest.hash(), largest.size() + COPY_SIZE));
+          evicted.node(),
+          new Refusal(MissingRecords.Cause.NO_MEMORY, evicted.hash(), evicted.memory()));
+    }
+    compressOldest();
+  }
+
+  @GuardedBy("this")
+  private NodeRecord toEvict(NodeRecord added) {
+    String self = own;
+    NodeRecord largest =
+        copies.values().stream()
+            .map(one -> one.record)
+            .filter(one -> !one.node().equals(self))
+            .max(Comparator.comparing(NodeRecord::memory))
+            .orElse(added);
+    return added.node().equals(self) || largest.memory() > 2 * added.memory() ? largest : added;
+  }
+
+  @GuardedBy("this")
+  private void compressOldest() {
+    Iterator<Copy> oldest = uncompressed.values().iterator();
+    while (uncompressedSize > MAX_UNCOMPRESSED) {
+      Copy copy = oldest.next();
+      oldest.remove();
+      uncompressedSize -= copy.record.size();
+      copy.record = copy.record.compressed();
     }
   }
 
-  private static int size(@Nullable Copy copy) {
-    return copy == null ? 0 : copy.record.size() + COPY_SIZE;
+  @GuardedBy("this")
+  private void forget(String node) {
+    Copy copy = copies.remove(node);
+    if (copy != null) {
+      size -= copy.record.memory();
+      uncompressedSize -= uncompressed.remove(node) == null ? 0 : copy.record.size();
+    }
   }
 
   /** Stores a copy that was read from a file. */
@@ -309,7 +399,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       copy.isConfirmed = old.isConfirmed;
       copy.lostAt = old.lostAt;
     }
-    keep(copy);
+    keep(copy, /* isInUse= */ true);
   }
 
   /** Stores this node's own record, which applies regardless of the tags. */
@@ -338,7 +428,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
   @GuardedBy("this")
   private void drop(String node) {
-    size -= size(copies.remove(node));
+    forget(node);
     // Skip the grace period, so that the tags apply immediately.
     awaited.put(node, nanoTime.getAsLong() - GRACE_NANOS - 1);
     isChanged = true;
@@ -449,7 +539,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
         }
       }
     }
-    return catalog.with(changed);
+    return catalog.with(changed, result);
   }
 
   @GuardedBy("this")
@@ -481,13 +571,18 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
         maintainsCopies()
             ? isNewer(copy, node, now)
             : !copy.record.hash().equals(node.tags().get(Node.RECORD));
-    Node known = copy.to;
-    if (known != null && copy.from == node && copy.fromNewer == isNewer) {
-      return known;
+    Node next = copy.to;
+    if (next == null || copy.from != node || copy.fromNewer != isNewer) {
+      next = merged(copy, node, isNewer);
+      copy.from = node;
+      copy.fromNewer = isNewer;
+      copy.isBrief = false;
     }
-    Node next = merged(copy, node, isNewer);
-    copy.from = node;
-    copy.fromNewer = isNewer;
+    Set<String> products = used;
+    if (!copy.isBrief && products != null && isCompressed(node.name())) {
+      next = next.with(one -> products.contains(one.product()) ? one : one.withoutDetails());
+      copy.isBrief = true;
+    }
     copy.to = next;
     return next;
   }
@@ -503,11 +598,13 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     List<String> services = new ArrayList<>();
     List<String> down = new ArrayList<>();
     List<String> starting = new ArrayList<>();
+    Map<String, RecordedService> recorded = new HashMap<>();
     copy.record
         .services()
         .forEach(
             (place, text) -> {
               RecordedService service = known.computeIfAbsent(text, RecordedService::parse);
+              recorded.put(place, service);
               if (isNewer || !service.isInTags()) {
                 services.add(place);
                 if (service.state().isDown()) {
@@ -524,8 +621,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     put(tags, "starting", starting, false);
     List<ServiceRegistration> all = new ArrayList<>();
     for (ServiceRegistration one : node.withServicesOf(tags).services()) {
-      String text = copy.record.services().get(one.toString());
-      RecordedService service = text == null ? null : known.get(text);
+      RecordedService service = recorded.get(one.toString());
       all.add(service == null ? one : one.with(service.metadata()).withReason(service.reason()));
     }
     return node.withRecorded(all);

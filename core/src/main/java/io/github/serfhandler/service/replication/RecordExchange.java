@@ -423,6 +423,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   @Override
   public void read(Snapshot snapshot) {
     updateMembers(snapshot.self(), snapshot.catalog());
+    records.useProductsOf(snapshot);
     worker.start("records", this::work, LOG);
   }
 

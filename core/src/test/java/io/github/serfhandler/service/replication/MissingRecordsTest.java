@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 class MissingRecordsTest {
   /** A memory limit that fits one large service record and several small ones. */
-  private static final int MEMORY = 15_000;
+  private static final int MEMORY = 45_000;
 
   private long now = 1;
   private Cause likelyCause = Cause.NO_RESPONSE;
