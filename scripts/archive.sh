@@ -75,6 +75,8 @@ resident_flags() {
   jvm_flags="$jvm_flags -XX:AsyncDeflationInterval=10000"
   # Give back what only a burst of work has needed.
   jvm_flags="$jvm_flags -XX:TrimNativeHeapInterval=10000 -XX:MaxHeapFreeRatio=40 -XX:-ShrinkHeapInSteps"
+  # Else a full collection leaves up to 5 % of the heap as gaps, which count as used.
+  jvm_flags="$jvm_flags -XX:MarkSweepDeadRatio=0"
 }
 
 one_shot_flags() {

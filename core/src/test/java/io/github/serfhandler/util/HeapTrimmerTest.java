@@ -31,8 +31,15 @@ class HeapTrimmerTest {
   void collectsWhenTheHeapHasGrownButOnlyForAHundredthOfTheTime() {
     assertThat(collectionsAt(0, 900)).isZero();
     assertThat(collectionsAt(0, 901)).isEqualTo(1);
-    assertThat(collectionsAt(999, 2000)).isEqualTo(1);
-    assertThat(collectionsAt(1000, 2000)).isEqualTo(2);
+    assertThat(collectionsAt(999, 1000)).isEqualTo(1);
+    assertThat(collectionsAt(1000, 1000)).isEqualTo(2);
+  }
+
+  @Test
+  void collectsForAFifthOfTheTimeOnceTheHeapHasGrownByAQuarter() {
+    assertThat(collectionsAt(0, 901)).isEqualTo(1);
+    assertThat(collectionsAt(49, 1001)).isEqualTo(1);
+    assertThat(collectionsAt(50, 1001)).isEqualTo(2);
   }
 
   @Test
