@@ -174,7 +174,11 @@ public final class LocalServices {
   /** Replicates this node's service record through an exchange, until {@link #detach}. */
   public void attach(RecordExchange exchange) {
     records = exchange;
-    exchange.setSource(this::record);
+    exchange.setSource(
+        () -> {
+          record();
+          return 0;
+        });
   }
 
   /** Detaches the record exchange, so that services are announced only through the tags. */

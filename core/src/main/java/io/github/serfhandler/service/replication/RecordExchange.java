@@ -239,7 +239,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private final Runnable listener = this::changed;
   private volatile Catalog catalog = Catalog.EMPTY;
   private volatile String self = "";
-  private volatile Runnable source = () -> {};
+  private volatile LongSupplier source = () -> 0;
 
   /**
    * For each alive node that has not requested this node's record, since when it could have done
@@ -324,9 +324,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /**
    * Sets the source callback, which calls {@link #update} if the services have changed. It runs on
-   * the sending thread after each {@link #wake}.
+   * the sending thread after each {@link #wake}. If it postpones its work, it returns the
+   * nanoseconds after which it has to be called again, and otherwise 0.
    */
-  public void setSource(Runnable action) {
+  public void setSource(LongSupplier action) {
     source = action;
     wake();
   }
@@ -650,10 +651,12 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Does what is due, and returns the nanoseconds until the next call. */
   long work() {
     long now = nanoTime.getAsLong();
-    if (isWoken.getAndSet(false)) {
-      source.run();
-    }
+    long postponed = isWoken.getAndSet(false) ? source.getAsLong() : 0;
     long next = sender.isAvailable() ? sendAll(now) : WorkerThread.NEVER;
+    if (postponed > 0) {
+      isWoken.set(true);
+      next = Math.min(next, postponed);
+    }
     return Math.min(next, save(now)); // Save last, so that no message waits for the disk.
   }
 

@@ -82,7 +82,13 @@ class RecordExchangeTest {
   @Test
   void doesNotLookAtItsOwnServicesForTheChangeOfAnotherNode() {
     AtomicInteger looks = new AtomicInteger();
-    first.exchange().setSource(looks::incrementAndGet);
+    first
+        .exchange()
+        .setSource(
+            () -> {
+              looks.incrementAndGet();
+              return 0;
+            });
     second.register("shop/new:80", RecordFleet.service(State.WORKS, true, "", List.of()));
     fleet.pass(Duration.ofSeconds(1));
     assertThat(shown(first, second)).contains("shop/new:80");
@@ -90,6 +96,15 @@ class RecordExchangeTest {
 
     first.exchange().wake();
     long unused = first.exchange().work();
+    assertThat(looks).hasValue(2);
+  }
+
+  @Test
+  void callsASourceAgainThatHasPostponedItsWork() {
+    AtomicInteger looks = new AtomicInteger();
+    first.exchange().setSource(() -> looks.incrementAndGet() == 1 ? RecordFleet.MILLIS : 0);
+    assertThat(first.exchange().work()).isLessThanOrEqualTo(RecordFleet.MILLIS);
+    fleet.pass(Duration.ofSeconds(1));
     assertThat(looks).hasValue(2);
   }
 
