@@ -19,6 +19,7 @@ import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.definition.ServiceDefinitions;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceState;
+import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.http.HttpException;
 import io.github.serfhandler.util.http.HttpServer;
 import io.github.serfhandler.util.http.RequestHandler;
@@ -260,7 +261,9 @@ public final class RegistrationApi implements AutoCloseable {
                       RegistrationBody body = RegistrationBody.of(request.body());
                       register(request.sender(), body, product, place, isReplacing);
                       reportUnknown(request, /* isCheck= */ false);
-                      names.startRefreshing();
+                      if (!host.isEmpty() && Addresses.parse(host) == null) {
+                        names.startRefreshing();
+                      }
                       return done();
                     }));
   }

@@ -26,6 +26,7 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.legacy.MetadataPlan.Other;
 import io.github.serfhandler.service.registry.Announcer;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.PassLimiter;
 import io.github.serfhandler.util.RateLimiter;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -116,6 +117,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
   /** The rate limit of each key that has changed recently. */
   private final Map<Key, RateLimiter> limits = new HashMap<>();
+
+  private final PassLimiter passes;
 
   /** When each unused key may be deleted. */
   private final Map<Key, Long> unused = new HashMap<>();
@@ -222,6 +225,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       DoubleSupplier random,
       System.Logger log) {
     this.services = services;
+    this.passes = services.newPassLimiter();
     this.replica = replica;
     this.signer = signer;
     this.broadcaster = broadcaster;
@@ -252,10 +256,21 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     boolean isNeeded =
         !services.services().isEmpty() || (published != null && !published.isEmpty());
     if (isNeeded && !worker.isStarted()) {
-      worker.start("metadata-publisher", () -> publish(System.nanoTime()), log);
+      worker.start("metadata-publisher", this::work, log);
     } else if (isNew) {
       worker.signal();
     }
+  }
+
+  private long work() throws InterruptedException {
+    long wait = passes.remaining();
+    if (wait > 0) {
+      return wait;
+    }
+    passes.begin();
+    long next = publish(System.nanoTime());
+    passes.end(services.size());
+    return next;
   }
 
   /**

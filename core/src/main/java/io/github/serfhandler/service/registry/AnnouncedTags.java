@@ -10,7 +10,10 @@ import io.github.serfhandler.service.tags.ManagedTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.service.tags.TagPlan;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +21,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +46,10 @@ final class AnnouncedTags {
   private @Nullable List<ServiceRegistration> announced;
 
   /** The services in the tags, plus those that do not fit and are only in the service record. */
-  private List<ServiceRegistration> known = List.of();
+  private final Set<ServiceRegistration> known = new LinkedHashSet<>();
+
+  /** The services of {@link #known} under each of their {@link ManagedTags#entries}. */
+  private final Map<String, List<ServiceRegistration>> knownAt = new HashMap<>();
 
   /**
    * The {@code svc} entries in the last snapshot. The next field holds those that serf-handler had
@@ -111,7 +116,7 @@ final class AnnouncedTags {
 
   /** Returns the services in the tags, plus those that are only in the service record. */
   List<ServiceRegistration> withUntagged() {
-    return known;
+    return List.copyOf(known);
   }
 
   /** Returns whether the tags have been read. */
@@ -132,10 +137,9 @@ final class AnnouncedTags {
    * tags change, it would inherit a failed check.
    */
   void forgetDown(String place) {
-    known =
-        known.stream()
-            .filter(one -> !one.down() || !ManagedTags.entries(one).contains(place))
-            .toList();
+    knownAt.getOrDefault(place, List.of()).stream()
+        .filter(ServiceRegistration::down)
+        .forEach(known::remove);
   }
 
   /**
@@ -182,7 +186,14 @@ final class AnnouncedTags {
 
   private void setAnnounced(Node node) {
     announced = node.services();
-    known = recorded.apply(node).services();
+    known.clear();
+    knownAt.clear();
+    for (ServiceRegistration one : recorded.apply(node).services()) {
+      known.add(one);
+      for (String entry : ManagedTags.entries(one)) {
+        knownAt.computeIfAbsent(entry, unused -> new ArrayList<>(2)).add(one);
+      }
+    }
   }
 
   /** Returns whether the tags contain a service, regardless of who added it. */
@@ -192,8 +203,8 @@ final class AnnouncedTags {
 
   /** Returns a registered service as other nodes currently see it. */
   Optional<ServiceRegistration> find(Registration service) {
-    return known.stream()
-        .filter(one -> ManagedTags.entries(one).contains(service.endpoint()))
+    return knownAt.getOrDefault(service.endpoint(), List.of()).stream()
+        .filter(known::contains)
         .findFirst();
   }
 
@@ -208,11 +219,7 @@ final class AnnouncedTags {
       return Optional.empty();
     }
     products.removeAll(own.added());
-    for (Registration one : registrations.all()) {
-      if (!one.isWithoutToken() && !one.service.product().isEmpty()) {
-        products.add(one.service.product());
-      }
-    }
+    products.addAll(registrations.index().trustedProducts());
     return Optional.of(products);
   }
 
@@ -230,17 +237,22 @@ final class AnnouncedTags {
    * valid until the next change.
    */
   Predicate<Registration> shadowed() {
-    Map<String, List<Registration>> byName =
-        registrations.all().stream().collect(Collectors.groupingBy(Registration::name));
+    Map<String, List<Registration>> rivals = new HashMap<>();
     List<ServiceRegistration> unmanaged = unmanaged().toList();
     return service ->
         service.isWithoutToken()
             && !service.isNode
             && Stream.concat(
-                    takingPrecedence(service, byName.getOrDefault(service.name(), List.of())),
+                    takingPrecedence(service, rivals.computeIfAbsent(service.name(), this::rivals)),
                     unmanaged.stream()
                         .filter(one -> service.name().equals(one.product() + "/" + one.service())))
                 .anyMatch(service::overlaps);
+  }
+
+  /** Returns the services with a name, or none if they all have the same owner. */
+  private List<Registration> rivals(String name) {
+    List<Registration> all = registrations.index().named(name);
+    return all.stream().allMatch(one -> one.owner().equals(all.get(0).owner())) ? List.of() : all;
   }
 
   /**
@@ -270,10 +282,8 @@ final class AnnouncedTags {
 
   /** Returns the registration with this ID if it is effective and not shadowed. */
   Optional<Registration> announced(String id) {
-    Predicate<Registration> isShadowed = shadowed();
-    return registrations.effective().stream()
-        .filter(one -> one.id().equals(id) && !isShadowed.test(one))
-        .findFirst();
+    return Optional.ofNullable(registrations.find(id))
+        .filter(one -> registrations.isEffective(one) && !isShadowed(one));
   }
 
   /** See {@link Drainer#mayChange}. */

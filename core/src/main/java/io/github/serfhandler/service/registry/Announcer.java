@@ -73,6 +73,7 @@ public final class Announcer {
   private final AnnouncedTags tags;
   private final BooleanSupplier hasPublisher;
   private final LongSupplier nanoTime;
+  private final PassLimiter recordPasses;
 
   final FailOpenPolicy failOpen;
 
@@ -113,6 +114,7 @@ public final class Announcer {
     this.tags = tags;
     this.hasPublisher = hasPublisher;
     this.nanoTime = nanoTime;
+    this.recordPasses = new PassLimiter(nanoTime);
     this.failOpen = new FailOpenPolicy(registrations);
   }
 
@@ -334,25 +336,33 @@ public final class Announcer {
    * while the thread that sets the tags is waiting for the Serf agent.
    *
    * @param exchange null if services are announced only through the tags
+   * @return the nanoseconds for which the update is postponed, to combine it with further changes
    */
-  void record(@Nullable RecordExchange exchange) {
+  long record(@Nullable RecordExchange exchange) {
     // Until the first plan, the services that others have put in the tags are unknown.
     boolean isPlanned = !plan.tags().all().isEmpty();
     long now = nanoTime.getAsLong();
     boolean isCurrent = recordedAt != null && now - recordedAt < RECORD_CACHE_NANOS;
     if (exchange == null || !exchange.exists() || !isPlanned || isCurrent) {
-      return;
+      return 0;
     }
+    long wait = recordPasses.remaining();
+    if (wait > 0) {
+      return wait;
+    }
+    recordPasses.begin();
     recordedAt = now;
     StateReport report = report();
     String hash = exchange.update(recorded(report, plan, states(report), exchange));
     hasRecordChanged |= !hash.equals(recordHash);
     recordHash = hash;
+    recordPasses.end(registrations.index().size());
+    return 0;
   }
 
   /** Returns whether the service record has changed since the last call. */
   boolean hasRecordChanged(@Nullable RecordExchange exchange) {
-    record(exchange); // The passage of time alone may have changed a state.
+    long unused = record(exchange); // The passage of time alone may have changed a state.
     boolean had = hasRecordChanged;
     hasRecordChanged = false;
     return had;

@@ -99,6 +99,18 @@ public final class LocalServices {
    */
   private volatile @Nullable RecordExchange records;
 
+  /** Limits the calls of {@link #start} that requests of applications cause. */
+  @GuardedBy("this")
+  private final PassLimiter requestPasses;
+
+  /** Whether a request has changed something since the last call of {@link #start}. */
+  @GuardedBy("this")
+  private boolean hasRequests;
+
+  /** Whether {@link #remaining} has scheduled a call that handles all requests until then. */
+  @GuardedBy("this")
+  private boolean isBatching;
+
   private volatile Runnable monitor = () -> {};
   private volatile @Nullable Runnable publisher;
 
@@ -110,6 +122,7 @@ public final class LocalServices {
   LocalServices(Clock clock, LongSupplier nanoTime) {
     this.clock = clock;
     this.nanoTime = nanoTime;
+    this.requestPasses = new PassLimiter(nanoTime);
     this.registrations = new Registrations(clock, nanoTime);
     this.drains = new Drains(registrations, clock, nanoTime, this::changed);
     this.tags = new AnnouncedTags(registrations, this::withUntagged);
@@ -156,7 +169,7 @@ public final class LocalServices {
 
   /** Returns whether a configuration directory has registrations that this user can read. */
   public static boolean hasReadableRegistrations(Path confDir) {
-    return Files.isReadable(confDir.resolve(StateFile.FOLDER).resolve(Registrations.FILE));
+    return Files.isReadable(confDir.resolve(StateFile.FOLDER).resolve(RegistrationStore.FILE));
   }
 
   /**
@@ -171,14 +184,15 @@ public final class LocalServices {
     }
   }
 
+  /** See {@link RegistrationStore#useJournal}. */
+  synchronized void useJournal(boolean isAllowed) {
+    registrations.useJournal(isAllowed);
+  }
+
   /** Replicates this node's service record through an exchange, until {@link #detach}. */
   public void attach(RecordExchange exchange) {
     records = exchange;
-    exchange.setSource(
-        () -> {
-          record();
-          return 0;
-        });
+    exchange.setSource(this::record);
   }
 
   /** Detaches the record exchange, so that services are announced only through the tags. */
@@ -243,6 +257,7 @@ public final class LocalServices {
     registrations.checks.startMonitoring();
     registrations.reports.start();
     monitor = task;
+    isBatching = false;
   }
 
   /**
@@ -255,12 +270,28 @@ public final class LocalServices {
 
   /** Notifies the record exchange, the monitor and the publisher of a change. */
   synchronized void changed() {
+    changed(/* wakesMonitor= */ true);
+  }
+
+  /**
+   * Like {@link #changed()}, for a registration, deregistration or report. On a large node, the
+   * monitor handles a series of these in batches.
+   */
+  synchronized void changedByRequest() {
+    hasRequests = true;
+    changed(/* wakesMonitor= */ !isBatching);
+  }
+
+  @GuardedBy("this")
+  private void changed(boolean wakesMonitor) {
     announcer.changed();
     RecordExchange exchange = records;
     if (exchange != null) {
       exchange.wake();
     }
-    monitor.run();
+    if (wakesMonitor) {
+      monitor.run();
+    }
     Runnable published = publisher;
     if (published != null) {
       published.run();
@@ -362,6 +393,7 @@ public final class LocalServices {
    * expired TTL checks and deregisters services that have failed for too long.
    */
   synchronized List<CheckTracker> start() {
+    requestPasses.begin();
     List<CheckTracker> due = new ArrayList<>();
     boolean isChanged = false;
     CheckScheduler checks = registrations.checks;
@@ -378,7 +410,20 @@ public final class LocalServices {
     if (isChanged) {
       changed();
     }
+    endBatch();
     return due;
+  }
+
+  @GuardedBy("this")
+  private void endBatch() {
+    // A call that a check has caused early is not counted, or batches would get ever longer.
+    if (hasRequests && requestPasses.remaining() == 0) {
+      requestPasses.end(size());
+    }
+    if (hasRequests && isBatching) {
+      monitor.run();
+    }
+    hasRequests = false;
   }
 
   /** See {@link FailOpenPolicy#updateCluster}; returns whether {@link #start} has to be called. */
@@ -422,7 +467,12 @@ public final class LocalServices {
 
   /** Returns the nanoseconds until {@link #start} has to be called again. */
   synchronized long remaining() {
-    return Math.min(registrations.checks.remaining(), failOpen.remaining(nanoTime.getAsLong()));
+    long next =
+        Math.min(registrations.checks.remaining(), failOpen.remaining(nanoTime.getAsLong()));
+    long batch = requestPasses.remaining();
+    boolean isMissed = isBatching && hasRequests && batch == 0;
+    isBatching = batch > 0 || isMissed;
+    return isBatching ? Math.min(next, batch) : next;
   }
 
   /**
@@ -451,8 +501,8 @@ public final class LocalServices {
   }
 
   /** See {@link Announcer#record}. */
-  private synchronized void record() {
-    announcer.record(records);
+  private synchronized long record() {
+    return announcer.record(records);
   }
 
   /** Returns whether the service record has changed since the last call. */
@@ -556,9 +606,14 @@ public final class LocalServices {
         .map(one -> report().state(registrations.effectiveFor(one)));
   }
 
+  /** Returns a new limiter for work that visits all services after each change. */
+  public PassLimiter newPassLimiter() {
+    return new PassLimiter(nanoTime);
+  }
+
   /** Returns the number of services. */
-  synchronized int size() {
-    return registrations.all().size();
+  public synchronized int size() {
+    return registrations.index().size();
   }
 
   /** Returns the services in the order of their registration. */

@@ -38,10 +38,13 @@ final class RecordAdmission {
    */
   List<Registration> admit(LocalService service, Owner by) {
     List<String> inTags = tags.unmanagedEntries();
+    Registration added = candidate(service, by);
+    if (fitsWithoutRemoval(added, inTags)) {
+      return List.of();
+    }
     RecordUsage before = RecordUsage.of(registrations.checked(), inTags);
     List<Registration> others = new ArrayList<>(registrations.checked());
     others.removeAll(registrations.replacedBy(service, by));
-    Registration added = candidate(service, by);
     List<Registration> leaving = new ArrayList<>();
     RecordUsage asked = usage(others, added, inTags);
     RecordUsage next = asked;
@@ -59,6 +62,25 @@ final class RecordAdmission {
       next = usage(others, added, inTags);
     }
     return leaving;
+  }
+
+  /**
+   * Returns whether a service fits even if it replaces nothing. This is the usual case, and needs
+   * only the services at the same endpoint.
+   */
+  private boolean fitsWithoutRemoval(Registration added, List<String> inTags) {
+    if (added.isNode) {
+      return false;
+    }
+    RegistrationIndex index = registrations.index();
+    RecordUsage atEndpoint = index.usageAt(added.endpoint(), List.of(added));
+    long elsewhere = index.recordBytes() - index.usageAt(added.endpoint(), List.of()).bytes();
+    RecordUsage upperBound =
+        new RecordUsage(
+            index.size() + inTags.size() + 1,
+            atEndpoint.mostIds(),
+            elsewhere + atEndpoint.bytes() + RecordUsage.of(List.of(), inTags).bytes());
+    return upperBound.excess(new RecordUsage(0, 0, 0)).isEmpty();
   }
 
   /** Returns why the services of new settings do not fit; empty if they do. */

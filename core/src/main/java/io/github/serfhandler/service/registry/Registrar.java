@@ -92,7 +92,7 @@ public final class Registrar {
       // The tags may still show the state of a deregistered service, or of another user's.
       boolean isLeftOver =
           tags.own().services().contains(place)
-              && (registrations.all().stream().noneMatch(one -> one.endpoint().equals(place))
+              && (registrations.index().at(place).isEmpty()
                   || registrations.isTakeover(service, by));
       List<Registration> replaced = registrations.replacedBy(service, by);
       Registration added = registrations.register(service, by, isUnverified);
@@ -108,7 +108,7 @@ public final class Registrar {
       }
       old.ifPresent(before -> drains.move(before.endpoint(), added));
       replaced.forEach(before -> drains.rename(before, added));
-      services.changed();
+      services.changedByRequest();
       registrations.reports.save(added);
     }
   }
@@ -321,7 +321,7 @@ public final class Registrar {
           drains.change(now -> now.without(place::equals));
         }
       }
-      services.changed();
+      services.changedByRequest();
       return true;
     }
   }
@@ -415,7 +415,7 @@ public final class Registrar {
             registrations.checks.report(one, checkId, CheckResult.reported(status, output), by);
       }
       if (isChanged) {
-        services.changed();
+        services.changedByRequest();
       }
       reporting.forEach(registrations.reports::save);
       return true;

@@ -1,11 +1,8 @@
 package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Incident;
@@ -28,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -56,9 +53,6 @@ import org.jspecify.annotations.Nullable;
  * long as the node has it, even if another product becomes the first.
  */
 final class Registrations {
-  /** The file in {@link StateFile#FOLDER} that stores the services registered through the API. */
-  static final String FILE = "registrations.json";
-
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final int MAX_SERVICES = 1000;
   private static final int NEARLY_FULL = 900;
@@ -75,11 +69,8 @@ final class Registrations {
    */
   private static final int MAX_LENGTH = 4 * 1024 * 1024;
 
-  /** Registrations may contain secrets in URLs. */
-  private static final FileAccess PRIVATE = FileAccess.mode(0600);
-
-  /** The services by ID. A registration replaces the whole map, after the file has been written. */
-  private Map<String, Registration> services = new LinkedHashMap<>();
+  /** The services. A registration is added only after it has been saved. */
+  private final RegistrationIndex services = new RegistrationIndex();
 
   /** The states of the checks. */
   final CheckScheduler checks;
@@ -93,10 +84,8 @@ final class Registrations {
   /** The product assigned to each service that was registered without one, by service name. */
   private final Map<String, String> assignedProducts = new HashMap<>();
 
-  private @Nullable StateFile file;
-
-  /** Node checks have their own file because older releases would mistake them for a service. */
-  private @Nullable StateFile nodeFile;
+  /** Null until a directory is opened. */
+  private @Nullable RegistrationStore saved;
 
   Registrations(Clock clock, LongSupplier nanoTime) {
     this.checks = new CheckScheduler(this, clock, nanoTime);
@@ -108,45 +97,32 @@ final class Registrations {
    * there.
    */
   void open(FileStore store, Path confDir) {
-    boolean isFirst = file == null;
-    StateFile ofServices = new StateFile(store, confDir, FILE, PRIVATE, LOG);
-    StateFile ofNode = new StateFile(store, confDir, "node-checks.json", PRIVATE, LOG);
-    file = ofServices;
-    nodeFile = ofNode;
-    if (isFirst) {
-      ofServices.read(JsonArray.EMPTY, JsonValue::asArray).forEach(this::restore);
-      ofNode.read(JsonArray.EMPTY, JsonValue::asArray).forEach(this::restore);
+    RegistrationStore old = saved;
+    RegistrationStore next = new RegistrationStore(services, store, confDir);
+    saved = next;
+    if (old == null) {
+      next.read().forEach(this::restore);
     } else {
       // This process has switched directories, so its state is newer than the files.
-      save(StateFile::write);
+      next.saveAll();
     }
     reports.open(store, confDir);
   }
 
   /** Retries failed writes. */
   void retry() {
-    if (file != null && nodeFile != null) {
-      file.retry();
-      nodeFile.retry();
-    }
+    save(RegistrationStore::retry);
     reports.retry();
   }
 
-  private void save(BiConsumer<StateFile, String> writer) {
-    save(services, /* ofNode= */ false, writer);
-    save(services, /* ofNode= */ true, writer);
+  /** See {@link RegistrationStore#useJournal}. */
+  void useJournal(boolean isAllowed) {
+    save(store -> store.useJournal(isAllowed));
   }
 
-  private void save(
-      Map<String, Registration> all, boolean ofNode, BiConsumer<StateFile, String> writer) {
-    StateFile written = ofNode ? nodeFile : file;
-    if (written != null) {
-      writer.accept(
-          written,
-          all.values().stream()
-              .filter(one -> !one.service.configured() && one.service.isNode() == ofNode)
-              .map(Registration::text)
-              .collect(Collectors.joining(",\n", "[\n", "\n]\n")));
+  private void save(Consumer<RegistrationStore> action) {
+    if (saved != null) {
+      action.accept(saved);
     }
   }
 
@@ -157,7 +133,7 @@ final class Registrations {
    * @throws StoreException if the file cannot be written
    */
   void requireSaved() {
-    save(StateFile::writeOrThrow);
+    save(RegistrationStore::requireSaved);
   }
 
   /**
@@ -172,13 +148,21 @@ final class Registrations {
     if (assignedProducts.size() >= MAX_ASSIGNED_PRODUCTS) {
       assignedProducts.keySet().retainAll(all().stream().map(one -> one.service.name()).toList());
     }
-    for (Registration one : services.values()) {
+    boolean hasMoved = false;
+    for (Registration one : services.all()) {
       if (one.service.product().isEmpty()) {
         if (!products.contains(assignedProducts.getOrDefault(one.service.name(), ""))) {
           assignedProducts.put(one.service.name(), assignedProduct(one.service, announced));
         }
-        one.resolve(resolved(one.service));
+        hasMoved |= !one.resolved().product().equals(assignedProduct(one.service.name()));
       }
+    }
+    if (hasMoved) {
+      services.replaceAll(
+          one -> {
+            one.resolve(resolved(one.service));
+            return one;
+          });
     }
     List<String> elsewhere =
         all().stream()
@@ -237,22 +221,27 @@ final class Registrations {
 
   /** Returns all registrations, including the pseudo-services for node checks. */
   List<Registration> checked() {
-    return List.copyOf(services.values());
+    return services.all();
   }
 
   /** Returns the pseudo-services that hold the node checks. */
   List<Registration> nodes() {
-    return services.values().stream().filter(one -> one.isNode).toList();
+    return services.nodes();
   }
 
   /** Returns all services, in the order of their registration. */
   List<Registration> all() {
-    return services.values().stream().filter(one -> !one.isNode).toList();
+    return services.services();
+  }
+
+  /** Returns the lookups and totals of the registrations, which the caller must not change. */
+  RegistrationIndex index() {
+    return services;
   }
 
   /** Returns the effective services, which are those that no configured service hides. */
   List<Registration> effective() {
-    return effective(services.values());
+    return effective(services.all());
   }
 
   /** Returns the services among some registrations that no configured service hides. */
@@ -266,6 +255,11 @@ final class Registrations {
             one ->
                 !one.isNode && !isHidden(one, configured.getOrDefault(one.endpoint(), List.of())))
         .toList();
+  }
+
+  /** Returns whether a registration is one of the {@link #effective()} services. */
+  boolean isEffective(Registration one) {
+    return effective(services.at(one.endpoint())).contains(one);
   }
 
   /** Returns whether the configured services at the address of a registration take precedence. */
@@ -300,9 +294,7 @@ final class Registrations {
 
   /** Returns the services at an entry of the tag {@code svc}. */
   List<Registration> at(String place) {
-    return services.values().stream()
-        .filter(one -> !one.isNode && !one.isUnresolved() && one.endpoint().equals(place))
-        .toList();
+    return services.at(place).stream().filter(one -> !one.isUnresolved()).toList();
   }
 
   /**
@@ -335,7 +327,7 @@ final class Registrations {
    */
   List<String> withIgnoredChecks() {
     Set<String> unchecked =
-        services.values().stream()
+        services.all().stream()
             .filter(one -> one.service.configured() && one.service.checks().isEmpty())
             .map(Registration::endpoint)
             .collect(Collectors.toSet());
@@ -348,7 +340,7 @@ final class Registrations {
   }
 
   @Nullable Registration find(String id) {
-    return services.get(id);
+    return services.find(id);
   }
 
   /**
@@ -377,7 +369,7 @@ final class Registrations {
   /** See {@link Registrar#forgetOwners}. */
   void forgetOwners(boolean hasUsers, boolean hasToken) {
     services.replaceAll(
-        (id, one) -> {
+        one -> {
           Owner old = one.owner();
           String user = hasUsers ? old.user() : "";
           Owner owner = new Owner(old.isTrusted() && (hasToken || !user.isEmpty()), user);
@@ -385,14 +377,14 @@ final class Registrations {
               ? one
               : one.with(new Entry(one.service, owner), one.resolved());
         });
+    save(RegistrationStore::invalidate);
   }
 
   /** Marks the products of all services as verified. */
   void setVerified() {
-    if (services.values().stream().anyMatch(one -> one.entry.isUnverified())) {
-      services.replaceAll(
-          (id, one) -> one.with(new Entry(one.service, one.owner()), one.resolved()));
-      save(StateFile::write);
+    if (services.all().stream().anyMatch(one -> one.entry.isUnverified())) {
+      services.replaceAll(one -> one.with(new Entry(one.service, one.owner()), one.resolved()));
+      save(RegistrationStore::saveAll);
     }
   }
 
@@ -400,8 +392,8 @@ final class Registrations {
   Registration move(Registration one, LocalService moved) {
     Registration next =
         one.with(new Entry(moved, one.owner(), one.entry.isUnverified()), resolved(moved));
-    services.put(one.id(), next);
-    save(StateFile::write);
+    services.put(next);
+    save(RegistrationStore::saveAll);
     return next;
   }
 
@@ -413,8 +405,7 @@ final class Registrations {
    * @throws NotAllowedException if all checks with this ID belong to other users
    */
   List<Registration> withCheck(String checkId, Owner by) {
-    List<Registration> found =
-        services.values().stream().filter(one -> one.service.hasCheck(checkId)).toList();
+    List<Registration> found = services.withCheck(checkId);
     boolean hasOwn = found.stream().anyMatch(one -> one.isOf(by.user()));
     Map<String, Registration> newest = new LinkedHashMap<>();
     for (Registration one : found) {
@@ -439,11 +430,12 @@ final class Registrations {
     List<Registration> before = checked().stream().filter(one -> one.service.configured()).toList();
     Set<String> names = new HashSet<>();
     for (LocalService service : configured) {
-      Registration old = services.get(service.id());
+      Registration old = services.find(service.id());
       if (old == null || !old.service.equals(service)) {
         Registration next =
             create(new Entry(service, Owner.OPERATOR), old, /* isRestored= */ false);
-        services.put(service.id(), next);
+        services.put(next);
+        save(RegistrationStore::invalidate); // It may have replaced a registration.
         if (old == null) {
           names.add(next.name());
         }
@@ -485,21 +477,22 @@ final class Registrations {
     requireFreeSlot(service, by, 0);
     List<Registration> replaced = replacedBy(service, by);
     Entry entry = new Entry(service, by, isUnverified);
-    Registration old = services.get(service.id());
+    Registration old = services.find(service.id());
     if (old == null && !replaced.isEmpty()) {
       old = replaced.get(0);
     }
     Registration added = create(entry, old, /* isRestored= */ false);
-    Map<String, Registration> next = new LinkedHashMap<>(services);
-    next.put(service.id(), added);
-    next.values().removeAll(replaced);
-    requireSpace(next);
-    save(next, service.isNode(), StateFile::writeOrThrow);
-    services = next;
-    replaced.stream()
-        .filter(one -> !one.id().equals(service.id()))
-        .forEach(one -> reports.delete(one.id()));
-    if (replaced.isEmpty() && services.size() == NEARLY_FULL) {
+    long length = services.length() - RegistrationIndex.length(replaced) + added.text().length();
+    requireSpace(length);
+    save(store -> store.add(added, replaced, length));
+    services.put(added);
+    for (Registration one : replaced) {
+      if (!one.id().equals(service.id())) {
+        services.remove(one.id());
+        reports.delete(one.id());
+      }
+    }
+    if (replaced.isEmpty() && services.size() == NEARLY_FULL && !service.isNode()) {
       LOG.log(
           Level.WARNING,
           "this node has %d services, and the limit is %d; deregister those that no longer run, or make applications register with DeregisterCriticalServiceAfter"
@@ -512,8 +505,8 @@ final class Registrations {
    * Requires that the new set of services is within the size limit, or no larger than the current
    * set.
    */
-  private void requireSpace(Map<String, Registration> next) {
-    if (isTooLong(length(next.values()))) {
+  private void requireSpace(long next) {
+    if (isTooLong(next)) {
       throw new IllegalArgumentException(
           "the registrations of this node would have more than %d characters; use shorter checks, tags and metadata, or deregister some services"
               .formatted(MAX_LENGTH));
@@ -521,46 +514,41 @@ final class Registrations {
   }
 
   private boolean isTooLong(long next) {
-    return next > MAX_LENGTH && next > length(services.values());
+    return next > MAX_LENGTH && next > services.length();
   }
 
   /** Returns the next service to evict if a new registration would exceed the total size limit. */
   Optional<Registration> evictionCandidate(LocalService service, Owner by) {
-    long present = length(services.values());
+    long present = services.length();
     if (present < MAX_LENGTH / 2) {
       return Optional.empty(); // Fast path for the usual case.
     }
     long added =
-        RegistrationFile.text(new Entry(service, by)).length() - length(replacedBy(service, by));
+        RegistrationFile.text(new Entry(service, by)).length()
+            - RegistrationIndex.length(replacedBy(service, by));
     return isTooLong(present + added)
-        ? newestOfHeaviestUser(all(), by, Registrations::length, added)
+        ? newestOfHeaviestUser(all(), by, RegistrationIndex::length, added)
         : Optional.empty();
-  }
-
-  private static long length(Collection<Registration> all) {
-    return all.stream()
-        .filter(one -> !one.service.configured())
-        .mapToLong(one -> one.text().length())
-        .sum();
   }
 
   /** Returns the registrations that a new one replaces. */
   List<Registration> replacedBy(LocalService service, Owner by) {
     String place = resolved(service).toString();
-    Registration known = services.get(service.id());
+    Registration known = services.find(service.id());
     boolean isUpdate = known != null && known.endpoint().equals(place);
     List<Registration> replaced = new ArrayList<>();
-    for (Registration other : services.values()) {
+    for (Registration other : services.at(place)) {
       boolean isAtSameAddress =
           !other.service.configured()
-              && !other.isNode
-              && other.endpoint().equals(place)
               && unresolvedHost(other.service).equals(unresolvedHost(service))
               && other.service.isUdp() == service.isUdp();
-      if (other.id().equals(service.id())
-          || (isAtSameAddress && !canShare(other, service, by, isUpdate))) {
+      if (!other.equals(known) && isAtSameAddress && !canShare(other, service, by, isUpdate)) {
         replaced.add(other);
       }
+    }
+    if (known != null) {
+      replaced.add(known);
+      replaced.sort(services.order());
     }
     return replaced;
   }
@@ -590,7 +578,9 @@ final class Registrations {
 
   /** Returns whether another service must be evicted before this one can register. */
   boolean isFullFor(LocalService service, Owner by) {
-    return all().size() >= MAX_SERVICES && !service.isNode() && replacedBy(service, by).isEmpty();
+    return services.size() >= MAX_SERVICES
+        && !service.isNode()
+        && replacedBy(service, by).isEmpty();
   }
 
   /**
@@ -599,16 +589,16 @@ final class Registrations {
    * @param leaving how many services are removed first
    */
   void requireFreeSlot(LocalService service, Owner by, int leaving) {
-    if (isFullFor(service, by) && all().size() - leaving >= MAX_SERVICES) {
+    if (isFullFor(service, by) && services.size() - leaving >= MAX_SERVICES) {
       throw new IllegalArgumentException(
           "cannot register %s: this node has %d services, and the API adds services only up to %d; deregister some of them"
-              .formatted(SafeText.quote(service.id()), all().size(), MAX_SERVICES));
+              .formatted(SafeText.quote(service.id()), services.size(), MAX_SERVICES));
     }
   }
 
   /** Returns whether removing one service would make room for a new one. */
   boolean isExactlyFull() {
-    return all().size() == MAX_SERVICES;
+    return services.size() == MAX_SERVICES;
   }
 
   /**
@@ -639,7 +629,7 @@ final class Registrations {
 
   /** Requires that an ID is not that of a configured service. */
   void requireChangeable(String id, String verb) {
-    Registration old = services.get(id);
+    Registration old = services.find(id);
     if (old != null && old.service.configured()) {
       throw new IllegalArgumentException(
           "the service %s is defined in the settings; %s it there"
@@ -652,7 +642,7 @@ final class Registrations {
     requireChangeable(id, "remove");
     Registration removed = services.remove(id);
     if (removed != null) {
-      save(StateFile::write);
+      save(store -> store.removed(removed));
       reports.delete(id);
     }
     return removed;
@@ -662,8 +652,9 @@ final class Registrations {
   private void restore(JsonValue saved) {
     try {
       Entry entry = RegistrationFile.read(saved.asObject());
-      services.computeIfAbsent(
-          entry.service().id(), id -> create(entry, null, /* isRestored= */ true));
+      if (services.find(entry.service().id()) == null) {
+        services.put(create(entry, null, /* isRestored= */ true));
+      }
     } catch (IllegalArgumentException | JsonException e) {
       LOG.log(
           Level.WARNING,

@@ -81,12 +81,6 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    */
   private static final long START_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /**
-   * Number of services from which computing a tag plan takes milliseconds, so that planning is
-   * throttled.
-   */
-  private static final int THROTTLE_THRESHOLD = 100;
-
   private static final long PLAN_NANOS_PER_SERVICE = Duration.ofNanos(500_000).toNanos();
 
   /**
@@ -128,6 +122,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   // The following fields are confined to the thread that sets the tags.
   private final Backoff retries = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(5));
   private final RateLimiter changes;
+  private final PassLimiter plans;
   private long nextUrgent;
   private long nextTry;
   private long nextStatus;
@@ -147,11 +142,13 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.privateFile =
         new StateFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
     this.begin = now;
+    this.plans = services.newPassLimiter();
     this.changes = RateLimiter.every(TAG_INTERVAL_NANOS, BURST, /* maxDebt= */ 0, now);
     this.nextUrgent = now;
     this.nextTry = now;
     this.nextStatus = now;
     services.onChange(this::changed);
+    services.useJournal(true);
   }
 
   /** Makes the checks run as soon as a port closes or opens. Call it before the first snapshot. */
@@ -241,7 +238,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     }
     boolean isRecordUpdated = services.hasRecordChanged();
     int size = services.size();
-    if (isRecordUpdated && size < THROTTLE_THRESHOLD) {
+    if (isRecordUpdated && size < PassLimiter.MIN_SERVICES) {
       // Write the reason to the status file before a command can start and read it.
       nextStatus = now;
     }
@@ -249,12 +246,14 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       hasYielded = true;
       nextPlan = now + TAG_UPDATE_DELAY_NANOS;
     }
-    if (nextPlan - now > 0) {
-      return nextPlan - now;
+    long untilPlan = Math.max(nextPlan - now, plans.remaining());
+    if (untilPlan > 0) {
+      return untilPlan;
     }
     hasYielded = false;
+    plans.begin();
     ServiceTags planned = services.plan(tags).tags();
-    nextPlan = size < THROTTLE_THRESHOLD ? now : now + size * PLAN_NANOS_PER_SERVICE;
+    nextPlan = size < PassLimiter.MIN_SERVICES ? now : now + size * PLAN_NANOS_PER_SERVICE;
     boolean isCurrent = planned.equals(tags);
     failure = isCurrent ? "" : failure;
     long pause =
@@ -270,6 +269,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       nextStatus = now; // Anyone who sees the new tags must find the reason in the status file.
     }
     long next = writeStatus(now);
+    plans.end(size);
     if (!isChanging) {
       return Math.min(next, isCurrent ? services.planIn() : wait);
     }
@@ -417,6 +417,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   @Override
   public void close() {
     services.onChange(() -> {});
+    services.useJournal(false); // The next process may be an older release.
     checker.close();
     runner.wakeup();
     WorkerThread.closeAll(List.of(checker, announcer, watcher), CheckRunner.CLOSE_TIMEOUT);
