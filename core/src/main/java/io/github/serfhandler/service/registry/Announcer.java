@@ -83,6 +83,9 @@ public final class Announcer {
   /** When the service record was last computed; null if something has changed since. */
   private @Nullable Long recordedAt;
 
+  /** Whether the next update of the service record must not be postponed. */
+  private boolean isUrgent;
+
   /** The hash of the last service record. */
   private String recordHash = "";
 
@@ -324,6 +327,11 @@ public final class Announcer {
     recordedAt = null;
   }
 
+  /** Notes that a check has begun to fail, which other nodes must learn without delay. */
+  void failed() {
+    isUrgent = true;
+  }
+
   /** Notes that the services defined in the settings were replaced. */
   void newSettings(boolean hasExchange) {
     boolean hasRecordTag = withdrawsRecord || plan.tags().all().containsKey(Node.RECORD);
@@ -346,17 +354,20 @@ public final class Announcer {
     if (exchange == null || !exchange.exists() || !isPlanned || isCurrent) {
       return 0;
     }
-    long wait = recordPasses.remaining();
+    long wait = isUrgent ? 0 : recordPasses.remaining();
     if (wait > 0) {
       return wait;
     }
+    isUrgent = false;
     recordPasses.begin();
     recordedAt = now;
     StateReport report = report();
     String hash = exchange.update(recorded(report, plan, states(report), exchange));
     hasRecordChanged |= !hash.equals(recordHash);
     recordHash = hash;
-    recordPasses.end(registrations.index().size());
+    if (recordPasses.remaining() == 0) { // Urgent updates must not add up to a long delay.
+      recordPasses.end(registrations.index().size());
+    }
     return 0;
   }
 

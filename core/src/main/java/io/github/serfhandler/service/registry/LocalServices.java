@@ -460,7 +460,11 @@ public final class LocalServices {
 
   /** Applies the result of a run. If the result is null, the check runs again shortly. */
   synchronized void finish(CheckTracker check, @Nullable CheckResult result) {
+    boolean wasHealthy = check.status().compareTo(HealthStatus.WARNING) <= 0;
     if (registrations.checks.finish(check, result)) {
+      if (wasHealthy && check.status() == HealthStatus.CRITICAL) {
+        announcer.failed();
+      }
       changed();
     }
   }

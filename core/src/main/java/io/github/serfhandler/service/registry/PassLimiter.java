@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  * changes does not cost quadratic time. Not thread-safe.
  *
  * <p>For example, if a pass over 1,000 services takes 10 ms, the first six changes are handled
- * immediately. After that, one pass every 200 ms handles all changes since the last one. A node
+ * immediately. After that, one pass every 400 ms handles all changes since the last one. A node
  * with fewer than {@link #MIN_SERVICES} services is never limited.
  */
 public final class PassLimiter {
@@ -18,10 +18,10 @@ public final class PassLimiter {
   static final int MIN_SERVICES = 100;
 
   /** The interval between passes as a multiple of their duration. */
-  private static final int FACTOR = 20;
+  private static final int FACTOR = 40;
 
   /** Limits the interval, because a pass on an overloaded machine can take any time. */
-  private static final long MAX_NANOS_PER_SERVICE = Duration.ofMillis(3).toNanos();
+  private static final long MAX_NANOS_PER_SERVICE = Duration.ofMillis(6).toNanos();
 
   private final LongSupplier nanoTime;
   private final RateLimiter micros;
@@ -31,7 +31,7 @@ public final class PassLimiter {
   public PassLimiter(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.begin = nanoTime.getAsLong();
-    this.micros = RateLimiter.perSecond(1_000_000, Duration.ofSeconds(1), begin);
+    this.micros = RateLimiter.perSecond(1_000_000, Duration.ofSeconds(2), begin);
   }
 
   /** Returns the nanoseconds until the next pass is allowed, or 0 if it is allowed now. */

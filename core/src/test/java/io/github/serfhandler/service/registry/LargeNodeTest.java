@@ -2,9 +2,17 @@ package io.github.serfhandler.service.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckResult;
+import io.github.serfhandler.service.check.CheckTracker;
+import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.ServiceChecks;
+import io.github.serfhandler.service.check.Services;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
+import io.github.serfhandler.service.tags.ServiceTags;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,6 +22,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the means by which a request avoids visiting all services. */
 class LargeNodeTest {
@@ -69,6 +78,28 @@ class LargeNodeTest {
     now.addAndGet(wait);
     assertThat(services.start()).isEmpty();
     assertThat(wakeups).hasValue(1);
+  }
+
+  @Test
+  void recordsAFailedCheckWhileOtherChangesArePostponed(@TempDir Path folder) {
+    LocalServices services = new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI));
+    services.registrar().register(Services.web(9999, Services.check("c", CheckKind.TCP, "a:1")));
+    CheckTracker check = services.start().get(0);
+    services.finish(check, CheckResult.of(HealthStatus.PASSING, ""));
+    try (ServiceRecordFixture record = new ServiceRecordFixture(services, folder)) {
+      assertThat(services.next(new ServiceTags(Map.of("products", "shop"))).all()).isNotEmpty();
+      for (int port = 1; port < 300 && record.all().size() == services.size(); port++) {
+        services.registrar().register(Services.web(port));
+        boolean unused = services.hasRecordChanged();
+      }
+      assertThat(record.all()).hasSizeLessThan(services.size());
+
+      for (int i = 0; i < check.spec.fall(); i++) {
+        services.finish(check, CheckResult.of(HealthStatus.CRITICAL, "refused"));
+      }
+      assertThat(services.hasRecordChanged()).isTrue();
+      assertThat(record.all()).hasSize(services.size()).anyMatch(ServiceRegistration::down);
+    }
   }
 
   @Test
