@@ -20,7 +20,7 @@ public final class KeyLimit {
   private static final int BYTES_PER_KEY = 3200;
 
   private static final String REMEDY =
-      "delete unused keys (serf-handler config delete), or give the daemon more memory (SERF_HANDLER_HEAP=128m doubles the limit)";
+      "delete unused keys (serf-handler config delete), or give the daemon more memory (SERF_HANDLER_HEAP=512m doubles the default limit)";
 
   private final ConfigFiles files;
   private final Consumer<String> notices;

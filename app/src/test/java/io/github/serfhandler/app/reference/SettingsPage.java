@@ -112,7 +112,7 @@ final class SettingsPage {
 
         | variable | default | meaning |
         |---|---|---|
-        | `SERF_HANDLER_HEAP` | `64m` for `agent`, `128m` for `watch`, otherwise `256m` | Maximum Java heap size, as for `-Xmx`. If it is too small, the command exits with status 1 and an error that mentions this variable. |
+        | `SERF_HANDLER_HEAP` | `256m` | Maximum Java heap size, as for `-Xmx`. If it is too small, the command exits with status 1 and an error that mentions this variable. |
         | `SERF_HANDLER_JAVA_HOME` | the newest one found | The JDK to run on. |
 
         Deprecated names of settings, options and variables are still accepted. The startup log and `serf-handler doctor` list those that you use, with their replacements.
