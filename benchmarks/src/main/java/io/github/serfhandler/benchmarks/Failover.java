@@ -166,7 +166,8 @@ final class Failover {
   private void startDaemon(SerfNode node, boolean watches) throws IOException {
     List<String> services =
         services("{name: shop/web%1$d, port: %2$d, checks: [{http: 'http://%3$s:%2$d/'}]}", node);
-    Path settings = Files.writeString(folder.resolve(node.name() + ".yml"), "services: " + services);
+    Path settings =
+        Files.writeString(folder.resolve(node.name() + ".yml"), "services: " + services);
     programs.add(
         MeasuredProcess.start(
             folder,
@@ -184,7 +185,8 @@ final class Failover {
             "{\"name\": \"web%1$d\", \"port\": %2$d, \"check\": {\"http\": \"http://%3$s:%2$d/\", \"interval\": \"10s\"}}",
             node);
     Path definitions =
-        Files.writeString(folder.resolve(node.name() + ".json"), "{\"services\": " + services + "}");
+        Files.writeString(
+            folder.resolve(node.name() + ".json"), "{\"services\": " + services + "}");
     programs.add(
         MeasuredProcess.start(
             folder,

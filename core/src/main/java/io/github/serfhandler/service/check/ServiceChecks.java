@@ -160,7 +160,9 @@ public final class ServiceChecks {
     boolean mayHaveBeenRestarting = check.mayBeRestarting();
     check.record(result, time, now);
     settle();
-    return wasAwaited || mayHaveBeenRestarting != check.mayBeRestarting() || !check.state().equals(old);
+    return wasAwaited
+        || mayHaveBeenRestarting != check.mayBeRestarting()
+        || !check.state().equals(old);
   }
 
   /**

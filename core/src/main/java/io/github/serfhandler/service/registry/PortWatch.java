@@ -124,6 +124,8 @@ final class PortWatch {
         host.equals("localhost")
             ? InetAddress.getLoopbackAddress()
             : Addresses.parse(host.replaceAll("^\\[|]$", ""));
-    return address != null && (address.isLoopbackAddress() || address.equals(node)) ? address : null;
+    return address != null && (address.isLoopbackAddress() || address.equals(node))
+        ? address
+        : null;
   }
 }

@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * Runs the checks of the {@link LocalServices} when they are due, and announces the services'
  * states in the tags of the Serf agent. Thread-safe.
  *
- * <p>One thread runs the checks with a {@link CheckRunner}, one sets the tags, and one runs
- * the {@link PortWatch}. The threads start once a snapshot has arrived and there is work to do.
+ * <p>One thread runs the checks with a {@link CheckRunner}, one sets the tags, and one runs the
+ * {@link PortWatch}. The threads start once a snapshot has arrived and there is work to do.
  */
 public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */

@@ -29,6 +29,7 @@ public record ServiceState(
       LocalService service, HealthStatus status, Reason reason, Instant since, boolean drained) {
     this(service, status, reason, since, drained, /* mayBeRestarting= */ false);
   }
+
   /**
    * Returns the masked reason, which all local users and other nodes may read. The reason for a
    * drain is not masked, because it was written for them.

@@ -127,7 +127,8 @@ record StateReport(
     }
     boolean isAwaited = checks.isStartingAfterDrain() && status != HealthStatus.CRITICAL;
     Reason why = isAwaited ? Reason.of(Code.AWAITING_CHECK) : Reason.other(reason);
-    return new ServiceState(service, status, why, since, /* drained= */ false, checks.mayBeRestarting());
+    return new ServiceState(
+        service, status, why, since, /* drained= */ false, checks.mayBeRestarting());
   }
 
   /**
