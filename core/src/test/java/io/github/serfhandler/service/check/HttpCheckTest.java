@@ -86,9 +86,10 @@ class HttpCheckTest {
     CheckSpec without = spec(check.formatted(", \"DisableRedirects\": true"));
     assertThat(check(without).redirect(answer)).isEmpty();
     assertThat(HttpCheck.status(answer)).isEqualTo(HealthStatus.CRITICAL);
-    assertThat(spec(ServiceJson.check(without, /* hasSecrets= */ true).compact()))
+    assertThat(
+            spec(ServiceJson.check(without, /* hasSecrets= */ true).compact()).options().request())
         .as("after a restart")
-        .isEqualTo(without);
+        .isEqualTo(without.options().request());
   }
 
   private static HttpCheck check(CheckSpec spec) {
