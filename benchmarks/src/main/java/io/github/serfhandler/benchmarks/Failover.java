@@ -66,6 +66,7 @@ final class Failover {
     }
 
     /** Returns the addresses of a service; none while the server is starting. */
+    @SuppressWarnings("BanJNDI") // Reads only A records, from servers that this benchmark started.
     List<?> resolve(int service) {
       try {
         Attribute records =
