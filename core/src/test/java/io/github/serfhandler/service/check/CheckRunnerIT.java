@@ -191,7 +191,9 @@ class CheckRunnerIT {
     try (Socket bound = new Socket()) {
       bound.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       assertThat(run(CheckKind.TCP, "127.0.0.1:" + bound.getLocalPort()))
-          .isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "Connection refused"));
+          .isEqualTo(
+              new CheckResult(
+                  HealthStatus.CRITICAL, "Connection refused", "", /* isRefused= */ true));
     }
   }
 
