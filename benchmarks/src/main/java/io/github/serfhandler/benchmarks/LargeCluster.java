@@ -126,28 +126,11 @@ final class LargeCluster {
       Path guard = conf.resolve(".serf-handler/guard"); // A pass writes this file last.
       double before = daemon.cpuSeconds();
       for (int round = 0; round < rounds; round++) {
-        SimulatedNode node = nodes.get(round * 37 % NODES);
-        int index = round % SimulatedNode.SERVICES;
-        String service = node.service(index);
-        CompletableFuture<HttpResponse<String>> response =
-            api.startWaiting(service, api.index(service));
-        byte[] message = node.fail(index);
+        Change change = new Change(round);
         EtcdFleet.pause(Duration.ofSeconds(1));
         memory.add(daemon.residentMiB());
         FileFingerprint written = FileFingerprint.of(guard);
-        long begin = System.nanoTime();
-        serf.push(
-            MsgpackValues.map(
-                "Event", "query",
-                "ID", round,
-                "LTime", round,
-                "Name", DirectMessages.NAME,
-                "Payload", message));
-        String body = response.join().body();
-        millis.add((System.nanoTime() - begin) / 1e6);
-        if (!body.contains("critical")) {
-          throw new IOException("the response lacks the failed instance of " + service);
-        }
+        millis.add(change.send());
         while (written.equals(FileFingerprint.of(guard))) {
           daemon.check();
           EtcdFleet.pause(Duration.ofMillis(50));
@@ -157,6 +140,53 @@ final class LargeCluster {
       report.add("direct message to API response" + OF, "ms", Figures.of(millis), 50);
       report.add("CPU time for a change, with all files" + OF, "ms", new Figures(each));
       report.add("resident memory with API, DNS and HAProxy" + OF, "MiB", Figures.of(memory), 160);
+      List<Double> delayed = new ArrayList<>();
+      for (int round = rounds; round < rounds + report.rounds(6, 20); round += 2) {
+        Change first = new Change(round);
+        Change second = new Change(round + 1);
+        EtcdFleet.pause(Duration.ofSeconds(5));
+        double unused = first.send();
+        delayed.add(second.send());
+      }
+      report.add(
+          "direct message to API response during the previous change" + OF,
+          "ms",
+          Figures.of(delayed));
+    }
+
+    /** The failure of one instance, with a blocking query that waits for it. */
+    private final class Change {
+      private final int number;
+      private final String service;
+      private final CompletableFuture<HttpResponse<String>> response;
+      private final byte[] message;
+
+      Change(int number) throws IOException, InterruptedException {
+        this.number = number;
+        SimulatedNode node = nodes.get(number * 37 % NODES);
+        int index = number % SimulatedNode.SERVICES;
+        service = node.service(index);
+        response = api.startWaiting(service, api.index(service));
+        message = node.fail(index);
+      }
+
+      /** Announces the failure, and returns the milliseconds until the query's response. */
+      double send() throws IOException {
+        long begin = System.nanoTime();
+        serf.push(
+            MsgpackValues.map(
+                "Event", "query",
+                "ID", number,
+                "LTime", number,
+                "Name", DirectMessages.NAME,
+                "Payload", message));
+        String body = response.join().body();
+        double millis = (System.nanoTime() - begin) / 1e6;
+        if (!body.contains("critical")) {
+          throw new IOException("the response lacks the failed instance of " + service);
+        }
+        return millis;
+      }
     }
 
     @Override

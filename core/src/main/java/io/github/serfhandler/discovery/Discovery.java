@@ -37,6 +37,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -72,6 +73,11 @@ public final class Discovery {
 
   private static final int MAX_PRODUCTS_BYTES = 1 << 20;
 
+  /** If updating the files takes this long, the listeners get a head start. */
+  private static final long SLOW_WRITE_NANOS = Duration.ofMillis(300).toNanos();
+
+  private static final long HEAD_START_NANOS = Duration.ofMillis(50).toNanos();
+
   private final Path confDir;
   private final ProductSelection selection;
   private final List<FileSpec> specs;
@@ -82,10 +88,10 @@ public final class Discovery {
   private final LongSupplier nanoTime;
   private final List<ManagedFile> files = new ArrayList<>();
   private final WriteBatch batch;
-  private Utf8Buffer buffer = new Utf8Buffer();
+  private final Utf8Buffer buffer = Utf8Buffer.compressingAbove(4 << 20);
 
-  /** The file size above which {@link #fitBuffer} replaces the buffer, in bytes. */
-  private int fittedBytes = 4 << 20;
+  /** How long the last pass that changed a file took to update all of them. */
+  private long writeNanos;
 
   private final GuardStateFile guardFile;
   private final MassLossGuard guard;
@@ -186,6 +192,7 @@ public final class Discovery {
     return pass(agentName, catalog, /* isOnce= */ false, listeners);
   }
 
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
   private PassResult pass(
       String agentName, Catalog catalog, boolean isOnce, List<SnapshotListener> listeners) {
     Instant now = guardTime();
@@ -195,10 +202,16 @@ public final class Discovery {
     if (snapshot.self().equals(last.self()) && snapshot.equals(last)) {
       snapshot = last; // Reusing the object lets later comparisons succeed by identity.
     }
+    boolean isChanged = snapshot != last;
     last = snapshot;
     for (SnapshotListener listener : listeners) {
       listener.read(snapshot);
     }
+    if (isChanged && writeNanos > SLOW_WRITE_NANOS) {
+      // Otherwise rendering competes for the processor with the API and the load balancers' files.
+      LockSupport.parkNanos(HEAD_START_NANOS);
+    }
+    long begin = nanoTime.getAsLong();
     List<Path> updated = new ArrayList<>();
     List<ManagedFile> failed = new ArrayList<>();
     List<String> failures = new ArrayList<>();
@@ -208,7 +221,6 @@ public final class Discovery {
         if (file.update(snapshot, buffer, batch) != WriteResult.UNCHANGED) {
           updated.add(file.path());
         }
-        fitBuffer();
       } catch (MissingInputException e) {
         withoutInput.add(String.valueOf(e.getMessage()));
       } catch (StoreException | RenderException e) {
@@ -220,6 +232,7 @@ public final class Discovery {
     // pass.
     files.removeAll(failed);
     files.addAll(failed);
+    writeNanos = updated.isEmpty() ? writeNanos : nanoTime.getAsLong() - begin;
     batch.sync();
     try {
       guardFile.write(guard.state());
@@ -234,15 +247,6 @@ public final class Discovery {
     }
     return new PassResult(
         snapshot, guard.added(), updated, failures, withoutInput, Optional.ofNullable(nextChange));
-  }
-
-  /** Replaces a large buffer that has just grown, because up to a third of it is then unused. */
-  private void fitBuffer() {
-    if (buffer.length() > fittedBytes) {
-      fittedBytes = buffer.length() + buffer.length() / 16;
-      buffer = new Utf8Buffer(); // Release the old buffer before the new one is allocated.
-      buffer.raw(new byte[fittedBytes]).clear();
-    }
   }
 
   /**

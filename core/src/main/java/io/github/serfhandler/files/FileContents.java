@@ -1,5 +1,6 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.util.Content;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -20,20 +21,20 @@ final class FileContents {
 
   private FileContents() {}
 
-  /** Returns whether a file contains exactly the remaining bytes of the buffer. */
-  static boolean equal(SafePath file, ByteBuffer bytes) throws IOException {
+  /** Returns whether a file has exactly this content. */
+  static boolean equal(SafePath file, Content content) throws IOException {
     try (FileChannel channel = Directories.open(file, Set.of(StandardOpenOption.READ))) {
-      if (channel.size() != bytes.remaining()) {
+      if (channel.size() != content.length()) {
         return false;
       }
-      ByteBuffer found = ByteBuffer.wrap(read(channel, bytes.remaining()));
-      int start = bytes.position();
-      // Compare in small pieces, so that the JIT compiles the comparison within a single run of the
-      // members command.
-      for (int i = 0; i < found.limit(); i += PIECE) {
-        int length = Math.min(PIECE, found.limit() - i);
-        if (!found.slice(i, length).equals(bytes.slice(start + i, length))) {
-          return false;
+      ByteBuffer found = ByteBuffer.allocate(Math.min(CHUNK, content.length()));
+      for (ByteBuffer part : content) {
+        for (int start = part.position(); start < part.limit(); start += CHUNK) {
+          ByteBuffer wanted = part.slice(start, Math.min(CHUNK, part.limit() - start));
+          fill(channel, found.clear().limit(wanted.limit()));
+          if (!equal(found, wanted)) {
+            return false;
+          }
         }
       }
       return true;
@@ -44,17 +45,35 @@ final class FileContents {
     }
   }
 
+  /**
+   * Compares two buffers from their start to their limit. It does so in small pieces, so that the
+   * JIT compiles the comparison within a single run of the members command.
+   */
+  private static boolean equal(ByteBuffer one, ByteBuffer other) {
+    for (int i = 0; i < one.limit(); i += PIECE) {
+      int length = Math.min(PIECE, one.limit() - i);
+      if (!one.slice(i, length).equals(other.slice(i, length))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Reads exactly {@code count} bytes, and fails if the file is shorter. */
   static byte[] read(FileChannel channel, int count) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(count);
-    while (bytes.hasRemaining()) {
-      bytes.limit(Math.min(bytes.capacity(), bytes.position() + CHUNK));
+    fill(channel, bytes);
+    return bytes.array();
+  }
+
+  private static void fill(FileChannel channel, ByteBuffer bytes) throws IOException {
+    int end = bytes.limit();
+    while (bytes.position() < end) {
+      bytes.limit(Math.min(end, bytes.position() + CHUNK));
       if (channel.read(bytes) < 0) {
         throw new IOException("it became shorter while it was read");
       }
-      bytes.limit(bytes.capacity());
     }
-    return bytes.array();
   }
 
   /** Writes the remaining bytes of the buffer at the position of the channel. */

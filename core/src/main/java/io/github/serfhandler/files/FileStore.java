@@ -1,5 +1,6 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.util.Content;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -107,14 +108,19 @@ public final class FileStore {
    * writable, the staged file is a private file in the system's temporary directory.
    */
   public Optional<StagedFile> stage(Path file, ByteBuffer bytes, StagedFile.Options options) {
+    return stage(file, Content.of(bytes), options);
+  }
+
+  /** Like {@link #stage(Path, ByteBuffer, StagedFile.Options)}, for content of any size. */
+  public Optional<StagedFile> stage(Path file, Content content, StagedFile.Options options) {
     try {
       SafePath target = target(file);
       Optional<FileStat> existing = FileStat.of(target.file());
       return existing.isPresent()
-              && FileContents.equal(target, bytes)
+              && FileContents.equal(target, content)
               && options.access().isSet(target.file())
           ? Optional.empty()
-          : Optional.of(new StagedFile(this, file, target, existing, bytes, options));
+          : Optional.of(new StagedFile(this, file, target, existing, content, options));
     } catch (IOException e) {
       throw new StoreException(StoreException.CANNOT_WRITE, file, e);
     }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.util.Content;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -67,7 +68,7 @@ public final class StagedFile implements AutoCloseable {
   private final Path named;
   private final SafePath target;
   private final Optional<FileStat> existing;
-  private final ByteBuffer bytes;
+  private final Content content;
   private final Options options;
 
   /**
@@ -102,14 +103,14 @@ public final class StagedFile implements AutoCloseable {
       Path named,
       SafePath target,
       Optional<FileStat> existing,
-      ByteBuffer bytes,
+      Content content,
       Options options)
       throws IOException {
     this.store = store;
     this.named = named;
     this.target = target;
     this.existing = existing;
-    this.bytes = bytes;
+    this.content = content;
     this.options = options;
     this.inheritedAttributes =
         existing.isPresent() ? existing : FileStat.parseAccess(options.earlier);
@@ -146,7 +147,9 @@ public final class StagedFile implements AutoCloseable {
       // preserve.
       boolean copies = existing.isPresent() && beside && !options.secret;
       try (FileChannel channel = create(own, copies)) {
-        FileContents.write(channel, bytes);
+        for (ByteBuffer part : content) {
+          FileContents.write(channel, part);
+        }
         if (beside) {
           setAccess(own);
         }
@@ -336,6 +339,7 @@ public final class StagedFile implements AutoCloseable {
       // Set the permissions before writing the content, which may be secret.
       options.access.apply(target.file());
     }
+    ByteBuffer bytes = content.toBuffer();
     try (FileChannel channel = Directories.open(target, Set.of(StandardOpenOption.WRITE))) {
       if (journal.isPresent()) {
         journal.get().begin(bytes);

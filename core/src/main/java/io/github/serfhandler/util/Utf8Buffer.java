@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A growable buffer of UTF-8 text. It is reusable, so that rendering large files creates no
@@ -16,24 +17,51 @@ public class Utf8Buffer {
   private byte[] bytes = new byte[512];
   private int length;
 
+  /** The size of {@link #bytes} beyond which its content is compressed instead. */
+  private int maxBytes = Integer.MAX_VALUE;
+
+  /** The text that precedes {@link #bytes}; null until there has been any. */
+  private Content.@Nullable Builder compressed;
+
+  /**
+   * Returns a buffer that saves memory by compressing its text, once a text has exceeded the given
+   * size. Read such a text with {@link #content}.
+   */
+  public static Utf8Buffer compressingAbove(int size) {
+    Utf8Buffer buffer = new Utf8Buffer();
+    buffer.maxBytes = size;
+    return buffer;
+  }
+
   /** Removes the content and keeps the memory. */
   public void clear() {
     length = 0;
+    if (compressed != null) {
+      compressed.clear();
+    }
   }
 
   /** Returns the number of bytes. */
   public int length() {
-    return length;
+    return compressed == null ? length : compressed.length() + length;
+  }
+
+  /** Returns the text, which is valid until the buffer changes. */
+  public Content content() {
+    ByteBuffer plain = ByteBuffer.wrap(bytes, 0, length).asReadOnlyBuffer();
+    return compressed == null ? Content.of(plain) : compressed.build(plain);
   }
 
   /** Returns the bytes, read-only and valid until the buffer changes. */
   public ByteBuffer bytes() {
-    return ByteBuffer.wrap(bytes, 0, length).slice().asReadOnlyBuffer();
+    return content().toBuffer().asReadOnlyBuffer();
   }
 
   /** Returns a copy of the bytes. */
   public byte[] toByteArray() {
-    return Arrays.copyOf(bytes, length);
+    byte[] copy = new byte[length()];
+    bytes().get(copy);
+    return copy;
   }
 
   /** Appends ASCII text. */
@@ -159,9 +187,22 @@ public class Utf8Buffer {
 
   private void reserve(int more) {
     if (more > bytes.length - length) {
-      // Fails at 2 GiB instead of overflowing.
-      int needed = Math.addExact(length, more);
-      bytes = Arrays.copyOf(bytes, Math.max(needed, bytes.length + (bytes.length >> 1)));
+      grow(more);
     }
+  }
+
+  private void grow(int more) {
+    // Fails at 2 GiB instead of overflowing.
+    int needed = Math.addExact(length, more);
+    if (needed <= maxBytes) {
+      bytes = Arrays.copyOf(bytes, Math.max(needed, bytes.length + (bytes.length >> 1)));
+      return;
+    }
+    compressed = compressed == null ? new Content.Builder() : compressed;
+    compressed.add(bytes, length);
+    length = 0;
+    maxBytes = Content.BLOCK;
+    int size = Math.max(more, Content.BLOCK);
+    bytes = size == bytes.length ? bytes : new byte[size];
   }
 }

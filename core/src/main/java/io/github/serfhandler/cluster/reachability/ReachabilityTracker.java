@@ -20,12 +20,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
  * Tracks whether this node can reach the instances of the services that it consumes. The tracker
@@ -53,6 +54,7 @@ final class ReachabilityTracker {
    */
   static final Duration BALANCER_DELAY = Duration.ofSeconds(25);
 
+  private static final Dependency UNUSED = new Dependency("", false, false);
   private static final long SECOND = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 10 * SECOND;
 
@@ -73,13 +75,16 @@ final class ReachabilityTracker {
   /** An instance to probe, with the name of its service, such as {@code shop/web}. Immutable. */
   record Target(String service, Instance instance) {}
 
-  /** The probe state of a target. */
+  /** The probe state of a target. There is one for each instance, so it has no boxed fields. */
   private static final class ProbeState {
-    /**
-     * When the last connection attempt started; null if there has been none since the target
-     * appeared.
-     */
-    @Nullable Long triedAt;
+    final String service;
+    Instance instance;
+
+    /** Whether there has been a connection attempt since the target appeared. */
+    boolean isTried;
+
+    /** When the last attempt started. */
+    long triedAt;
 
     /** Why the last attempt failed; empty if it succeeded. */
     String failure = "";
@@ -87,33 +92,62 @@ final class ReachabilityTracker {
     /** When the first failed attempt since the last success started. */
     long failingSince;
 
-    /** When the next attempt is due; null if none is scheduled. */
-    @Nullable Long due;
+    boolean isScheduled;
+
+    /** When the next attempt is due, if one is scheduled. */
+    long due;
 
     /** Whether a query is waiting for the next attempt. */
     boolean isUrgent;
 
-    /** When the target went out of rotation; null while it is in rotation. */
-    @Nullable Long absentSince;
+    ProbeState(String service, Instance instance) {
+      this.service = service;
+      this.instance = instance;
+    }
+
+    Target target() {
+      return new Target(service, instance);
+    }
+
+    void schedule(long time) {
+      isScheduled = true;
+      due = time;
+    }
+
+    long dueIn(long now) {
+      return isScheduled ? due - now : Long.MAX_VALUE;
+    }
+
+    boolean isOlderThan(long maxAge, long now) {
+      return !isTried || now - triedAt > maxAge;
+    }
 
     /**
      * Returns the time from the first to the latest failed attempt; -1 if the latest attempt did
      * not fail.
      */
     long failing() {
-      return triedAt == null || failure.isEmpty() ? -1 : triedAt - failingSince;
+      return !isTried || failure.isEmpty() ? -1 : triedAt - failingSince;
     }
   }
 
+  /** The targets of a service, and the list of instances from which they were selected. */
+  private record ServiceTargets(List<Instance> instances, List<ProbeState> states) {
+    static final ServiceTargets NONE = new ServiceTargets(List.of(), List.of());
+  }
+
+  /** A target that went out of rotation while connections to it failed. */
+  private record Absent(ProbeState state, long since) {}
+
   private final RandomGenerator random;
-  private final Map<Target, ProbeState> probeStates = new HashMap<>();
+  private final Map<Target, Absent> absent = new HashMap<>();
 
   /** The services of which an instance has been reached, which confirms an inferred dependency. */
   private final Set<String> confirmed = new HashSet<>();
 
   private String self = "";
   private Map<String, Dependency> used = Map.of();
-  private SortedMap<String, List<Target>> targets = new TreeMap<>();
+  private final SortedMap<String, ServiceTargets> targets = new TreeMap<>();
   private Map<String, Unreached> balancerFailures = Map.of();
 
   ReachabilityTracker(RandomGenerator random) {
@@ -121,48 +155,64 @@ final class ReachabilityTracker {
   }
 
   /** Updates the targets from the current instances and the services that this node consumes. */
+  @SuppressWarnings("ReferenceEquality") // A service keeps its list while its nodes are unchanged.
   void updateTargets(Snapshot snapshot, Map<String, Dependency> services, long now) {
     self = snapshot.self();
     used = services;
     confirmed.retainAll(services.keySet());
-    targets = new TreeMap<>();
-    Set<Target> present = new HashSet<>();
+    for (String service : List.copyOf(targets.keySet())) {
+      if (!services.containsKey(service)) {
+        replaceTargets(service, List.of(), snapshot, now);
+      }
+    }
     for (String service : services.keySet()) {
       String[] names = service.split("/", 2);
-      List<Target> found =
-          snapshot.view().instances(names[0], names[1]).stream()
-              .filter(instance -> isTarget(instance, snapshot))
-              .map(instance -> new Target(service, instance))
-              .toList();
-      if (!found.isEmpty()) {
-        targets.put(service, found);
-        present.addAll(found);
+      List<Instance> instances = snapshot.view().instances(names[0], names[1]);
+      if (instances != targetsOf(service).instances()) {
+        replaceTargets(service, instances, snapshot, now);
       }
     }
+    absent.values().removeIf(one -> now - one.since() > ABSENT_NANOS);
+  }
+
+  private ServiceTargets targetsOf(String service) {
+    return targets.getOrDefault(service, ServiceTargets.NONE);
+  }
+
+  private void replaceTargets(
+      String service, List<Instance> instances, Snapshot snapshot, long now) {
+    Map<Instance, ProbeState> before = new HashMap<>();
+    targetsOf(service).states().forEach(state -> before.put(state.instance, state));
     long spread = SPREAD_NANOS * snapshot.catalog().nodes().size();
-    for (Target target : present) {
-      ProbeState probeState = probeStates.get(target);
-      if (probeState == null || probeState.absentSince != null) {
-        probeState = probeStates.computeIfAbsent(target, first -> new ProbeState());
-        probeState.absentSince = null;
-        probeState.triedAt = null;
-        probeState.due = now + random.nextLong(spread + 1);
+    List<ProbeState> states = new ArrayList<>(instances.size());
+    for (Instance instance : instances) {
+      if (!isTarget(instance, snapshot)) {
+        continue;
+      }
+      ProbeState state = before.remove(instance);
+      if (state == null) {
+        Absent returned = absent.remove(new Target(service, instance));
+        state = returned == null ? new ProbeState(service, instance) : returned.state();
+        state.isTried = false;
+        state.schedule(now + random.nextLong(spread + 1));
+      }
+      state.instance = instance;
+      states.add(state);
+    }
+    for (ProbeState gone : before.values()) {
+      if (!gone.failure.isEmpty()) {
+        absent.put(gone.target(), new Absent(gone, now));
       }
     }
-    probeStates.forEach(
-        (target, probeState) -> {
-          if (probeState.absentSince == null && !present.contains(target)) {
-            probeState.absentSince = now;
-            probeState.due = null;
-          }
-        });
-    probeStates
-        .values()
-        .removeIf(
-            probeState ->
-                probeState.absentSince != null
-                    && (probeState.failure.isEmpty()
-                        || now - probeState.absentSince > ABSENT_NANOS));
+    if (states.isEmpty()) {
+      targets.remove(service);
+    } else {
+      targets.put(service, new ServiceTargets(instances, states));
+    }
+  }
+
+  private Stream<ProbeState> all() {
+    return targets.values().stream().flatMap(service -> service.states().stream());
   }
 
   /** Returns whether an instance is healthy according to its own node and accepts TCP probes. */
@@ -184,49 +234,48 @@ final class ReachabilityTracker {
     balancerFailures = new HashMap<>();
     unreached.forEach(one -> balancerFailures.put(one.service(), one));
     for (Unreached one : balancerFailures.values()) {
-      for (Target target : targets.getOrDefault(one.service(), List.of())) {
-        ProbeState probeState = probeState(target);
-        if (probeState.due == null
-            && !reason(target, balancerFailures).isEmpty()
-            && reason(target, before).isEmpty()) {
-          probeState.due = now;
+      for (ProbeState state : targetsOf(one.service()).states()) {
+        if (!state.isScheduled
+            && !reason(state, balancerFailures).isEmpty()
+            && reason(state, before).isEmpty()) {
+          state.schedule(now);
         }
       }
     }
   }
 
-  private ProbeState probeState(Target present) {
-    return probeStates.computeIfAbsent(present, target -> new ProbeState());
-  }
-
-  private static String reason(Target target, Map<String, Unreached> balancerFailures) {
-    Unreached one = balancerFailures.get(target.service());
-    return one == null ? "" : one.reasons().getOrDefault(target.instance().node(), "");
+  private static String reason(ProbeState state, Map<String, Unreached> balancerFailures) {
+    Unreached one = balancerFailures.get(state.service);
+    return one == null ? "" : one.reasons().getOrDefault(state.instance.node(), "");
   }
 
   /** Returns up to {@code max} targets for which a connection is due. */
   List<Target> due(int max, long now) {
-    return probeStates.entrySet().stream()
-        .filter(one -> waitOf(one.getValue(), now) <= 0)
-        .sorted(
-            Map.Entry.comparingByValue(
-                Comparator.comparing((ProbeState probeState) -> !probeState.isUrgent)
-                    .thenComparing(probeState -> waitOf(probeState, now))))
-        .limit(max)
-        .map(Map.Entry::getKey)
-        .toList();
-  }
-
-  private static long waitOf(ProbeState probeState, long now) {
-    return probeState.due == null ? Long.MAX_VALUE : probeState.due - now;
+    if (max == 0) {
+      return List.of();
+    }
+    Comparator<ProbeState> order =
+        Comparator.comparing((ProbeState state) -> !state.isUrgent)
+            .thenComparingLong(state -> state.dueIn(now));
+    // After a start in a large cluster, all targets are due, so they are not all sorted.
+    PriorityQueue<ProbeState> first = new PriorityQueue<>(order.reversed());
+    all()
+        .filter(state -> state.dueIn(now) <= 0)
+        .forEach(
+            state -> {
+              if (first.size() < max) {
+                first.add(state);
+              } else if (order.compare(state, first.element()) < 0) {
+                first.remove();
+                first.add(state);
+              }
+            });
+    return first.stream().sorted(order).map(ProbeState::target).toList();
   }
 
   /** Returns the nanoseconds until a connection is due; {@link Long#MAX_VALUE} if none will be. */
   long remaining(long now) {
-    return probeStates.values().stream()
-        .mapToLong(one -> waitOf(one, now))
-        .min()
-        .orElse(Long.MAX_VALUE);
+    return all().mapToLong(state -> state.dueIn(now)).min().orElse(Long.MAX_VALUE);
   }
 
   /**
@@ -235,79 +284,86 @@ final class ReachabilityTracker {
    * @param failure the error; empty if the connection succeeded
    */
   void recordResult(Target target, String failure, long begin) {
-    ProbeState probeState = probeStates.get(target);
-    if (probeState == null || probeState.absentSince != null) {
-      return;
+    for (ProbeState state : targetsOf(target.service()).states()) {
+      if (state.instance.equals(target.instance())) {
+        recordResult(state, failure, begin);
+      }
     }
-    probeState.failingSince = probeState.failure.isEmpty() ? begin : probeState.failingSince;
-    probeState.failure = failure;
-    probeState.triedAt = begin;
-    probeState.isUrgent = false;
+  }
+
+  private void recordResult(ProbeState state, String failure, long begin) {
+    state.failingSince = state.failure.isEmpty() ? begin : state.failingSince;
+    state.failure = failure;
+    state.isTried = true;
+    state.triedAt = begin;
+    state.isUrgent = false;
     if (failure.isEmpty()) {
-      confirmed.add(target.service());
-      probeState.due = null;
+      confirmed.add(state.service);
+      state.isScheduled = false;
     } else {
-      long pause = Math.min(MAX_PAUSE_NANOS, probeState.failing() + SECOND);
-      long untilItCounts = FAILURE_THRESHOLD.toNanos() - probeState.failing();
-      probeState.due = begin + (untilItCounts > 0 ? Math.min(pause, untilItCounts) : pause);
+      long pause = Math.min(MAX_PAUSE_NANOS, state.failing() + SECOND);
+      long untilItCounts = FAILURE_THRESHOLD.toNanos() - state.failing();
+      state.schedule(begin + (untilItCounts > 0 ? Math.min(pause, untilItCounts) : pause));
     }
   }
 
-  private Dependency use(Target target) {
-    return used.getOrDefault(target.service(), new Dependency("", false, false));
+  private Dependency use(String service) {
+    return used.getOrDefault(service, UNUSED);
   }
 
-  private boolean isGuess(Target target) {
-    return use(target).isGuess() && !confirmed.contains(target.service());
+  private boolean isGuess(String service) {
+    return use(service).isGuess() && !confirmed.contains(service);
   }
 
   /** Returns why a target counts as unreachable; empty if it does not. */
-  private String failure(Target target) {
-    if (use(target).isChecked()) {
-      return reason(target, balancerFailures);
+  private String failure(ProbeState state) {
+    if (state.failure.isEmpty() && balancerFailures.isEmpty()) {
+      return "";
     }
-    ProbeState probeState = probeState(target);
-    return probeState.failing() >= FAILURE_THRESHOLD.toNanos() ? probeState.failure : "";
+    if (use(state.service).isChecked()) {
+      return reason(state, balancerFailures);
+    }
+    return state.failing() >= FAILURE_THRESHOLD.toNanos() ? state.failure : "";
   }
 
   /** Returns whether a connection has failed but the failure is not yet confirmed. */
-  private boolean isInDoubt(Target target, long now) {
-    ProbeState probeState = probeState(target);
-    return probeState.failing() >= 0
-        && failure(target).isEmpty()
-        && (!use(target).isChecked() || now - probeState.failingSince < BALANCER_DELAY.toNanos());
+  private boolean isInDoubt(ProbeState state, long now) {
+    return state.failing() >= 0
+        && failure(state).isEmpty()
+        && (!use(state.service).isChecked() || now - state.failingSince < BALANCER_DELAY.toNanos());
   }
 
   /** Returns a report for each consumed service that has an instance. */
   List<ConsumerReport> uses(long now) {
     List<ConsumerReport> uses = new ArrayList<>();
-    targets.forEach(
-        (service, all) -> {
-          SortedMap<String, Reason> unreached = new TreeMap<>();
-          int reached = 0;
-          for (Target target : all) {
-            String failure = failure(target);
-            if (failure.isEmpty()) {
-              reached++;
-            } else {
-              InetAddress own = target.instance().source().addr();
-              Reason reason = LegacyReasons.readFailure(failure);
-              unreached.put(
-                  target.instance().node(), own == null ? reason : reason.at(Addresses.text(own)));
-            }
-          }
-          uses.add(
-              new ConsumerReport(
-                  self,
-                  use(all.get(0)).program(),
-                  service,
-                  all.size(),
-                  reached,
-                  unreached,
-                  isGuess(all.get(0)),
-                  all.stream().anyMatch(target -> isInDoubt(target, now))));
-        });
+    targets.forEach((service, found) -> uses.add(report(service, found.states(), now)));
     return uses;
+  }
+
+  private ConsumerReport report(String service, List<ProbeState> states, long now) {
+    SortedMap<String, Reason> unreached = new TreeMap<>();
+    int reached = 0;
+    boolean isInDoubt = false;
+    for (ProbeState state : states) {
+      String failure = failure(state);
+      if (failure.isEmpty()) {
+        reached++;
+        isInDoubt |= isInDoubt(state, now);
+      } else {
+        InetAddress own = state.instance.source().addr();
+        Reason reason = LegacyReasons.readFailure(failure);
+        unreached.put(state.instance.node(), own == null ? reason : reason.at(Addresses.text(own)));
+      }
+    }
+    return new ConsumerReport(
+        self,
+        use(service).program(),
+        service,
+        states.size(),
+        reached,
+        unreached,
+        isGuess(service),
+        isInDoubt);
   }
 
   /**
@@ -320,19 +376,15 @@ final class ReachabilityTracker {
   boolean scheduleRechecks(String asker, long maxAge, long now) {
     int salt = asker.hashCode() * 2 + 1;
     List<ProbeState> old =
-        targets.values().stream()
-            .flatMap(List::stream)
-            .filter(target -> !isGuess(target))
+        all()
+            .filter(state -> !isGuess(state.service))
             .sorted(
-                Comparator.comparing((Target target) -> !target.instance().node().equals(asker))
-                    .thenComparingInt(target -> target.instance().node().hashCode() * salt))
+                Comparator.comparing((ProbeState state) -> !state.instance.node().equals(asker))
+                    .thenComparingInt(state -> state.instance.node().hashCode() * salt))
             .limit(MAX_RECHECKS)
-            .map(this::probeState)
-            .filter(probeState -> probeState.triedAt == null || now - probeState.triedAt > maxAge)
+            .filter(state -> state.isOlderThan(maxAge, now))
             .toList();
-    old.forEach(
-        probeState ->
-            probeState.due = waitOf(probeState, now) > 0 ? Long.valueOf(now) : probeState.due);
+    old.stream().filter(state -> state.dueIn(now) > 0).forEach(state -> state.schedule(now));
     return !old.isEmpty();
   }
 
@@ -344,24 +396,21 @@ final class ReachabilityTracker {
    */
   List<UnconfirmedTarget> doubts(Predicate<Instance> instances, long maxAge, long now) {
     List<UnconfirmedTarget> doubts = new ArrayList<>();
-    for (List<Target> all : targets.values()) {
-      for (Target target : all) {
-        if (!instances.test(target.instance()) || isGuess(target)) {
-          continue;
-        }
-        ProbeState probeState = probeState(target);
-        boolean isOld = probeState.triedAt == null || now - probeState.triedAt > maxAge;
-        if (isOld) {
-          probeState.due = now;
-          probeState.isUrgent = true;
-        }
-        boolean isFailure = !failure(target).isEmpty();
-        if (probeState.failing() >= 0 && (isFailure || isInDoubt(target, now))) {
-          long seconds = (now - probeState.failingSince) / SECOND;
-          doubts.add(doubt(target, Reason.other(probeState.failure), seconds, isFailure));
-        } else if (isOld && probeState.failing() < 0) {
-          doubts.add(doubt(target, Reason.of(Code.CONNECTING), 0, false));
-        }
+    for (ProbeState state : all().filter(one -> instances.test(one.instance)).toList()) {
+      if (isGuess(state.service)) {
+        continue;
+      }
+      boolean isOld = state.isOlderThan(maxAge, now);
+      if (isOld) {
+        state.schedule(now);
+        state.isUrgent = true;
+      }
+      boolean isFailure = !failure(state).isEmpty();
+      if (state.failing() >= 0 && (isFailure || isInDoubt(state, now))) {
+        long seconds = (now - state.failingSince) / SECOND;
+        doubts.add(doubt(state.target(), Reason.other(state.failure), seconds, isFailure));
+      } else if (isOld && state.failing() < 0) {
+        doubts.add(doubt(state.target(), Reason.of(Code.CONNECTING), 0, false));
       }
     }
     return doubts;

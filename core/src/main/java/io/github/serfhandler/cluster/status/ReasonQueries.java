@@ -31,13 +31,15 @@ import org.jspecify.annotations.Nullable;
  * requests that display those reasons. Thread-safe.
  *
  * <p>A node is queried once for each value of its {@code down} tag. A node that has not responded
- * or has a drained instance is queried again after a minute, with a backoff of up to an hour. Every
- * node may have polling clients, so queries on their behalf are delayed by a random time that
- * limits the whole cluster to about five queries per second.
+ * or has a drained instance is queried again after a minute, with a backoff of up to an hour. One
+ * with an instance that may be restarting is queried again after 5 s. Every node may have polling
+ * clients, so queries on their behalf are delayed by a random time that limits the whole cluster to
+ * about five queries per second.
  */
 public final class ReasonQueries implements AutoCloseable {
   private static final long NANOS_PER_NODE = Duration.ofMillis(200).toNanos();
   private static final long RETRY_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long RESTART_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
   private static final long FIRST_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
   private static final long MAX_PAUSE_NANOS = Duration.ofHours(1).toNanos();
 
@@ -66,9 +68,16 @@ public final class ReasonQueries implements AutoCloseable {
 
     /**
      * Returns whether the node should be queried: it has never been queried, or the delay has
-     * passed and it either gave no reason or has a planned outage that may turn into a failure.
+     * passed and it either gave no reason or has a planned outage or a restart that may turn into a
+     * failure.
      */
     boolean isDue(long now) {
+      if (askedAt != null
+          && reasons != null
+          && reasons.values().stream()
+              .anyMatch(reason -> reason.code() == Reason.Code.PORT_CLOSED)) {
+        return now - askedAt >= RESTART_PAUSE_NANOS;
+      }
       boolean mayChange =
           reasons == null
               || reasons.isEmpty()

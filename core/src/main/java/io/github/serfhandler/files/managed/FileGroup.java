@@ -77,7 +77,11 @@ final class FileGroup {
       FileGroups groups) {
     /** Returns a buffer pool that lets two large files be rendered at a time. */
     static BlockingQueue<Utf8Buffer> twoBuffers() {
-      return new ArrayBlockingQueue<>(2, false, List.of(new Utf8Buffer(), new Utf8Buffer()));
+      int maxBytes = 1 << 20; // Enough for about 15,000 servers of HAProxy.
+      return new ArrayBlockingQueue<>(
+          2,
+          false,
+          List.of(Utf8Buffer.compressingAbove(maxBytes), Utf8Buffer.compressingAbove(maxBytes)));
     }
 
     long now() {

@@ -40,7 +40,8 @@ public record FilePreview(
       return new FilePreview(path, Files.exists(path), new byte[0], new byte[0], false, obsolete);
     }
     ByteBuffer rendered =
-        ManagedFile.render(spec, spec.block().orElse(""), store, snapshot, new Utf8Buffer());
+        ManagedFile.render(spec, spec.block().orElse(""), store, snapshot, new Utf8Buffer())
+            .toBuffer();
     byte[] after = new byte[rendered.remaining()];
     rendered.get(after);
     Optional<byte[]> before = store.read(path, MAX_BYTES);

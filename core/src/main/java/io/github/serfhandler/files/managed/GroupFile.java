@@ -18,12 +18,12 @@ import io.github.serfhandler.files.managed.GroupStatus.State;
 import io.github.serfhandler.files.managed.Progress.Stage;
 import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.util.Content;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.RetrySchedule;
 import io.github.serfhandler.util.Utf8Buffer;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -197,7 +197,7 @@ final class GroupFile extends ManagedFile {
 
   /** Renders the file. Closing the worker interrupts a slow template. */
   @Override
-  ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
+  Content render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
       throws InterruptedException {
     try {
       return worker.interruptibly(() -> super.render(snapshot, buffer, isShared));

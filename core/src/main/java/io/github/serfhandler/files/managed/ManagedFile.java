@@ -14,6 +14,7 @@ import io.github.serfhandler.files.WriteBatch;
 import io.github.serfhandler.files.WriteResult;
 import io.github.serfhandler.render.ManagedBlock;
 import io.github.serfhandler.render.RenderException;
+import io.github.serfhandler.util.Content;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.ByteBuffer;
@@ -174,7 +175,7 @@ public class ManagedFile {
     }
     FileFingerprint before = FileFingerprint.of(spec.path());
     known = before;
-    ByteBuffer content = render(snapshot, buffer, isShared);
+    Content content = render(snapshot, buffer, isShared);
     Optional<StagedFile> staged = store.stage(spec.path(), content, options(before.exists()));
     if (staged.isEmpty()) {
       return WriteResult.UNCHANGED;
@@ -239,9 +240,9 @@ public class ManagedFile {
    * @param isShared whether another serf-handler process may have overwritten this process's block
    *     with its own
    */
-  ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
+  Content render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
       throws InterruptedException {
-    ByteBuffer content = render(spec, block, store, snapshot, buffer);
+    Content content = render(spec, block, store, snapshot, buffer);
     if (isShared
         && block.isEmpty()
         && ManagedBlock.belongsToAnotherProcess(
@@ -263,16 +264,16 @@ public class ManagedFile {
    * Renders the desired content of a file. For a file with a managed block, the output is merged
    * into the existing content under the given block name.
    */
-  static ByteBuffer render(
+  static Content render(
       FileSpec spec, String block, FileStore store, Snapshot snapshot, Utf8Buffer buffer) {
     buffer.clear();
     spec.renderer().render(snapshot, buffer);
     if (!spec.isBlock()) {
-      return buffer.bytes();
+      return buffer.content();
     }
     byte[] existing = store.read(spec.path(), MAX_BYTES_AROUND_BLOCK).orElse(EMPTY);
     try {
-      return ByteBuffer.wrap(ManagedBlock.merge(existing, buffer.bytes(), block));
+      return Content.of(ByteBuffer.wrap(ManagedBlock.merge(existing, buffer.bytes(), block)));
     } catch (RenderException e) {
       throw new RenderException("cannot write " + spec.path() + ": " + e.getMessage(), e);
     }

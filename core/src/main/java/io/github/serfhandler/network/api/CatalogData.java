@@ -108,6 +108,9 @@ final class CatalogData {
   /** The tags of each service, by datacenter key and service name. */
   private final Map<String, Map<String, Set<String>>> tags = new HashMap<>();
 
+  /** Whether all nodes are as in the previous catalog, so that no entry needs a new node. */
+  private final boolean hasSameNodes;
+
   private final DownReasons reasons;
   private final String defaultName;
   private final SortedMap<String, Datacenter> datacenters = new TreeMap<>();
@@ -140,6 +143,7 @@ final class CatalogData {
     this.reasons = reasons;
     this.defaultName = snapshot.defaultProduct().orElse("serf");
     addNodes(previous);
+    hasSameNodes = previous != null && nodes.equals(previous.nodes);
     Map<String, Built> earlier = previous == null ? Map.of() : previous.built;
     SortedMap<String, List<ServiceEntry>> all = new TreeMap<>();
     snapshot
@@ -198,12 +202,12 @@ final class CatalogData {
         continue;
       }
       String state = note == null ? "failed" : note;
-      NodeEntry entry =
-          previous != null && previous.snapshot.node(node.name()).orElse(null) == node
-              ? previous.nodes.get(node.name())
-              : null;
-      if (entry == null || !entry.note().equals(state)) {
-        entry = new NodeEntry(node.name(), node.addr(), note != null, state, UserTags.of(node));
+      NodeEntry entry = previous == null ? null : previous.nodes.get(node.name());
+      boolean isSame = previous != null && previous.snapshot.node(node.name()).orElse(null) == node;
+      if (entry == null || !isSame || !entry.note().equals(state)) {
+        NodeEntry next =
+            new NodeEntry(node.name(), node.addr(), note != null, state, UserTags.of(node));
+        entry = entry != null && entry.equals(next) ? entry : next;
       }
       nodes.put(node.name(), entry);
     }
@@ -227,7 +231,7 @@ final class CatalogData {
         && isSame(last.instances(), instances)
         && isSame(last.passing(), passing)
         && isSame(last.down(), down)
-        && hasSameNodes(last.entries())) {
+        && (hasSameNodes || hasSameNodes(last.entries()))) {
       built.put(key, last);
       return last;
     }
@@ -355,18 +359,20 @@ final class CatalogData {
    * services, and those without any product or service.
    */
   private List<NodeEntry> members(String product, SortedMap<String, List<ServiceEntry>> services) {
-    Set<String> running = new HashSet<>();
-    services.values().forEach(entries -> entries.forEach(one -> running.add(one.node().name())));
-    List<NodeEntry> members = new ArrayList<>();
-    for (NodeEntry entry : nodes.values()) {
-      Node node = snapshot.node(entry.name()).orElseThrow();
-      if (running.contains(entry.name())
-          || node.products().contains(product)
-          || (node.products().isEmpty() && node.services().isEmpty())) {
-        members.add(entry);
+    Set<String> others = new HashSet<>();
+    for (String name : nodes.keySet()) {
+      Node node = snapshot.node(name).orElseThrow();
+      if (!node.products().contains(product)
+          && !(node.products().isEmpty() && node.services().isEmpty())) {
+        others.add(name);
       }
     }
-    return members;
+    for (List<ServiceEntry> entries : services.values()) {
+      if (!others.isEmpty()) {
+        entries.forEach(one -> others.remove(one.node().name()));
+      }
+    }
+    return nodes.values().stream().filter(node -> !others.contains(node.name())).toList();
   }
 
   /** Returns the parts of the catalog that blocking queries can watch, by name. */

@@ -13,9 +13,9 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.TextRenderer;
 import io.github.serfhandler.files.WriteBatch;
 import io.github.serfhandler.files.WriteResult;
+import io.github.serfhandler.util.Content;
 import io.github.serfhandler.util.Utf8Buffer;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -96,7 +96,7 @@ class ManagedFilesTest {
       private boolean wasWritten; // The first attempt has not yet seen an edit by another process.
 
       @Override
-      ByteBuffer render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
+      Content render(Snapshot snapshot, Utf8Buffer buffer, boolean isShared)
           throws InterruptedException {
         boolean before = wasWritten;
         wasWritten = true;

@@ -10,6 +10,7 @@ import io.github.serfhandler.source.SourceFeed;
 import io.github.serfhandler.source.SourceListing;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -231,7 +232,9 @@ class FaultyEtcdTest {
           written.countDown();
         });
     List<Long> last = new ArrayList<>();
-    try (EtcdSource source = EtcdWatchFixture.source(EtcdWatchFixture.settings(etcd.endpoint()))) {
+    // No periodic check runs, because the fake's listing would not match the watched changes.
+    try (EtcdSource source =
+        new EtcdSource(EtcdWatchFixture.settings(etcd.endpoint()), Duration.ofHours(1))) {
       SourceFeed slow =
           entries -> {
             last.add(entries.get(entries.size() - 1).revision());
