@@ -11,7 +11,15 @@ import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import io.github.serfhandler.util.ConnectProbe;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -28,38 +36,54 @@ class PortWatchIT {
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
 
-  private Run run(String command) {
-    return Run.of(command, "--config=" + temp.resolve("settings.yml"));
+  private final int port = FreePort.find();
+  private final int otherPort = FreePort.find();
+
+  private String settings() {
+    return "--config=" + temp.resolve("settings.yml");
   }
 
-  private void awaitStates(String web, String pinned) {
+  private Run run(String command) {
+    return Run.of(command, settings());
+  }
+
+  /** Starts a node with the services web and other, and waits until both are healthy. */
+  private PackagedProgram start(String otherCheck) throws IOException {
+    SerfNode node = serf.start(SerfOptions.named("web1").withTag("products", "shop"));
+    Files.writeString(
+        temp.resolve("settings.yml"),
+        """
+        rpc.addr: %1$s
+        conf_dir: %2$s
+        config.rules: [{match: shop/web, run: [/bin/true]}]
+        services:
+          - {name: shop/web, port: %3$d, checks: [{tcp: "localhost:%3$d", interval: 1h}]}
+          - {name: shop/other, port: %3$d, checks: [{interval: 1h, %4$s}]}
+        """
+            .formatted(node.rpcAddr(), temp.resolve("conf"), port, otherCheck));
+    PackagedProgram daemon = programs.start("agent", settings());
+    awaitStates("healthy", "healthy");
+    return daemon;
+  }
+
+  private static String tcp(int port) {
+    return "tcp: \"localhost:" + port + "\"";
+  }
+
+  private void awaitStates(String web, String other) {
     Waiting.until(
         "the states of the instances",
         () ->
             assertThat(run("services").out())
                 .containsPattern(" web .* " + web)
-                .containsPattern(" pinned .* " + pinned));
+                .containsPattern(" other .* " + other));
   }
 
   @Test
   void followsARestartWithoutAnAlarmUnlessFallIsSet() throws IOException {
-    SerfNode node = serf.start(SerfOptions.named("web1").withTag("products", "shop"));
-    int port = FreePort.find();
-    Path settings =
-        Files.writeString(
-            temp.resolve("settings.yml"),
-            """
-            rpc.addr: %1$s
-            conf_dir: %2$s
-            services:
-              - {name: shop/web, port: %3$d, checks: [{tcp: "localhost:%3$d", interval: 1h}]}
-              - {name: shop/pinned, port: %3$d, checks: [{tcp: "localhost:%3$d", interval: 1h, fall: 3}]}
-            """
-                .formatted(node.rpcAddr(), temp.resolve("conf"), port));
     ServerSocket first = new ServerSocket(port, BACKLOG);
     try (first) {
-      PackagedProgram unused = programs.start("agent", "--config=" + settings);
-      awaitStates("healthy", "healthy");
+      PackagedProgram unused = start(tcp(port) + ", fall: 3");
     }
     awaitStates("unhealthy .*refused \\(it may be restarting\\)", "healthy");
     assertThat(run("status").out()).startsWith("all is well").contains("is restarting");
@@ -67,6 +91,63 @@ class PortWatchIT {
     ServerSocket second = new ServerSocket(port, BACKLOG);
     try (second) {
       awaitStates("healthy", "healthy");
+    }
+  }
+
+  @Test
+  void ignoresAFullAcceptQueue() throws IOException {
+    ServerSocket other = new ServerSocket(otherPort, BACKLOG);
+    List<SocketChannel> clients = new ArrayList<>();
+    try (other;
+        ServerSocket busy = new ServerSocket(port, 4)) {
+      PackagedProgram daemon = start(tcp(otherPort));
+      InetSocketAddress address =
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), busy.getLocalPort());
+      for (int i = 0; i < 10; i++) {
+        SocketChannel client = SocketChannel.open();
+        clients.add(client);
+        client.configureBlocking(false);
+        boolean unused = client.connect(address);
+      }
+      assertThat(ConnectProbe.failures(Map.of("web", address), Duration.ofMillis(100)))
+          .containsEntry("web", ConnectProbe.NO_ANSWER);
+
+      // The change of the other service shows that the watch has probed both ports since.
+      other.close();
+      awaitStates("healthy", "unhealthy");
+      assertThat(daemon.err()).doesNotContainPattern("shop/web\\S* is unhealthy");
+    } finally {
+      for (SocketChannel client : clients) {
+        client.close();
+      }
+    }
+  }
+
+  @Test
+  void aRestartDoesNotAbortARollingUpdate() throws Exception {
+    Path value = Files.writeString(temp.resolve("web.json"), "{}");
+    PackagedProgram update;
+    ServerSocket first = new ServerSocket(port, BACKLOG);
+    try (first) {
+      PackagedProgram unused = start(tcp(port)).awaitErr("listening to user events and queries");
+      update =
+          programs.start(
+              "config",
+              "publish",
+              "shop",
+              "web",
+              value.toString(),
+              "--rolling",
+              "--soak=15s",
+              Waiting.PATIENT,
+              settings());
+      update.awaitErr("waiting for the soak time");
+    }
+    update.awaitErr("is unhealthy");
+
+    ServerSocket second = new ServerSocket(port, BACKLOG);
+    try (second) {
+      assertThat(update.awaitStatus()).as(update.toString()).isZero();
     }
   }
 }
