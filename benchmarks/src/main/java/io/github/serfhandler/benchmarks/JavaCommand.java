@@ -17,7 +17,7 @@ public final class JavaCommand {
   static List<String> resident(Class<?> program, String... arguments) throws IOException {
     List<String> command = java("resident_flags");
     command.addAll(
-        List.of("-Xmx256m", "-cp", System.getProperty("java.class.path"), program.getName()));
+        List.of("-Xmx64m", "-cp", System.getProperty("java.class.path"), program.getName()));
     command.addAll(List.of(arguments));
     return command;
   }

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -63,6 +64,22 @@ public final class Catalog {
       }
       all.addAll(added.subList(next, added.size()));
       return SortedInstances.copyOf(all);
+    }
+
+    /** Returns whether the instances are equal, including their registrations. */
+    boolean isSameAs(Instances other) {
+      return isSame(up, other.up)
+          && isSame(down, other.down)
+          && isSame(excluded, other.excluded)
+          && isSame(failed, other.failed);
+    }
+
+    private static boolean isSame(List<Instance> one, List<Instance> other) {
+      boolean isSame = one.equals(other);
+      for (int i = 0; isSame && i < one.size(); i++) {
+        isSame = Objects.equals(one.get(i).source(), other.get(i).source());
+      }
+      return isSame;
     }
 
     boolean isEmpty() {
@@ -131,9 +148,14 @@ public final class Catalog {
   private void index(List<Node> sorted, Catalog similar) {
     Set<String> outdated = new HashSet<>();
     Map<String, Map<String, Instances>> added = new HashMap<>();
+    // If only the states of services have changed, the other services of those nodes are shared
+    // too.
+    boolean hasSameServices = true;
     for (Node node : similar.nodes) {
-      if (node != byName.get(node.name())) {
+      Node now = byName.get(node.name());
+      if (node != now) {
         outdated.add(node.name());
+        hasSameServices &= now != null && hasSameServices(node, now);
         for (ServiceRegistration service : node.services()) {
           Instances unused = instancesIn(added, service);
         }
@@ -148,12 +170,11 @@ public final class Catalog {
     for (Map.Entry<String, Map<String, Instances>> product : added.entrySet()) {
       SortedMap<String, Instances> next = new TreeMap<>(similar.instances(product.getKey()));
       for (Map.Entry<String, Instances> service : product.getValue().entrySet()) {
-        Instances instances =
-            next.getOrDefault(service.getKey(), Instances.NONE)
-                .replace(outdated, service.getValue());
+        Instances before = next.getOrDefault(service.getKey(), Instances.NONE);
+        Instances instances = before.replace(outdated, service.getValue());
         if (instances.isEmpty()) {
           next.remove(service.getKey());
-        } else {
+        } else if (!hasSameServices || !instances.isSameAs(before)) {
           next.put(service.getKey(), instances);
         }
       }
@@ -163,6 +184,16 @@ public final class Catalog {
         services.put(product.getKey(), next);
       }
     }
+  }
+
+  private static boolean hasSameServices(Node one, Node other) {
+    boolean isSame = one.services().size() == other.services().size();
+    for (int i = 0; isSame && i < one.services().size(); i++) {
+      ServiceRegistration service = one.services().get(i);
+      ServiceRegistration next = other.services().get(i);
+      isSame = service.port() == next.port() && service.service().equals(next.service());
+    }
+    return isSame;
   }
 
   private static void addInstances(Node node, Map<String, Map<String, Instances>> all) {

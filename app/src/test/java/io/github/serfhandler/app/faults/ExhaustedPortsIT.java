@@ -53,14 +53,13 @@ class ExhaustedPortsIT {
         host.serf().start();
         host.agent().start();
         Waiting.until(
-            "the instance",
-            () -> assertThat(host.command("services").err()).contains("1 of 1 in rotation"));
+            "the instance", () -> assertThat(host.command("services").out()).contains(" healthy"));
 
         host.unit("client", "TERM", Optional.empty(), "python3", "-c", GREEDY_CLIENT).start();
         Waiting.until(
             "the warning",
             () -> assertThat(host.command("status").out()).contains("no local port is free"));
-        assertThat(host.command("services").err()).contains("1 of 1 in rotation");
+        assertThat(host.command("services").out()).contains(" healthy");
         assertThat(temp.resolve("serf-handler.log")).content().doesNotContain("is unhealthy");
       } finally {
         host.powerOff();

@@ -10,18 +10,18 @@ import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
+import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import io.github.serfhandler.util.ConnectProbe;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -61,7 +61,7 @@ class PortWatchIT {
           - {name: shop/other, port: %3$d, checks: [{interval: 1h, %4$s}]}
         """
             .formatted(node.rpcAddr(), temp.resolve("conf"), port, otherCheck));
-    PackagedProgram daemon = programs.start("agent", settings());
+    PackagedProgram daemon = programs.start("agent", "--log-level=debug", settings());
     awaitStates("healthy", "healthy");
     return daemon;
   }
