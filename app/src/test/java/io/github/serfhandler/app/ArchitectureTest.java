@@ -66,6 +66,7 @@ class ArchitectureTest {
                   "service",
                   "cluster",
                   "membership",
+                  "docker",
                   "handler",
                   "network"))
           .layer("app")

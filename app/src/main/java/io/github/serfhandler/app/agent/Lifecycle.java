@@ -38,6 +38,8 @@ public final class Lifecycle implements AutoCloseable {
     ROLLOUTS,
     /** The generated files, and the commands that run after a change. */
     FILES,
+    /** Registers the services of containers. */
+    CONTAINERS,
     /** The health checks of this node's services, and its tags. */
     CHECKS,
     /** Exchanges service records with other nodes. */

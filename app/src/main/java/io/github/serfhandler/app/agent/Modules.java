@@ -38,6 +38,7 @@ final class Modules {
     List<Rule> rules = context.settings().value(SettingsTable.CONFIG_RULES);
     ReplicationModule replication = modules.add(new ReplicationModule(context));
     modules.add(new ServiceModule(context));
+    modules.add(new DockerModule(context));
     FilesModule files = modules.add(new FilesModule(context, rules));
     ConfigModule config = modules.add(new ConfigModule(context, proxy));
     HandlerModule handlers = modules.add(new HandlerModule(context, proxy, config, Duration.ZERO));
@@ -56,6 +57,7 @@ final class Modules {
 
   private static void agentWithoutEvents(Context context, Registry modules) throws IOException {
     modules.add(new ServiceModule(context));
+    modules.add(new DockerModule(context));
     FilesModule files = modules.add(new FilesModule(context, List.of()));
     modules.add(NetworkModule.withoutEvents(context, files));
     modules.add(new ClusterModule(context, files.files, Optional.empty()));

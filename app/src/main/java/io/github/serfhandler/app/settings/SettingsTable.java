@@ -92,6 +92,10 @@ public final class SettingsTable {
       setting("services_dir", path("DIR"), null)
           .help("directory of Consul service definitions in JSON");
 
+  public static final Setting<Path> DOCKER_SOCKET =
+      setting("docker.socket", path("PATH"), null)
+          .help("socket of Docker, whose containers are registered by their labels");
+
   public static final Setting<Boolean> WATCH_PORTS =
       setting("checks.watch_ports --watch-ports", onOff(), "on")
           .help("run a service's checks as soon as its port closes or opens");

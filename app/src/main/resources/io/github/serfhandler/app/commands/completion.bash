@@ -57,6 +57,7 @@ _serf_handler() {
 |agent|event|members|render|services|why|doctor|;--observe=;
 |agent|drain|undrain|doctor|;--service=;
 |agent|doctor|;--services-dir=;FILE
+|agent|doctor|;--docker-socket=;
 |agent|doctor|;--watch-ports=;on off
 |agent|doctor|;--uses=;
 |agent|event|members|render|why|doctor|;--default-files=;on off

@@ -43,6 +43,7 @@ complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "ren
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "services" "why" "doctor"' -l observe -x -d 'products from which this node sees only the service named public'
 complete -c serf-handler -n '__serf_handler_typed "agent" "drain" "undrain" "doctor"' -l service -x -d 'service that this node runs and announces; may be repeated'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l services-dir -r -F -d 'directory of Consul service definitions in JSON'
+complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l docker-socket -x -d 'socket of Docker, whose containers are registered by their labels'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l watch-ports -x -a 'on off' -d 'run a service\'s checks as soon as its port closes or opens (default on)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l uses -x -d 'services that this node consumes (default: detected automatically)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l default-files -x -a 'on off' -d 'generate services.json, services.yml and fakedhosts.txt (default on)'

@@ -8,6 +8,7 @@ import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
+import io.github.serfhandler.catalog.TagSecrets;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.ConfigStore.Drift;
 import io.github.serfhandler.config.Entry;
@@ -69,7 +70,7 @@ final class Details {
     JsonObject.Builder registered = JsonObject.builder();
     for (ServiceRegistration service : node.services()) {
       ServiceMetadata labels = service.metadata().labels();
-      List<String> texts = new ArrayList<>(labels.tags());
+      List<String> texts = new ArrayList<>(TagSecrets.masked(labels.tags()));
       labels.meta().forEach((name, value) -> texts.add(name + ": " + value));
       if (!texts.isEmpty()) {
         registered.put(service.toString(), String.join(", ", texts));

@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.InstanceMetadata.TaggedAddress;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.TagSecrets;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
@@ -182,7 +183,7 @@ public record LocalService(
     if (text.length() > MAX_ENTRY) {
       throw new IllegalArgumentException(
           "a tag or metadata entry of %s has more than %d characters: %s"
-              .formatted(name, MAX_ENTRY, SafeText.quote(text)));
+              .formatted(name, MAX_ENTRY, SafeText.quote(TagSecrets.masked(text))));
     }
   }
 

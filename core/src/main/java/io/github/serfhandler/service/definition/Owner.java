@@ -22,6 +22,9 @@ public record Owner(boolean isTrusted, String user) {
   /** The owner of the settings and of operators' commands. No real user has this name. */
   public static final Owner OPERATOR = new Owner(true, "*");
 
+  /** The owner of the services of containers. Whoever can start one has the power of root. */
+  public static final Owner DOCKER = new Owner(true, "*docker");
+
   /** Returns whether this owner may change something that the other owner created. */
   public boolean mayChange(Owner other) {
     return isTrusted || other.equals(ANYBODY) || (!user.isEmpty() && other.user.equals(user));

@@ -15,10 +15,14 @@ public final class HealthGate {
   /** When the change took effect; empty until then. */
   private Optional<Long> since = Optional.empty();
 
+  /** When the change or its rollback began. A container can crash before it has taken effect. */
+  private long changeStart;
+
   /** Creates a gate, which must happen before the change is applied. */
   HealthGate(LocalServices services, Set<String> brokenBefore) {
     this.services = services;
     this.brokenBefore = Set.copyOf(brokenBefore);
+    this.changeStart = services.now();
   }
 
   /**
@@ -45,6 +49,7 @@ public final class HealthGate {
    * shortly, and only the new results apply.
    */
   public synchronized void begin() {
+    changeStart = since.isEmpty() ? changeStart : services.now();
     since = Optional.of(services.rerunChecks());
   }
 
@@ -53,6 +58,12 @@ public final class HealthGate {
    * run every few seconds.
    */
   public synchronized Result result() {
-    return since.isEmpty() ? Result.HEALTHY : services.gateResult(since.get(), brokenBefore);
+    if (since.isEmpty()) {
+      return Result.HEALTHY;
+    }
+    Optional<String> crash = services.crashSince(changeStart, brokenBefore);
+    return crash.isPresent()
+        ? new Result(/* isFailure= */ true, crash.get())
+        : services.gateResult(since.get(), brokenBefore);
   }
 }

@@ -165,6 +165,13 @@ public final class LocalServices {
     registrations.open(store, confDir);
     drains.open(store, confDir);
     tags.open(store, confDir);
+    if (old == null && last.isOfEarlierBoot()) {
+      registrar.deregisterContainers(); // Otherwise they would stay for as long as Docker is down.
+    }
+  }
+
+  long now() {
+    return nanoTime.getAsLong();
   }
 
   /** Returns whether a configuration directory has registrations that this user can read. */
@@ -642,7 +649,9 @@ public final class LocalServices {
 
   /** Creates a health gate for a change that is about to be applied. */
   public synchronized HealthGate newHealthGate() {
-    return new HealthGate(this, registrations.checks.failing());
+    Set<String> broken = registrations.checks.failing();
+    registrations.crashes.addRecent(broken, now());
+    return new HealthGate(this, broken);
   }
 
   /** Resumes a health gate after a restart of the daemon; see {@link HealthGate#brokenBefore}. */
@@ -659,6 +668,11 @@ public final class LocalServices {
     registrations.checked().forEach(one -> one.checks.restart(now));
     changed();
     return now;
+  }
+
+  /** See {@link Crashes#since}. */
+  synchronized Optional<String> crashSince(long time, Set<String> except) {
+    return registrations.crashes.since(time, except);
   }
 
   /** See {@link HealthGate#result}. */

@@ -113,6 +113,53 @@ public final class Registrar {
     }
   }
 
+  /** Registers the service of a container, and returns false if it was registered already. */
+  public boolean registerContainer(LocalService service) {
+    synchronized (services) {
+      Registration old = registrations.find(service.id());
+      if (old != null && old.isContainer() && old.service.equals(service)) {
+        return false;
+      }
+      register(service, Owner.DOCKER);
+      return true;
+    }
+  }
+
+  /** Returns the IDs of the services of containers. */
+  public List<String> containerServices() {
+    synchronized (services) {
+      return registrations.all().stream()
+          .filter(Registration::isContainer)
+          .map(Registration::id)
+          .toList();
+    }
+  }
+
+  /** Removes the service of a container, even if that cannot be saved now. */
+  public boolean deregisterContainer(String id) {
+    synchronized (services) {
+      Registration found = registrations.find(id);
+      return found != null && found.isContainer() && remove(id);
+    }
+  }
+
+  /** Removes the services of all containers. */
+  public void deregisterContainers() {
+    for (String id : containerServices()) {
+      boolean unused = deregisterContainer(id);
+    }
+  }
+
+  /** Notes that the container of a service has crashed, which fails a {@link HealthGate}. */
+  public void crashed(String id, String reason) {
+    synchronized (services) {
+      Registration found = registrations.find(id);
+      if (found != null && drains.of(found).isEmpty()) {
+        registrations.crashes.add(found.name(), reason, services.now());
+      }
+    }
+  }
+
   /** Returns a service with the checks that were registered separately for the same ID. */
   public LocalService withSeparateChecks(LocalService service, Owner by) {
     synchronized (services) {

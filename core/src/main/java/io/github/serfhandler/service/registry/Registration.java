@@ -150,6 +150,10 @@ final class Registration {
     return service.details().isUnresolved();
   }
 
+  boolean isContainer() {
+    return owner().equals(Owner.DOCKER);
+  }
+
   boolean isWithoutToken() {
     return !owner().isTrusted();
   }

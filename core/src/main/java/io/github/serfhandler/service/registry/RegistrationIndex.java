@@ -31,7 +31,7 @@ final class RegistrationIndex {
   private final Groups byTrustedProduct =
       new Groups(
           one ->
-              one.isWithoutToken() || one.service.product().isEmpty()
+              one.isWithoutToken() || one.isContainer() || one.service.product().isEmpty()
                   ? List.of()
                   : ofService(one, one.service.product()));
   private final List<Groups> indexes =

@@ -78,6 +78,8 @@ final class Registrations {
   /** The states of the TTL checks on disk. */
   final SavedReports reports;
 
+  final Crashes crashes = new Crashes();
+
   private List<String> products = List.of();
   private boolean isSigning;
 
@@ -373,7 +375,7 @@ final class Registrations {
           Owner old = one.owner();
           String user = hasUsers ? old.user() : "";
           Owner owner = new Owner(old.isTrusted() && (hasToken || !user.isEmpty()), user);
-          return one.service.configured() || owner.equals(old)
+          return one.service.configured() || one.isContainer() || owner.equals(old)
               ? one
               : one.with(new Entry(one.service, owner), one.resolved());
         });

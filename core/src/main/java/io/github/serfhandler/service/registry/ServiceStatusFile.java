@@ -13,6 +13,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -57,6 +58,7 @@ final class ServiceStatusFile {
     Map<String, List<CheckState>> ofServices =
         checks.stream().collect(Collectors.groupingBy(CheckState::serviceId));
     List<String> ofOthers = services.shadowed();
+    Set<String> containers = Set.copyOf(services.registrar().containerServices());
     List<JsonObject> all = new ArrayList<>();
     for (ServiceState state : services.services()) {
       LocalService service = state.service();
@@ -64,7 +66,9 @@ final class ServiceStatusFile {
           JsonObject.builder()
               .put("service", service.toString())
               .put("id", service.id())
-              .put("source", source(service, ofOthers))
+              .put(
+                  "source",
+                  containers.contains(service.id()) ? "docker" : source(service, ofOthers))
               .put("status", state.status().word())
               .put("drained", state.drained())
               .put("active_standby", service.isActiveStandby())

@@ -17,6 +17,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.TagSecrets;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.SerfReader;
@@ -283,6 +284,10 @@ public final class CatalogCommands {
                       : "")
               : null;
       JsonObject labels = instance.source().metadata().content();
+      List<String> tags = instance.source().metadata().labels().tags();
+      if (!isJson && !tags.isEmpty()) {
+        labels = labels.with("tags", JsonArray.ofTexts(TagSecrets.masked(tags)));
+      }
       @Nullable Object[] cells = {
         row.product(),
         row.service(),

@@ -14,7 +14,7 @@ import java.util.Map;
  * A service of this node, as the daemon reports it through {@link AgentClient}. Immutable.
  *
  * @param endpoint the service in the notation of the tag {@code svc}, such as {@code shop/web:80}
- * @param source {@code settings}, {@code api} or {@code tags}
+ * @param source {@code settings}, {@code api}, {@code docker} or {@code tags}
  * @param state why the service is out of rotation, or else its status; only for display
  * @param failures the failing checks of the service
  */

@@ -1,0 +1,29 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.docker.ContainerWatcher;
+import io.github.serfhandler.service.registry.Registrar;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Registers containers if {@code docker.socket} is set, and otherwise removes those that are still
+ * registered. It must be added after {@link ServiceModule}, which loads the registrations.
+ */
+record DockerModule(Context context) implements AgentModule {
+  @Override
+  public void register(Registry registry) {
+    Registrar registrar = context.state().services().registrar();
+    Optional<Path> socket = context.settings().get(SettingsTable.DOCKER_SOCKET);
+    if (socket.isEmpty()) {
+      registrar.deregisterContainers();
+      return;
+    }
+    ContainerWatcher watcher = new ContainerWatcher(socket.get(), registrar);
+    registry.lifecycle.add(Part.CONTAINERS, watcher::close);
+    registry.listen(Stage.SERVICES, watcher);
+    registry.report(context.timing().restartGrace(), watcher::problems);
+  }
+}

@@ -1,0 +1,93 @@
+package io.github.serfhandler.docker;
+
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Addresses;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The parts of an inspected container that matter for its services. Of its environment variables,
+ * only those that configure a service are kept. Immutable.
+ *
+ * @param isRunning false also while the container is paused or waiting for a restart
+ * @param startedAt identifies the current run
+ * @param health {@code starting}, {@code healthy} or {@code unhealthy}; empty without a HEALTHCHECK
+ * @param stopSignal the number of the signal that {@code docker stop} sends
+ */
+record Container(
+    String name,
+    boolean isRunning,
+    String startedAt,
+    String health,
+    int stopSignal,
+    ServiceLabels services,
+    TraefikLabels traefik,
+    String defaultName,
+    boolean isOneOff,
+    SortedSet<ContainerPort> exposed,
+    ContainerNetwork network) {
+  static final int SIGKILL = 9;
+  static final int SIGTERM = 15;
+
+  private static final String COMPOSE = "com.docker.compose.";
+
+  /** The stop signals that images use, other than the default. */
+  private static final Map<String, Integer> SIGNALS =
+      Map.of(
+          "HUP", 1, "INT", 2, "QUIT", 3, "USR1", 10, "USR2", 12, "WINCH", 28, "PWR", 30, "RTMIN+3",
+          37, "RTMIN+4", 38);
+
+  static Container parse(JsonValue json) {
+    SortedMap<String, String> labels = new TreeMap<>();
+    Fields.map(json, "Config", "Labels").forEach((key, value) -> labels.put(key, value.asText()));
+    SortedMap<String, String> variables = new TreeMap<>();
+    for (JsonValue variable : Fields.list(json, "Config", "Env")) {
+      String[] parts = variable.asText().split("=", 2);
+      variables.put(parts[0], parts.length == 2 ? parts[1] : "");
+    }
+    SortedSet<ContainerPort> exposed = new TreeSet<>();
+    for (String port : Fields.map(json, "Config", "ExposedPorts").keySet()) {
+      ContainerPort.parse(port).ifPresent(exposed::add);
+    }
+    ContainerNetwork network = ContainerNetwork.parse(json);
+    exposed.addAll(network.published().keySet()); // Podman may list a port only there.
+    String name = json.required("Name").asText().replace("/", "");
+    String service = labels.getOrDefault(COMPOSE + "service", "");
+    String project = labels.getOrDefault(COMPOSE + "project", "");
+    return new Container(
+        name,
+        Fields.isTrue(json, "State", "Running")
+            && !Fields.isTrue(json, "State", "Paused")
+            && !Fields.isTrue(json, "State", "Restarting"),
+        Fields.text(json, "State", "StartedAt"),
+        Fields.text(json, "State", "Health", "Status").replace("none", ""),
+        signal(Fields.text(json, "Config", "StopSignal")),
+        ServiceLabels.of(variables, labels),
+        TraefikLabels.of(labels),
+        // Traefik replaces the other characters in the same way.
+        (service.isEmpty() || project.isEmpty() ? name : service + "-" + project)
+            .replaceAll("[^A-Za-z0-9]+", "-"),
+        Boolean.parseBoolean(labels.get(COMPOSE + "oneoff")),
+        exposed,
+        network);
+  }
+
+  private static int signal(String name) {
+    int number = Addresses.number(name);
+    return number > 0
+        ? number
+        : SIGNALS.getOrDefault(name.toUpperCase(Locale.ROOT).replaceFirst("^SIG", ""), SIGTERM);
+  }
+
+  /**
+   * Returns whether the container asks to be registered. One that {@code docker compose run} has
+   * created only inherits the labels of its service.
+   */
+  boolean asksForRegistration() {
+    return (services.hasName() || traefik.isEnabled()) && !services.ignoresAll() && !isOneOff;
+  }
+}

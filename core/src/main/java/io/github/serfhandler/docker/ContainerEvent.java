@@ -1,0 +1,45 @@
+package io.github.serfhandler.docker;
+
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Addresses;
+import java.util.Optional;
+
+/**
+ * An event of a container. Immutable.
+ *
+ * @param number the signal of {@link Kind#SIGNALLED}, or the exit status of {@link Kind#ENDED}; -1
+ *     if it is unknown
+ */
+record ContainerEvent(Kind kind, String id, int number) {
+  enum Kind {
+    STARTED,
+    SIGNALLED,
+    ENDED,
+    /** Any other event after which the container has to be inspected again. */
+    CHANGED,
+    IRRELEVANT
+  }
+
+  /** Parses an event of Docker or Podman; empty if it is malformed. */
+  static Optional<ContainerEvent> parse(byte[] line) {
+    try {
+      JsonValue json = JsonValue.parse(line);
+      // Docker appends details, as in "health_status: healthy".
+      Kind kind =
+          switch (Fields.text(json, "Action").split(":", 2)[0]) {
+            case "start" -> Kind.STARTED;
+            case "kill" -> Kind.SIGNALLED;
+            case "die", "died" -> Kind.ENDED;
+            case "health_status", "pause", "unpause", "rename", "stop", "destroy", "remove" ->
+                Kind.CHANGED;
+            default -> Kind.IRRELEVANT;
+          };
+      String attribute = kind == Kind.SIGNALLED ? "signal" : "exitCode";
+      int number = Addresses.number(Fields.text(json, "Actor", "Attributes", attribute));
+      return Optional.of(new ContainerEvent(kind, Fields.text(json, "Actor", "ID"), number));
+    } catch (JsonException e) {
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package io.github.serfhandler.docker;
+
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.Addresses;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How other machines can reach the ports of a container. Immutable.
+ *
+ * @param mode the network mode, such as {@code bridge}, {@code host} or {@code container:ID}
+ * @param published the bindings of each published port
+ * @param addresses the container's address in each of its networks, by network ID
+ * @param routable the container's address on the physical network, if it has one
+ */
+record ContainerNetwork(
+    String mode,
+    Map<ContainerPort, List<Endpoint>> published,
+    Map<String, InetAddress> addresses,
+    @Nullable InetAddress routable) {
+  private static final String SHARED = "container:";
+  private static final Set<String> ROUTABLE_DRIVERS = Set.of("macvlan", "ipvlan");
+
+  /** An address and a port. The address may be a wildcard. Immutable. */
+  record Endpoint(InetAddress address, int port) {}
+
+  static ContainerNetwork parse(JsonValue container) {
+    Map<ContainerPort, List<Endpoint>> published = new TreeMap<>();
+    Fields.map(container, "NetworkSettings", "Ports")
+        .forEach(
+            (text, json) -> {
+              List<Endpoint> bindings = bindings(json);
+              if (!bindings.isEmpty()) {
+                ContainerPort.parse(text).ifPresent(port -> published.put(port, bindings));
+              }
+            });
+    Map<String, InetAddress> addresses = new TreeMap<>();
+    for (JsonValue network : Fields.map(container, "NetworkSettings", "Networks").values()) {
+      String v4 = Fields.text(network, "IPAddress");
+      InetAddress address =
+          Addresses.parse(v4.isEmpty() ? Fields.text(network, "GlobalIPv6Address") : v4);
+      if (address != null && !Fields.text(network, "NetworkID").isEmpty()) {
+        addresses.put(Fields.text(network, "NetworkID"), address);
+      }
+    }
+    String mode = Fields.text(container, "HostConfig", "NetworkMode");
+    return new ContainerNetwork(mode, published, addresses, null);
+  }
+
+  private static List<Endpoint> bindings(JsonValue list) {
+    List<Endpoint> bindings = new ArrayList<>();
+    for (JsonValue binding : Fields.list(list)) {
+      String host = Fields.text(binding, "HostIp"); // Podman 4 leaves a wildcard empty.
+      InetAddress address = Addresses.parse(host.isEmpty() ? "0.0.0.0" : host);
+      int port = Addresses.port(Fields.text(binding, "HostPort"));
+      if (address != null && port > 0) {
+        bindings.add(new Endpoint(address, port));
+      }
+    }
+    return bindings;
+  }
+
+  /** Returns this network with the facts that need further requests. */
+  ContainerNetwork completed(DockerEngine engine) throws IOException, InterruptedException {
+    ContainerNetwork own =
+        mode.startsWith(SHARED)
+            ? engine.container(mode.substring(SHARED.length())).map(Container::network).orElse(this)
+            : this;
+    if (own.published.isEmpty()) {
+      for (Map.Entry<String, InetAddress> network : own.addresses.entrySet()) {
+        if (ROUTABLE_DRIVERS.contains(engine.networkDriver(network.getKey()))) {
+          return new ContainerNetwork(own.mode, own.published, own.addresses, network.getValue());
+        }
+      }
+    }
+    return own;
+  }
+
+  /**
+   * Returns where other machines reach a port; empty if they cannot.
+   *
+   * @param node the address of this node
+   */
+  Optional<Endpoint> endpoint(ContainerPort port, InetAddress node) {
+    if (routable != null || mode.equals("host")) {
+      return Optional.of(new Endpoint(routable == null ? node : routable, port.number()));
+    }
+    // Docker may choose different ports for IPv4 and IPv6.
+    return bindings(port).stream()
+        .map(one -> isWildcardFor(one.address(), node) ? new Endpoint(node, one.port()) : one)
+        .filter(one -> one.address().equals(node) || isExternal(one.address()))
+        .min(Comparator.comparing(one -> !one.address().equals(node)));
+  }
+
+  List<Endpoint> bindings(ContainerPort port) {
+    return published.getOrDefault(port, List.of());
+  }
+
+  private static boolean isWildcardFor(InetAddress address, InetAddress node) {
+    return address.isAnyLocalAddress()
+        && (address instanceof Inet4Address) == (node instanceof Inet4Address);
+  }
+
+  private static boolean isExternal(InetAddress address) {
+    return Addresses.isUsable(address) && !address.isLoopbackAddress();
+  }
+}

@@ -1,0 +1,208 @@
+package io.github.serfhandler.docker;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.TimedExchange;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URLEncoder;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A read-only client of the Docker Engine API, which Podman also provides. It sends only GET
+ * requests. Thread-safe.
+ *
+ * <p>The requests use HTTP/1.0, so a response is never chunked and ends with its connection.
+ */
+final class DockerEngine {
+  /** The newest API version that this client is written for. Docker 29.0 accepts no older one. */
+  private static final int NEWEST_MINOR_VERSION = 44;
+
+  private static final int MAX_LIST_BYTES = 8 << 20;
+  private static final int MAX_OBJECT_BYTES = 2 << 20;
+  private static final int MAX_HEAD_BYTES = 16 * 1024;
+  private static final int OK = 200;
+  private static final int NOT_FOUND = 404;
+  private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] ([0-9]{3})\\b");
+  private static final Pattern VERSION = Pattern.compile("(?im)^Api-Version: *1\\.([0-9]{1,4})$");
+  private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,254}");
+  private static final String EVENTS =
+      "/events?filters=" + URLEncoder.encode("{\"type\":[\"container\"]}", UTF_8);
+
+  /** Receives the event stream. */
+  interface EventListener {
+    /** Called when events may have been missed: at the start, and after an unreadable event. */
+    void missed();
+
+    void received(ContainerEvent event);
+  }
+
+  private record Response(int status, String head, byte[] body) {}
+
+  private final UnixDomainSocketAddress socket;
+  private final Duration timeout;
+
+  /** The beginning of each path, which selects the API version. */
+  private volatile String prefix = "";
+
+  DockerEngine(Path socket, Duration timeout) {
+    this.socket = UnixDomainSocketAddress.of(socket);
+    this.timeout = timeout;
+  }
+
+  /** Selects the API version for further requests. No version fits all supported engines. */
+  void negotiate() throws IOException, InterruptedException {
+    Response ping = get("/_ping", MAX_HEAD_BYTES);
+    Matcher version = VERSION.matcher(ping.head());
+    if (!version.find()) {
+      throw new IOException("the response to /_ping names no Docker API version");
+    }
+    prefix = "/v1." + Math.min(NEWEST_MINOR_VERSION, Integer.parseInt(version.group(1)));
+  }
+
+  /** Returns the names of the running containers by their IDs. */
+  Map<String, String> running() throws IOException, InterruptedException {
+    return read("/containers/json", MAX_LIST_BYTES, DockerEngine::names)
+        .orElseThrow(() -> new IOException("it has no list of containers"));
+  }
+
+  private static Map<String, String> names(JsonValue list) {
+    Map<String, String> names = new LinkedHashMap<>();
+    for (JsonValue container : list.asArray()) {
+      // A legacy link adds a name of the form /other/alias.
+      String name =
+          Fields.list(container, "Names").stream()
+              .map(JsonValue::asText)
+              .filter(one -> one.lastIndexOf('/') <= 0)
+              .findFirst()
+              .orElse("");
+      names.put(container.required("Id").asText(), name.replace("/", ""));
+    }
+    return names;
+  }
+
+  /** Returns a container; empty if it no longer exists. */
+  Optional<Container> container(String id) throws IOException, InterruptedException {
+    return read("/containers/" + checked(id) + "/json", MAX_OBJECT_BYTES, Container::parse);
+  }
+
+  /** Returns the driver of a network, such as {@code bridge}; empty if it no longer exists. */
+  String networkDriver(String id) throws IOException, InterruptedException {
+    return read("/networks/" + checked(id), MAX_OBJECT_BYTES, json -> Fields.text(json, "Driver"))
+        .orElse("");
+  }
+
+  private static String checked(String id) throws IOException {
+    if (!ID.matcher(id).matches()) {
+      throw new IOException("the ID " + SafeText.quote(id) + " is invalid");
+    }
+    return id;
+  }
+
+  private <T> Optional<T> read(String path, int maxBytes, Function<JsonValue, T> parser)
+      throws IOException, InterruptedException {
+    Response response = get(prefix + path, maxBytes);
+    if (response.status() == NOT_FOUND) {
+      return Optional.empty();
+    }
+    requireOk(response);
+    try {
+      return Optional.of(parser.apply(JsonValue.parse(response.body())));
+    } catch (JsonException e) {
+      // The exception's message may quote the container's variables.
+      throw new IOException("the response to " + path + " is not what Docker's API specifies");
+    }
+  }
+
+  private static void requireOk(Response response) throws IOException {
+    if (response.status() != OK) {
+      String body = new String(response.body(), UTF_8).strip();
+      throw new IOException("status " + response.status() + ": " + SafeText.quote(body, 200));
+    }
+  }
+
+  private Response get(String path, int maxBytes) throws IOException, InterruptedException {
+    byte[] bytes = TimedExchange.run(socket, request(path), maxBytes + 1, timeout);
+    if (bytes.length > maxBytes) {
+      throw new IOException("the response to %s exceeds %d KiB".formatted(path, maxBytes / 1024));
+    }
+    InputStream in = new ByteArrayInputStream(bytes);
+    String head = head(in);
+    return new Response(status(head), head, in.readAllBytes());
+  }
+
+  private static byte[] request(String path) {
+    return ("GET " + path + " HTTP/1.0\r\nHost: docker\r\n\r\n").getBytes(ISO_8859_1);
+  }
+
+  /** Reads the status line and the headers, and returns them separated by line feeds. */
+  private static String head(InputStream in) throws IOException {
+    StringBuilder head = new StringBuilder();
+    while (true) {
+      Optional<String> line = line(in, MAX_HEAD_BYTES).map(text -> new String(text, ISO_8859_1));
+      if (line.isEmpty() || head.length() > MAX_HEAD_BYTES) {
+        throw new IOException("the headers of the response are too long");
+      } else if (line.get().isBlank()) {
+        return head.toString();
+      }
+      head.append(line.get().strip()).append('\n');
+    }
+  }
+
+  private static int status(String head) throws IOException {
+    Matcher status = STATUS.matcher(head);
+    if (!status.lookingAt()) {
+      throw new IOException("the response is not HTTP");
+    }
+    return Integer.parseInt(status.group(1));
+  }
+
+  /** Reads the next line. Returns empty, after skipping it, if it is too long. */
+  private static Optional<byte[]> line(InputStream in, int maxBytes) throws IOException {
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    for (int next = in.read(); next != '\n'; next = in.read()) {
+      if (next < 0) {
+        throw new EOFException("the connection was closed");
+      } else if (line.size() <= maxBytes) {
+        line.write(next);
+      }
+    }
+    return line.size() > maxBytes ? Optional.empty() : Optional.of(line.toByteArray());
+  }
+
+  /** Passes the events of containers to a listener until the stream fails or is interrupted. */
+  void stream(EventListener listener) throws IOException {
+    try (SocketChannel channel = SocketChannel.open(socket)) {
+      Channels.newOutputStream(channel).write(request(prefix + EVENTS));
+      InputStream in = new BufferedInputStream(Channels.newInputStream(channel));
+      String head = head(in);
+      if (status(head) != OK) {
+        throw new IOException("status " + status(head) + " for the event stream");
+      }
+      listener.missed();
+      while (true) {
+        line(in, MAX_OBJECT_BYTES)
+            .flatMap(ContainerEvent::parse)
+            .ifPresentOrElse(listener::received, listener::missed);
+      }
+    }
+  }
+}

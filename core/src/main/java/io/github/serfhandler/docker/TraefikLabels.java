@@ -1,0 +1,103 @@
+package io.github.serfhandler.docker;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.util.Addresses;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToIntFunction;
+import java.util.regex.Pattern;
+
+/**
+ * The labels of a container for Traefik, and their translation into the tags that Traefik's
+ * provider {@code consulCatalog} reads. Immutable.
+ *
+ * @param tags the labels as {@code key=value}, which are not translated yet
+ */
+record TraefikLabels(List<String> tags) {
+  private static final Pattern SERVER_PORT = key(".*\\.loadbalancer\\.server\\.port");
+  private static final Pattern CHECK_PORT = key(".*\\.loadbalancer\\.healthcheck\\.port");
+  private static final Pattern OTHER_PROVIDER = key("(docker|swarm)\\..*");
+
+  /** The keys that would send requests to any address. */
+  private static final Pattern SERVER_ADDRESS =
+      key(".*\\.loadbalancer\\.(server\\.(url|address)|servers\\b.*)");
+
+  /** The keys whose values name other objects, possibly with their provider. */
+  private static final Pattern REFERENCE =
+      key(".*\\.(middlewares|service|fallback|serverstransport|options|name)");
+
+  private static Pattern key(String pattern) {
+    return Pattern.compile("traefik\\." + pattern, Pattern.DOTALL);
+  }
+
+  static TraefikLabels of(Map<String, String> labels) {
+    return new TraefikLabels(
+        labels.entrySet().stream()
+            .filter(label -> label.getKey().toLowerCase(Locale.ROOT).startsWith("traefik."))
+            .map(label -> label.getKey() + "=" + label.getValue())
+            .toList());
+  }
+
+  /** Returns the key of a tag as Traefik reads it, in lower case. */
+  private static String keyOf(String tag) {
+    return tag.split("=", 2)[0].strip().toLowerCase(Locale.ROOT);
+  }
+
+  private static String valueOf(String tag) {
+    return tag.substring(tag.indexOf('=') + 1).strip();
+  }
+
+  boolean isEnabled() {
+    return tags.stream()
+        .anyMatch(tag -> keyOf(tag).equals("traefik.enable") && valueOf(tag).matches("(?i)true|1"));
+  }
+
+  /** Returns the port of the first service that the labels define; empty if they name none. */
+  Optional<ContainerPort> port() {
+    return tags.stream()
+        .filter(tag -> SERVER_PORT.matcher(keyOf(tag)).matches())
+        .findFirst()
+        .map(TraefikLabels::portOf);
+  }
+
+  private static ContainerPort portOf(String tag) {
+    int number = Addresses.port(valueOf(tag));
+    if (number == 0) {
+      throw new LabelException(
+          "%s must be a port from 1 to 65535, not %s"
+              .formatted(SafeText.quote(keyOf(tag), 200), SafeText.quote(valueOf(tag))));
+    }
+    return new ContainerPort(number, keyOf(tag).startsWith("traefik.udp."));
+  }
+
+  /**
+   * Translates the tags for Traefik among a service's tags, and leaves the others as they are.
+   *
+   * @param own the port of the service inside the container
+   * @param published returns the published port for a port of the container
+   */
+  static List<String> translate(
+      List<String> tags, ContainerPort own, ToIntFunction<ContainerPort> published) {
+    List<String> translated = new ArrayList<>();
+    for (String tag : tags) {
+      String key = keyOf(tag);
+      boolean isCheckPort = CHECK_PORT.matcher(key).matches();
+      if (SERVER_ADDRESS.matcher(key).matches()) {
+        throw new LabelException(
+            SafeText.quote(key, 200) + " could name another machine; use loadbalancer.server.port");
+      } else if (isCheckPort && portOf(tag).equals(own)) {
+        continue; // That is the default, and Traefik drops a service whose instances differ in it.
+      } else if (isCheckPort || SERVER_PORT.matcher(key).matches()) {
+        translated.add(tag.split("=", 2)[0] + "=" + published.applyAsInt(portOf(tag)));
+      } else if (REFERENCE.matcher(key).matches()) {
+        translated.add(tag.replaceAll("@docker(?=\\s*(,|$))", "@consulcatalog"));
+      } else if (!OTHER_PROVIDER.matcher(key).matches()) {
+        translated.add(tag);
+      }
+    }
+    return translated;
+  }
+}

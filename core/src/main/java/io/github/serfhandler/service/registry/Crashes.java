@@ -1,0 +1,46 @@
+package io.github.serfhandler.service.registry;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The recent crashes of containers. A crashed container is deregistered, so no failing check shows
+ * a {@link HealthGate} that a change has broken it. Not thread-safe.
+ */
+final class Crashes {
+  /** Longer than Docker's longest pause between restarts, so that a crash loop is always known. */
+  private static final long RECENT_NANOS = Duration.ofMinutes(2).toNanos();
+
+  private static final long KEPT_NANOS = Duration.ofHours(1).toNanos();
+
+  private record Crash(long time, String reason) {}
+
+  /** The last crash of each service, by a key that differs from those of failing checks. */
+  private final Map<String, Crash> last = new HashMap<>();
+
+  void add(String service, String reason, long now) {
+    last.values().removeIf(crash -> now - crash.time() > KEPT_NANOS);
+    last.put("crash:" + service, new Crash(now, reason));
+  }
+
+  /** Adds the services that have crashed recently to those that a gate ignores. */
+  void addRecent(Set<String> brokenBefore, long now) {
+    last.forEach(
+        (key, crash) -> {
+          if (now - crash.time() < RECENT_NANOS) {
+            brokenBefore.add(key);
+          }
+        });
+  }
+
+  /** Returns the reason of a crash at or after the given time. */
+  Optional<String> since(long time, Set<String> brokenBefore) {
+    return last.entrySet().stream()
+        .filter(one -> one.getValue().time() - time >= 0 && !brokenBefore.contains(one.getKey()))
+        .map(one -> one.getValue().reason())
+        .findFirst();
+  }
+}

@@ -1,0 +1,245 @@
+package io.github.serfhandler.docker;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.docker.ContainerServices.Host;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.service.check.CheckKind;
+import io.github.serfhandler.service.check.CheckSpec;
+import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.util.Addresses;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ContainerServicesTest {
+  private static final String TRAEFIK = "traefik.enable=true";
+  private static final String SERVER_PORT = "traefik.http.services.a.loadbalancer.server.port=";
+
+  private String nodeAddress = "192.0.2.1";
+
+  private static Container parse(TestContainer container) {
+    return Container.parse(JsonValue.parse(container.json()));
+  }
+
+  private ContainerServices of(TestContainer description) {
+    Container container = parse(description);
+    assertThat(container.asksForRegistration()).isTrue();
+    Host host = new Host("web1", requireNonNull(Addresses.parse(nodeAddress)), Set.of("shop"));
+    return ContainerServices.of(container, container.network(), host);
+  }
+
+  private List<String> places(TestContainer container) {
+    ContainerServices found = of(container);
+    assertThat(found.problems).isEmpty();
+    return found.services.stream().map(LocalService::toString).toList();
+  }
+
+  private LocalService only(TestContainer container) {
+    assertThat(places(container)).hasSize(1);
+    return of(container).services.get(0);
+  }
+
+  private Problem refusal(TestContainer container) {
+    ContainerServices found = of(container);
+    assertThat(found.services).isEmpty();
+    assertThat(found.problems).hasSize(1);
+    return found.problems.get(0);
+  }
+
+  private static TestContainer web(String... labels) {
+    return new TestContainer("app", labels).port("80/tcp", "0.0.0.0:32768", ":::32769");
+  }
+
+  @Test
+  void registersThePublishedPortWithATcpCheck() {
+    LocalService service = only(web("SERVICE_NAME=shop/web").port("443/tcp"));
+    assertThat(service).hasToString("shop/web:32768");
+    assertThat(service.id()).isEqualTo("web1:app:80");
+    assertThat(service.checks()).map(CheckSpec::target).containsExactly(List.of("192.0.2.1:32768"));
+  }
+
+  @Test
+  void registersOnlyContainersThatAskForIt() {
+    assertThat(
+            List.of(
+                web(),
+                web("SERVICE_TAGS=a", "SERVICE_NAME="),
+                web("traefik.enable=false", SERVER_PORT + 80),
+                web(TRAEFIK).variables("SERVICE_IGNORE=false"),
+                web(TRAEFIK, "com.docker.compose.oneoff=True")))
+        .noneMatch(container -> parse(container).asksForRegistration());
+  }
+
+  @Test
+  void prefersLabelsToVariablesAndOnePortToAll() {
+    TestContainer container =
+        web("SERVICE_NAME=web", "SERVICE_TAGS=a, b\\,c", "SERVICE_TEAM=x", "SERVICE_80_TEAM=y")
+            .variables("SERVICE_NAME=other", "SERVICE_PASSWORD_DB=hunter2", "TOKEN=hunter2");
+    LocalService service = only(container);
+    assertThat(service.name()).isEqualTo("web");
+    assertThat(service.tags()).containsExactly("a", "b,c");
+    assertThat(service.meta()).isEqualTo(Map.of("team", "y"));
+  }
+
+  @Test
+  void appendsThePortOnlyIfANameAppliesToSeveral() {
+    assertThat(places(web("SERVICE_NAME=web").port("81/tcp", ":81")))
+        .containsExactly("web-80:32768", "web-81:81");
+    assertThat(places(web("SERVICE_NAME=web", "SERVICE_81_IGNORE=1").port("81/tcp", ":81")))
+        .containsExactly("web:32768");
+    assertThat(places(web("SERVICE_NAME=web", "SERVICE_81_NAME=admin").port("81/tcp", ":81")))
+        .containsExactly("web:32768", "admin:81");
+    assertThat(places(web("SERVICE_81_NAME=admin").port("81/tcp", ":81")))
+        .containsExactly("admin:81");
+  }
+
+  @Test
+  void tagsAUdpPortAndDoesNotCheckIt() {
+    TestContainer dns =
+        new TestContainer("dns", "SERVICE_NAME=dns").port("53/tcp", ":53").port("53/udp", ":53");
+    assertThat(places(dns)).containsExactly("dns:53", "dns:53");
+    LocalService udp = of(dns).services.get(1);
+    assertThat(udp.id()).isEqualTo("web1:dns:53:udp");
+    assertThat(udp.tags()).containsExactly("udp");
+    assertThat(udp.checks()).isEmpty();
+  }
+
+  @Test
+  void choosesTheBindingThatOtherMachinesReach() {
+    TestContainer bound = web("SERVICE_NAME=web").port("80/tcp", "127.0.0.1:1", "192.0.2.9:2");
+    assertThat(only(bound).addr()).isEqualTo(Addresses.parse("192.0.2.9"));
+    assertThat(only(bound).port()).isEqualTo(2);
+    nodeAddress = "2001:db8::1";
+    assertThat(only(web("SERVICE_NAME=web")).checks().get(0).target())
+        .containsExactly("[2001:db8::1]:32769");
+  }
+
+  @Test
+  void usesTheContainersPortsOnTheHostNetwork() {
+    assertThat(places(new TestContainer("a", "SERVICE_NAME=web").mode("host").port("80/tcp")))
+        .containsExactly("web:80");
+    assertThat(places(new TestContainer("a", "SERVICE_8080_NAME=web").mode("host").port("80/tcp")))
+        .containsExactly("web:8080");
+  }
+
+  @Test
+  void reportsAPortThatOtherMachinesCannotReach() {
+    Problem unpublished = refusal(web("SERVICE_NAME=web").port("80/tcp"));
+    assertThat(unpublished.code()).isEqualTo(ProblemCode.CONTAINER_UNREACHABLE);
+    assertThat(unpublished.remedy()).contains("-p 80");
+    assertThat(refusal(web("SERVICE_NAME=web").port("80/tcp", "127.0.0.1:80")).reason())
+        .contains("only at 127.0.0.1");
+    assertThat(refusal(web("SERVICE_22_NAME=ssh")).reason()).contains("22 is not published");
+    assertThat(refusal(web(TRAEFIK, SERVER_PORT + 8500)).reason()).contains("8500");
+    assertThat(refusal(new TestContainer("a", TRAEFIK)).reason()).contains("no port");
+  }
+
+  @Test
+  void registersAWorkerWithoutAPortWithANote() {
+    ContainerServices worker = of(new TestContainer("a", "SERVICE_NAME=worker"));
+    assertThat(worker.services).map(LocalService::toString).containsExactly("worker");
+    assertThat(worker.problems).singleElement().matches(Problem::isNote);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SERVICE_CHECK_HTTP=/@other.test/, HTTP, http://192.0.2.1:32768/@other.test/",
+    "SERVICE_80_CHECK_HTTPS=/health, HTTP, https://192.0.2.1:32768/health",
+    "SERVICE_CHECK_TCP=other.test:22, TCP, 192.0.2.1:32768",
+    "SERVICE_CHECK_GRPC=true, GRPC, 192.0.2.1:32768"
+  })
+  void checksOnlyTheContainersOwnPort(String label, CheckKind kind, String target) {
+    CheckSpec check =
+        only(web("SERVICE_NAME=web", label).variables("SERVICE_CHECK_INTERVAL=3s")).checks().get(0);
+    assertThat(check.kind()).isEqualTo(kind);
+    assertThat(check.target()).containsExactly(target);
+    assertThat(check.interval()).isEqualTo(Duration.ofSeconds(3));
+    assertThat(check.options().request().followsRedirects()).isEqualTo(kind != CheckKind.HTTP);
+  }
+
+  @Test
+  void reportsAScriptCheckInsteadOfRunningIt() {
+    ContainerServices found = of(web("SERVICE_NAME=web", "SERVICE_CHECK_SCRIPT=touch /x"));
+    assertThat(found.services.get(0).checks()).map(CheckSpec::kind).containsExactly(CheckKind.TCP);
+    assertThat(found.problems.get(0).reason()).contains("SERVICE_CHECK_SCRIPT");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SERVICE_NAME=bank/web, SERVICE_NAME",
+    "SERVICE_NAME=shop/, SERVICE_NAME",
+    "SERVICE_80_NAME=shop/a/b, SERVICE_80_NAME",
+    "SERVICE_99999_NAME=a, SERVICE_99999_NAME",
+    "SERVICE_CHECK_HTTP=@other.test/, SERVICE_CHECK_HTTP",
+    "SERVICE_CHECK_INTERVAL=soon, SERVICE_CHECK_INTERVAL",
+    "SERVICE_CHECK_TIMEOUT=-1s, SERVICE_CHECK_TIMEOUT",
+    SERVER_PORT + "http, server.port",
+    "traefik.http.services.a.loadBalancer.server.URL=http://other.test, server.url",
+    "SERVICE_TAGS=traefik.tcp.services.a.loadbalancer.server.address=other.test:1, server.address"
+  })
+  void namesAnInvalidLabel(String label, String named) {
+    Problem problem = refusal(web(TRAEFIK, label));
+    assertThat(problem.code()).isEqualTo(ProblemCode.CONTAINER_LABEL_INVALID);
+    assertThat(problem.about()).isEqualTo("app");
+    assertThat(problem.reason()).contains(named);
+  }
+
+  @Test
+  void doesNotQuoteTheValueOfALabelThatIsTooLong() {
+    String users = "traefik.http.middlewares.a.basicauth.users=";
+    assertThat(refusal(web(TRAEFIK, users + "hunter2".repeat(1000))).reason())
+        .contains("basicauth.users")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void refusesAnExcessiveRangeOfPorts() {
+    TestContainer range = web("SERVICE_NAME=rtp");
+    for (int port = 5000; port < 5000 + ContainerServices.MAX_SERVICES; port++) {
+      range.port(port + "/udp", ":" + port);
+    }
+    assertThat(refusal(range).reason()).contains("SERVICE_<port>_NAME");
+  }
+
+  @Test
+  void translatesTraefiksLabelsForOneService() {
+    TestContainer container =
+        web(
+                TRAEFIK,
+                SERVER_PORT + 8080,
+                "traefik.http.services.a.loadbalancer.healthcheck.port=8080",
+                "traefik.udp.services.b.loadbalancer.server.port=53",
+                "traefik.http.routers.a.middlewares=auth@docker, gzip@file,b@docker",
+                "traefik.http.routers.a.rule=Host(`a.test`,`b.test`)",
+                "traefik.docker.network=proxy",
+                "com.docker.compose.service=who_ami",
+                "com.docker.compose.project=demo")
+            .port("8080/tcp", ":40000")
+            .port("53/udp", ":40001");
+    LocalService service = only(container);
+    assertThat(service).hasToString("who-ami-demo:40000");
+    assertThat(service.tags())
+        .containsExactlyInAnyOrder(
+            TRAEFIK,
+            SERVER_PORT + 40000,
+            "traefik.udp.services.b.loadbalancer.server.port=40001",
+            "traefik.http.routers.a.middlewares=auth@consulcatalog, gzip@file,b@consulcatalog",
+            "traefik.http.routers.a.rule=Host(`a.test`,`b.test`)");
+  }
+
+  @Test
+  void givesTraefikTheLowestPublishedPort() {
+    assertThat(places(web(TRAEFIK).port("22/tcp").port("81/tcp", ":81")))
+        .containsExactly("app:32768");
+    assertThat(places(web(TRAEFIK, "SERVICE_NAME=web").port("81/tcp", ":81")))
+        .containsExactly("web:32768", "web-81:81");
+  }
+}

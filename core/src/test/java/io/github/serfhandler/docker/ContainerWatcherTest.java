@@ -1,0 +1,281 @@
+package io.github.serfhandler.docker;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.github.serfhandler.docker.ContainerServices.Host;
+import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.service.check.CheckState;
+import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.registry.HealthGate;
+import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.util.Addresses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Follows a fake engine. No check runs, so the containers' addresses are never contacted. */
+class ContainerWatcherTest {
+  private static final Duration NEVER = Duration.ofHours(1);
+  private static final String OK = "HTTP/1.0 200 OK\r\n\r\n";
+
+  @TempDir Path folder;
+  private FakeEngine engine;
+  private LocalServices services;
+  private @Nullable ContainerWatcher watcher;
+  private Duration timeout = Duration.ofMinutes(1);
+
+  @BeforeEach
+  void create() throws IOException {
+    engine = new FakeEngine(folder.resolve("s"), 12, 41);
+    services = openRegistry();
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    if (watcher != null) {
+      watcher.close();
+    }
+    engine.close();
+  }
+
+  private LocalServices openRegistry() {
+    LocalServices opened = new LocalServices(Clock.systemUTC());
+    opened.open(new FileStore(Clock.systemUTC(), warning -> {}), folder.resolve("conf"));
+    return opened;
+  }
+
+  private void watch(Duration listInterval) {
+    watcher =
+        new ContainerWatcher(folder.resolve("s"), services.registrar(), listInterval, timeout);
+    watcher.runOn(new Host("web1", requireNonNull(Addresses.parse("192.0.2.1")), Set.of("shop")));
+  }
+
+  /** Starts a watcher that lists the containers only once, and waits for these services. */
+  private void follow(String... places) {
+    watch(NEVER);
+    await().until(engine::hasStream);
+    awaitServices(places);
+  }
+
+  private TestContainer add(String name, int port) {
+    TestContainer container =
+        new TestContainer(name, "SERVICE_NAME=" + name).port("80/tcp", "0.0.0.0:" + port);
+    engine.add(container);
+    return container;
+  }
+
+  private void awaitServices(String... places) {
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(services.services())
+                    .map(state -> state.service().toString())
+                    .containsExactlyInAnyOrder(places));
+  }
+
+  private List<Problem> problems() {
+    return requireNonNull(watcher).problems();
+  }
+
+  private void awaitProblem(String text) {
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(problems())
+                    .singleElement()
+                    .satisfies(one -> assertThat(one.toString()).contains(text))
+                    .returns(ProblemCode.DOCKER_UNREACHABLE, Problem::code));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"12, 41, 41", "44, 53, 44", "40, 55, 44", "24, 40, 40"})
+  void negotiatesTheApiVersionAndOnlyReads(int oldest, int newest, int used) throws IOException {
+    engine.close();
+    engine = new FakeEngine(folder.resolve("s"), oldest, newest);
+    add("web", 1);
+    follow("web:1");
+    assertThat(engine.requests).allMatch(line -> line.matches("GET /(_ping|v1\\." + used + "/).*"));
+  }
+
+  @Test
+  void leavesRotationOnTheStopSignalOnly() throws IOException {
+    TestContainer web = add("web", 1).stopSignal("SIGQUIT");
+    follow("web:1");
+    engine.event("kill", "web", "\"signal\": \"1\"");
+    add("first", 2);
+    engine.event("start", "first", "");
+    awaitServices("web:1", "first:2");
+
+    engine.event("kill", "web", "\"signal\": \"3\"");
+    add("second", 3);
+    engine.event("start", "second", "");
+    awaitServices("first:2", "second:3");
+
+    web.port("80/tcp", ":4").state("StartedAt", "\"later\"");
+    engine.event("start", "web", "");
+    awaitServices("web:4", "first:2", "second:3");
+  }
+
+  @Test
+  void removesAPausedOrRestartingContainer() throws IOException {
+    TestContainer paused = add("paused", 1);
+    TestContainer restarting = add("restarting", 2);
+    follow("paused:1", "restarting:2");
+    paused.state("Paused", "true");
+    restarting.state("Restarting", "true");
+    engine.event("pause", "paused", "");
+    engine.event("die", "restarting", "");
+    awaitServices();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"health_status: healthy", "health_status"}) // Docker and Podman.
+  void appliesTheEnginesHealthStatus(String action) throws IOException {
+    TestContainer web = add("web", 1).health("starting");
+    follow("web:1");
+    assertThat(health()).isEqualTo(HealthStatus.CRITICAL);
+    web.health("healthy");
+    engine.event(action, "web", "");
+    await().until(() -> health() == HealthStatus.PASSING);
+  }
+
+  private HealthStatus health() {
+    return services.checks().stream()
+        .filter(check -> check.check().id().startsWith("docker:"))
+        .map(CheckState::status)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void noticesChangesWithoutEvents() {
+    add("old", 1);
+    watch(Duration.ofMillis(50));
+    awaitServices("old:1");
+    engine.containers.clear();
+    add("new", 2);
+    awaitServices("new:2");
+  }
+
+  @Test
+  void inspectsAgainIfThePortsArePublishedLate() throws IOException {
+    add("other", 2);
+    follow("other:2");
+    TestContainer web = add("web", 1).port("80/tcp");
+    engine.event("start", "web", "");
+    await().until(() -> !problems().isEmpty());
+    web.port("80/tcp", ":1");
+    awaitServices("web:1", "other:2");
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void keepsServicesWhileTheEngineIsDownEvenThroughARestart() throws IOException {
+    add("kept", 1);
+    add("gone", 2);
+    follow("kept:1", "gone:2");
+    engine.close();
+    awaitProblem("start Docker");
+    requireNonNull(watcher).close();
+    services = openRegistry();
+    services.registrar().forgetOwners(/* hasUsers= */ false, /* hasToken= */ false);
+    watch(NEVER);
+    awaitProblem("start Docker");
+    awaitServices("kept:1", "gone:2");
+
+    // The engine becomes visible only once it has its containers.
+    engine = new FakeEngine(folder.resolve("next"), 12, 41);
+    add("kept", 1);
+    add("new", 3);
+    Files.createSymbolicLink(folder.resolve("s"), folder.resolve("next"));
+    awaitServices("kept:1", "new:3");
+    assertThat(problems()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {FakeEngine.HANG, OK + "{\"Name\": 1}", "HTTP/1.0 500 Error\r\n\r\n", "huge"})
+  void aContainerThatCannotBeInspectedAffectsNoOther(String response) throws IOException {
+    add("bad", 1);
+    follow("bad:1");
+    requireNonNull(watcher).close();
+    services = openRegistry();
+    timeout = Duration.ofSeconds(1);
+    engine.replaced.put(
+        "/containers/bad/json", response.equals("huge") ? OK + " ".repeat(3 << 20) : response);
+    add("good", 2);
+    watch(Duration.ofSeconds(1));
+    awaitProblem("the container bad cannot be inspected");
+    awaitServices("bad:1", "good:2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/_ping, 'SSH-2.0\n\n', not HTTP",
+    "/_ping, 'HTTP/1.0 200 OK\n\n', no Docker API version",
+    "/events, 'HTTP/1.0 403 Forbidden\n\n', status 403",
+    "/containers/json, 'HTTP/1.0 200 OK\n\n{}', cannot list"
+  })
+  void reportsAndSurvivesAFaultyEngine(String path, String response, String text) {
+    add("web", 1);
+    engine.replaced.put(path, response);
+    watch(NEVER);
+    awaitProblem(text);
+    engine.replaced.clear();
+    awaitServices("web:1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3 << 20})
+  void listsAgainAfterAnUnreadableEvent(int length) throws IOException {
+    add("first", 1);
+    follow("first:1");
+    add("second", 2);
+    engine.line("x".repeat(length));
+    awaitServices("first:1", "second:2");
+  }
+
+  @Test
+  void findsThePortsOfSharedAndRoutableNetworks() {
+    engine.add(new TestContainer("vpn").port("80/tcp", ":1").port("81/tcp", ":2"));
+    engine.add(new TestContainer("web", "SERVICE_80_NAME=web").mode("container:vpn"));
+    engine.add(new TestContainer("lan", "SERVICE_NAME=lan").mode("macvlan").port("80/tcp"));
+    follow("web:1", "lan@192.0.2.77:80");
+  }
+
+  @Test
+  void aCrashFailsARollingUpdateButAStopDoesNot() throws IOException {
+    add("stopped", 1);
+    add("crashed", 2);
+    follow("stopped:1", "crashed:2");
+    HealthGate gate = services.newHealthGate();
+    gate.begin();
+    engine.containers.clear();
+    engine.event("kill", "stopped", "\"signal\": \"15\"");
+    engine.event("die", "stopped", "\"exitCode\": \"137\"");
+    engine.event("die", "crashed", "\"exitCode\": \"3\"");
+    awaitServices();
+    assertThat(gate.result().isFailure()).isTrue();
+    assertThat(gate.result().reason()).contains("crashed", "status 3");
+
+    HealthGate next = services.newHealthGate();
+    next.begin();
+    assertThat(next.result().reason()).isEmpty();
+  }
+}
