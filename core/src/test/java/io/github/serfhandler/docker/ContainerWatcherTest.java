@@ -256,7 +256,7 @@ class ContainerWatcherTest {
     engine.add(new TestContainer("vpn").port("80/tcp", ":1").port("81/tcp", ":2"));
     engine.add(new TestContainer("web", "SERVICE_80_NAME=web").mode("container:vpn"));
     engine.add(new TestContainer("lan", "SERVICE_NAME=lan").mode("macvlan").port("80/tcp"));
-    follow("web:1", "lan@192.0.2.77:80");
+    follow("web:1", "lan:192.0.2.77:80");
   }
 
   @Test
