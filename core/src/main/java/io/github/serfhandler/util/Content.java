@@ -18,7 +18,7 @@ public final class Content implements Iterable<ByteBuffer> {
   /** The size of a compressed part before compression. */
   static final int BLOCK = 256 * 1024;
 
-  private record Block(byte[] compressed, int length) {}
+  private record Block(ByteBuffer compressed, int length) {}
 
   private final List<Block> blocks;
   private final ByteBuffer tail;
@@ -77,7 +77,7 @@ public final class Content implements Iterable<ByteBuffer> {
   private static ByteBuffer inflate(Block block, byte[] into) {
     Inflater inflater = new Inflater(/* nowrap= */ true);
     try {
-      inflater.setInput(block.compressed());
+      inflater.setInput(block.compressed().duplicate());
       return ByteBuffer.wrap(into, 0, inflater.inflate(into));
     } catch (DataFormatException e) {
       throw new IllegalStateException("cannot decompress a block that this process compressed", e);
@@ -106,7 +106,7 @@ public final class Content implements Iterable<ByteBuffer> {
       length = Math.addExact(length, count);
       for (int start = 0; start < count; start += BLOCK) {
         int size = Math.min(BLOCK, count - start);
-        blocks.add(new Block(deflate(bytes, start, size), size));
+        blocks.add(new Block(ByteBuffer.wrap(deflate(bytes, start, size)), size));
       }
     }
 
