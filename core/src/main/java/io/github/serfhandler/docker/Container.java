@@ -4,8 +4,8 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
 import java.util.Locale;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.SortedSet;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -15,7 +15,7 @@ import java.util.TreeSet;
  *
  * @param isRunning false also while the container is paused or waiting for a restart
  * @param startedAt identifies the current run
- * @param health {@code starting}, {@code healthy} or {@code unhealthy}; empty without a HEALTHCHECK
+ * @param health "starting", "healthy" or "unhealthy"; empty without a HEALTHCHECK
  * @param stopSignal the number of the signal that {@code docker stop} sends
  */
 record Container(
@@ -28,7 +28,7 @@ record Container(
     TraefikLabels traefik,
     String defaultName,
     boolean isOneOff,
-    SortedSet<ContainerPort> exposed,
+    NavigableSet<ContainerPort> exposed,
     ContainerNetwork network) {
   static final int SIGKILL = 9;
   static final int SIGTERM = 15;
@@ -42,14 +42,14 @@ record Container(
           37, "RTMIN+4", 38);
 
   static Container parse(JsonValue json) {
-    SortedMap<String, String> labels = new TreeMap<>();
+    NavigableMap<String, String> labels = new TreeMap<>();
     Fields.map(json, "Config", "Labels").forEach((key, value) -> labels.put(key, value.asText()));
-    SortedMap<String, String> variables = new TreeMap<>();
+    NavigableMap<String, String> variables = new TreeMap<>();
     for (JsonValue variable : Fields.list(json, "Config", "Env")) {
       String[] parts = variable.asText().split("=", 2);
       variables.put(parts[0], parts.length == 2 ? parts[1] : "");
     }
-    SortedSet<ContainerPort> exposed = new TreeSet<>();
+    NavigableSet<ContainerPort> exposed = new TreeSet<>();
     for (String port : Fields.map(json, "Config", "ExposedPorts").keySet()) {
       ContainerPort.parse(port).ifPresent(exposed::add);
     }

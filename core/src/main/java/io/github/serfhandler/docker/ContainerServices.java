@@ -16,9 +16,9 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -92,8 +92,8 @@ final class ContainerServices {
   }
 
   private void addAll() {
-    SortedSet<ContainerPort> ports = new TreeSet<>();
-    SortedSet<ContainerPort> unnamed = new TreeSet<>(container.exposed());
+    NavigableSet<ContainerPort> ports = new TreeSet<>();
+    NavigableSet<ContainerPort> unnamed = new TreeSet<>(container.exposed());
     for (int number : labels.namedPorts()) {
       List<ContainerPort> exposed = unnamed.stream().filter(one -> one.number() == number).toList();
       List<ContainerPort> reachable = exposed.stream().filter(this::isReachable).toList();
@@ -109,7 +109,7 @@ final class ContainerServices {
     if (main != null) {
       ports.add(main);
     }
-    SortedSet<ContainerPort> shared = new TreeSet<>();
+    NavigableSet<ContainerPort> shared = new TreeSet<>();
     if (labels.own(0, "name").isPresent()) {
       unnamed.stream().filter(this::isReachable).forEach(shared::add);
       if (shared.isEmpty() && ports.isEmpty() && !unnamed.isEmpty()) {

@@ -11,10 +11,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -39,7 +39,7 @@ final class ServiceLabels {
   }
 
   /** The labels by port, which is 0 for all ports, and by lower-case key. */
-  private final SortedMap<Integer, Map<String, Label>> byPort = new TreeMap<>();
+  private final NavigableMap<Integer, Map<String, Label>> byPort = new TreeMap<>();
 
   private ServiceLabels() {}
 
@@ -90,9 +90,9 @@ final class ServiceLabels {
   }
 
   /** Returns the ports that have a name of their own. */
-  SortedSet<Integer> namedPorts() {
-    SortedSet<Integer> ports = new TreeSet<>();
-    for (int port : byPort.tailMap(1).keySet()) {
+  NavigableSet<Integer> namedPorts() {
+    NavigableSet<Integer> ports = new TreeSet<>();
+    for (int port : byPort.tailMap(1, true).keySet()) {
       Optional<Label> name = own(port, "name");
       if (name.isPresent() && port > Addresses.MAX_PORT) {
         throw name.get().invalid("must name a port from 1 to 65535");
