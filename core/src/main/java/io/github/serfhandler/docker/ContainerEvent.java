@@ -25,6 +25,12 @@ record ContainerEvent(Kind kind, String id, int number) {
   static Optional<ContainerEvent> parse(byte[] line) {
     try {
       JsonValue json = JsonValue.parse(line);
+      if (Fields.text(json, "Type").equals("network")) {
+        // Connecting or disconnecting a container can change its published ports.
+        String id = Fields.text(json, "Actor", "Attributes", "container");
+        return Optional.of(
+            new ContainerEvent(id.isEmpty() ? Kind.IRRELEVANT : Kind.CHANGED, id, -1));
+      }
       // Docker appends details, as in "health_status: healthy".
       Kind kind =
           switch (Fields.text(json, "Action").split(":", 2)[0]) {

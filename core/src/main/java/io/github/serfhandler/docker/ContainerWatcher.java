@@ -245,7 +245,11 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     Host node = host;
     if (hasNewListing && node != null) {
       hasNewListing = false;
-      registry.removeStale(failures.keySet().stream().map(this::name).map(node::idPrefix).toList());
+      List<String> unknown = new ArrayList<>();
+      for (String id : failures.keySet()) {
+        unknown.add(node.idPrefix(name(id)));
+      }
+      registry.removeStale(unknown);
     }
   }
 
@@ -268,7 +272,8 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
             registry.remove(id);
           }
         }
-        running.keySet().stream().filter(id -> !unlabelled.contains(id)).forEach(listed::add);
+        listed.addAll(running.keySet());
+        listed.removeAll(unlabelled);
       }
     } catch (IOException e) {
       synchronized (this) {
@@ -299,7 +304,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
         } else if (container != null && !container.asksForRegistration()) {
           unlabelled.add(id);
         } else {
-          registry.remove(id);
+          registry.ended(id, container == null ? 0 : container.exitStatus());
         }
       }
     } catch (IOException e) {

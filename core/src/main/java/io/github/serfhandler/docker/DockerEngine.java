@@ -45,7 +45,7 @@ final class DockerEngine {
   private static final Pattern VERSION = Pattern.compile("(?im)^Api-Version: *1\\.([0-9]{1,4})$");
   private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,254}");
   private static final String EVENTS =
-      "/events?filters=" + URLEncoder.encode("{\"type\":[\"container\"]}", UTF_8);
+      "/events?filters=" + URLEncoder.encode("{\"type\":[\"container\",\"network\"]}", UTF_8);
 
   /** Receives the event stream. */
   interface EventListener {
@@ -55,6 +55,7 @@ final class DockerEngine {
     void received(ContainerEvent event);
   }
 
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
   private record Response(int status, String head, byte[] body) {}
 
   private final UnixDomainSocketAddress socket;

@@ -88,13 +88,18 @@ record TraefikLabels(List<String> tags) {
       if (SERVER_ADDRESS.matcher(key).matches()) {
         throw new LabelException(
             SafeText.quote(key, 200) + " could name another machine; use loadbalancer.server.port");
-      } else if (isCheckPort && portOf(tag).equals(own)) {
-        continue; // That is the default, and Traefik drops a service whose instances differ in it.
-      } else if (isCheckPort || SERVER_PORT.matcher(key).matches()) {
+      }
+      // The service's own port is the default, and Traefik drops a service whose instances differ
+      // in it.
+      boolean isDefault = isCheckPort && portOf(tag).equals(own);
+      if (isDefault || OTHER_PROVIDER.matcher(key).matches()) {
+        continue;
+      }
+      if (isCheckPort || SERVER_PORT.matcher(key).matches()) {
         translated.add(tag.split("=", 2)[0] + "=" + published.applyAsInt(portOf(tag)));
       } else if (REFERENCE.matcher(key).matches()) {
         translated.add(tag.replaceAll("@docker(?=\\s*(,|$))", "@consulcatalog"));
-      } else if (!OTHER_PROVIDER.matcher(key).matches()) {
+      } else {
         translated.add(tag);
       }
     }

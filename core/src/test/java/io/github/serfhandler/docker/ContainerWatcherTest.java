@@ -133,6 +133,18 @@ class ContainerWatcherTest {
   }
 
   @Test
+  void followsAPortThatChangesWithTheNetworks() throws IOException {
+    TestContainer web = add("web", 1);
+    follow("web:1");
+    web.port("80/tcp", ":2");
+    engine.line(
+        """
+        {"Type": "network", "Action": "connect", "Actor": {"ID": "n", "Attributes": {"container": "web"}}}\
+        """);
+    awaitServices("web:2");
+  }
+
+  @Test
   void removesAPausedOrRestartingContainer() throws IOException {
     TestContainer paused = add("paused", 1);
     TestContainer restarting = add("restarting", 2);
