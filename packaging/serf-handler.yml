@@ -18,6 +18,8 @@ conf_dir: /var/lib/serf-handler
 
 # The DNS server: dig @127.0.0.1 -p 8600 web.service.shop.serf
 dns.listen: 127.0.0.1:8600
+# For containers: docker run --dns 172.17.0.1 --dns YOUR-RESOLVER
+#dns.bridge: 172.17.0.1:53
 
 # The peer port, from which other nodes fetch configuration that is too large for gossip.
 # init and join enable it. Set these only if you configure Serf yourself.

@@ -125,7 +125,8 @@ final class MachineChecks {
     Map.of(
             SettingsTable.API_LISTEN, "HTTP API, requires the token",
             SettingsTable.PEER_LISTEN, "peer port, requires the secret",
-            SettingsTable.DNS_LISTEN, "DNS, no authentication")
+            SettingsTable.DNS_LISTEN, "DNS, no authentication",
+            SettingsTable.DNS_BRIDGE, "DNS for containers, no authentication")
         .forEach(
             (setting, what) ->
                 settings
@@ -151,7 +152,7 @@ final class MachineChecks {
           "network",
           "the DNS server at %s is open to other machines, and reveals the addresses of services and nodes to any client"
               .formatted(settings.text(SettingsTable.DNS_LISTEN)),
-          "set dns.listen to a loopback address, or make sure that a firewall restricts the port");
+          "set dns.listen to a loopback address and use dns.bridge for containers, or make sure that a firewall restricts the port");
     }
   }
 

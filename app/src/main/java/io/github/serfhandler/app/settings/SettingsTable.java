@@ -261,6 +261,10 @@ public final class SettingsTable {
   public static final Setting<InetSocketAddress> DNS_LISTEN =
       setting("dns.listen", address(), null).help("listen address of the DNS server (UDP and TCP)");
 
+  public static final Setting<InetSocketAddress> DNS_BRIDGE =
+      setting("dns.bridge", address(), null)
+          .help("DNS listen address for containers, such as 172.17.0.1:53");
+
   public static final Setting<String> DNS_DOMAIN =
       setting("dns.domain", name(), "serf").help("domain that the DNS server serves");
 

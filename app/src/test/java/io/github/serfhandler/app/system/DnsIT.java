@@ -10,12 +10,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that all programs of a machine can find services if its resolver is dnsmasq. */
+/** Tests that programs find services through the system resolver, on a machine or a bridge. */
 @Timeout(600)
 class DnsIT {
   @RegisterExtension final Programs programs = new Programs();
@@ -38,12 +39,68 @@ class DnsIT {
     return program;
   }
 
-  @Test
-  void theResolverOfTheMachineFindsServices() throws IOException {
+  @BeforeEach
+  void needNamespaces() throws IOException {
     assumeTrue(
         runEnclosed("ip link set lo up; mount -t tmpfs none /mnt").status() == 0,
         "needs root and the right to mount in a namespace of its own");
     Programs.writeLauncher(temp);
+  }
+
+  @Test
+  void servesABridgeThatAppearsLaterAndLeavesOtherNamesToTheNextServer() throws IOException {
+    Files.writeString(temp.resolve("resolv.conf"), "nameserver 172.17.0.1\nnameserver 127.0.0.2\n");
+
+    PackagedProgram program =
+        runEnclosed(
+            """
+            ip link set lo up
+            mount --bind resolv.conf /etc/resolv.conf
+            dnsmasq --conf-file=/dev/null --no-resolv --pid-file= --user=root --bind-interfaces \\
+              --listen-address=127.0.0.2 --host-record=outside.example,192.0.2.7
+            ./serf-handler agent --dev --dns-bridge=172.17.0.1:53 >agent.log 2>&1 &
+            agent=$!
+            await() { until "$@"; do kill -0 $agent || exit 1; sleep 0.2; done; }
+            has_service() { dig +short "$@" web.service.shop.serf | grep -q '^127'; }
+            await grep -q 'cannot listen at 172.17.0.1:53' agent.log
+            await has_service @127.0.0.1 -p 8600
+            ip address add 172.17.0.1/32 dev lo
+            await getent hosts web.service.shop.serf
+            has_service @172.17.0.1 +tcp && has_service @127.0.0.1 -p 8600 && echo both respond
+            echo forward $(getent hosts outside.example)
+            echo reverse $(getent hosts 192.0.2.7)
+            kill $agent
+            wait
+            """);
+
+    String log = Files.readString(temp.resolve("agent.log"));
+    assertThat(program.out())
+        .as("%s%n%s", program, log)
+        .contains("web.service.shop.serf\n", "both respond")
+        .contains("forward 192.0.2.7 outside.example", "reverse 192.0.2.7 outside.example");
+    assertThat(log).containsOnlyOnce("start Docker");
+  }
+
+  @Test
+  void namesTheCapabilityThatPort53Needs() throws IOException {
+    PackagedProgram program =
+        runEnclosed(
+            """
+            ip link set lo up
+            setpriv --bounding-set=-net_bind_service --inh-caps=-net_bind_service \\
+              ./serf-handler agent --dev --dns-bridge=127.0.0.1:53 >agent.log 2>&1 &
+            until grep -s 'cannot listen at 127.0.0.1:53' agent.log; do kill -0 $! || exit 1; sleep 0.2; done
+            kill $!
+            wait
+            """);
+
+    assertThat(program.out())
+        .contains("lacks CAP_NET_BIND_SERVICE")
+        .doesNotContain("stop the program");
+  }
+
+  @Test
+  void theResolverOfTheMachineFindsServices() throws IOException {
     Files.writeString(temp.resolve("resolv.conf"), "nameserver 127.0.0.1\n");
 
     PackagedProgram program =

@@ -10,6 +10,12 @@ import java.time.Duration;
  * @param domain the domain of all names, without a trailing dot, for example {@code serf}
  * @param ttl how long clients may cache the instances of a service, in whole seconds
  * @param nodeTtl how long clients may cache the address of a node, in whole seconds
+ * @param refusesUnknownAddresses whether the reverse lookup of an address outside the cluster gets
+ *     REFUSED instead of NXDOMAIN, so that the client queries its next server
  */
 public record DnsSettings(
-    InetSocketAddress listen, String domain, Duration ttl, Duration nodeTtl) {}
+    InetSocketAddress listen,
+    String domain,
+    Duration ttl,
+    Duration nodeTtl,
+    boolean refusesUnknownAddresses) {}

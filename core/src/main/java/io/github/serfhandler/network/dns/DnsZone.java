@@ -104,11 +104,13 @@ final class DnsZone {
   private final Name domain;
   private final long ttl;
   private final long nodeTtl;
+  private final boolean refusesUnknownAddresses;
 
   DnsZone(Snapshot snapshot, DnsSettings settings) {
     this.domain = Name.fromConstantString(settings.domain() + ".");
     this.ttl = settings.ttl().toSeconds();
     this.nodeTtl = settings.nodeTtl().toSeconds();
+    this.refusesUnknownAddresses = settings.refusesUnknownAddresses();
     for (String origin : List.of(settings.domain(), "in-addr.arpa", "ip6.arpa")) {
       addOrigin(Name.fromConstantString(origin + "."));
     }
@@ -208,6 +210,9 @@ final class DnsZone {
 
   /** Returns the zone that a name belongs to; null if this server is not authoritative for it. */
   @Nullable Name origin(Name name) {
+    if (refusesUnknownAddresses && !name.subdomain(domain) && !records.containsKey(name)) {
+      return null;
+    }
     for (Name origin : origins.keySet()) {
       if (name.subdomain(origin)) {
         return origin;

@@ -51,7 +51,8 @@ class DnsResponseTest {
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
           "serf",
           Duration.ofSeconds(1),
-          Duration.ofSeconds(5));
+          Duration.ofSeconds(5),
+          /* refusesUnknownAddresses= */ false);
 
   private static final DnsZone ZONE =
       zone(
@@ -352,6 +353,29 @@ class DnsResponseTest {
   @CsvSource({".,NS", "www.example.org.,A", "service.consul.,A", "serf.,AXFR", "arpa.,A"})
   void refusesOtherZones(String name, String type) throws IOException {
     assertThat(ask(name, Type.value(type)).getRcode()).isEqualTo(Rcode.REFUSED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1.0.0.10.in-addr.arpa.,  PTR, NOERROR",
+    "99.0.0.10.in-addr.arpa., PTR, REFUSED",
+    "none.service.serf.,      A,   NXDOMAIN",
+  })
+  void canLeaveUnknownAddressesToTheNextServer(String name, String type, String rcode)
+      throws IOException {
+    DnsZone zone =
+        new DnsZone(
+            snapshot(member("test1", "10.0.0.1", MemberStatus.ALIVE, "products=shop")),
+            new DnsSettings(
+                SETTINGS.listen(),
+                "serf",
+                SETTINGS.ttl(),
+                SETTINGS.nodeTtl(),
+                /* refusesUnknownAddresses= */ true));
+
+    Message response = ask(zone, query(name, Type.value(type)), false);
+
+    assertThat(Rcode.string(response.getRcode())).isEqualTo(rcode);
   }
 
   @Test

@@ -335,7 +335,8 @@ class DnsServerIT {
             server.address(),
             "serf",
             DnsResponseTest.SETTINGS.ttl(),
-            DnsResponseTest.SETTINGS.nodeTtl());
+            DnsResponseTest.SETTINGS.nodeTtl(),
+            /* refusesUnknownAddresses= */ false);
 
     assertThatThrownBy(() -> DnsServer.start(taken, log)).isInstanceOf(BindException.class);
   }

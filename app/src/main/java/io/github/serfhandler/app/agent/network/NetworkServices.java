@@ -42,7 +42,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   private final List<Port> ports =
       List.of(
           new Port("api", List.of(SettingsTable.API_LISTEN, SettingsTable.API_SOCKET)),
-          new Port("dns", List.of(SettingsTable.DNS_LISTEN)));
+          new Port("dns", List.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE)));
 
   private final Metrics metrics;
   private final LocalServices services;
@@ -233,7 +233,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
                   () -> latest,
                   () -> backend.publisher().orElse(null),
                   () -> Factories.client(settings))
-              : DnsService.start(next, metrics, clusterMonitor.reach()::recordLookup);
+              : new DnsService(next, metrics, clusterMonitor.reach()::recordLookup);
       service = opened;
       // Repeat until stable, because the poller may deliver a newer snapshot meanwhile.
       for (Snapshot shown = null; shown != latest; ) {

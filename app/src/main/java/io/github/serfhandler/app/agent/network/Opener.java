@@ -2,6 +2,7 @@ package io.github.serfhandler.app.agent.network;
 
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.validation.ListenAddress;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -16,15 +17,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Opens a port or a socket, retrying with backoff. The first failure is logged with a remedy.
- * Confined to one thread, except for {@link #problems}.
+ * Opens a port or a socket, retrying with backoff. Each new reason for a failure is logged with a
+ * remedy. Confined to one thread, except for {@link #problems}.
  */
 final class Opener {
   private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
   private static final Duration MAX_RETRY = Duration.ofSeconds(30);
 
   private final Setting<?> listenSetting;
-  private final Backoff backoff = new Backoff(FIRST_RETRY, MAX_RETRY);
+  private final Backoff backoff;
+  private String lastReason = "";
   private boolean isOpen;
   private volatile List<Problem> problems = List.of();
 
@@ -40,6 +42,9 @@ final class Opener {
    */
   Opener(Setting<?> listenSetting) {
     this.listenSetting = listenSetting;
+    // At boot, containers send their first queries right after Docker has created its bridge.
+    boolean isUrgent = listenSetting.equals(SettingsTable.DNS_BRIDGE);
+    this.backoff = new Backoff(FIRST_RETRY, isUrgent ? FIRST_RETRY : MAX_RETRY);
   }
 
   /**
@@ -58,7 +63,7 @@ final class Opener {
     } catch (IOException e) {
       Optional<String> problem =
           settings.get(listenSetting).orElse(null) instanceof InetSocketAddress address
-              ? ListenAddress.problem(address)
+              ? ListenAddress.problem(listenSetting, address)
               : Optional.empty();
       String reason = problem.orElse(String.valueOf(e.getMessage()));
       String fix =
@@ -73,9 +78,10 @@ final class Opener {
                   .because(reason)
                   .fix(fix));
       NetworkServices.LOG.log(
-          backoff.isReset() ? Level.WARNING : Level.DEBUG,
+          reason.equals(lastReason) ? Level.DEBUG : Level.WARNING,
           "cannot listen at %s (%s); retrying%s"
               .formatted(settings.text(listenSetting), reason, fix.isEmpty() ? "" : "; " + fix));
+      lastReason = reason;
       return backoff.next().toNanos();
     }
   }

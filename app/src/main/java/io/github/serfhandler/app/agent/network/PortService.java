@@ -12,7 +12,10 @@ interface PortService extends SnapshotListener, Replica.Listener, AutoCloseable 
   /** Receives a Serf user event. */
   default void received(UserEvent event) {}
 
-  /** Rereads changed files, and returns the nanoseconds until the next refresh. */
+  /**
+   * Opens missing listeners, rereads changed files, and returns the nanoseconds until the next
+   * refresh.
+   */
   default long refresh() {
     return WorkerThread.NEVER;
   }

@@ -92,7 +92,7 @@ public final class WhyCommand {
         .arguments("SERVICE [NODE]")
         .options(Rows.FORMAT)
         .settings(
-            "rpc conf_dir products observe files hosts guard dns.listen api.listen api.socket");
+            "rpc conf_dir products observe files hosts guard dns.listen dns.bridge api.listen api.socket");
   }
 
   private static int run(Invocation invocation) throws InterruptedException {
@@ -217,7 +217,8 @@ public final class WhyCommand {
       }
     }
     List<String> servers = new ArrayList<>();
-    if (settings.get(SettingsTable.DNS_LISTEN).isPresent()) {
+    if (settings.get(SettingsTable.DNS_LISTEN).isPresent()
+        || settings.get(SettingsTable.DNS_BRIDGE).isPresent()) {
       servers.add("DNS");
     }
     if (settings.get(SettingsTable.API_LISTEN).isPresent()

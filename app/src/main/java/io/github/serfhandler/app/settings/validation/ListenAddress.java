@@ -30,7 +30,8 @@ public final class ListenAddress {
           SettingsTable.RPC_ADDR,
           SettingsTable.PEER_LISTEN,
           SettingsTable.API_LISTEN,
-          SettingsTable.DNS_LISTEN);
+          SettingsTable.DNS_LISTEN,
+          SettingsTable.DNS_BRIDGE);
 
   private ListenAddress() {}
 
@@ -62,7 +63,7 @@ public final class ListenAddress {
         ADDRESS_SETTINGS.subList(1, ADDRESS_SETTINGS.size())) {
       settings
           .get(setting)
-          .flatMap(ListenAddress::problem)
+          .flatMap(address -> problem(setting, address))
           .ifPresent(
               problem ->
                   found.add(
@@ -103,19 +104,25 @@ public final class ListenAddress {
    * Returns why an address cannot be bound, with the remedy; empty if it can be, or is merely in
    * use.
    */
-  public static Optional<String> problem(InetSocketAddress listen) {
+  public static Optional<String> problem(Setting<?> setting, InetSocketAddress listen) {
     InetAddress host = resolved(listen);
     if (host == null) {
       return Optional.of("unknown host; use an address of this machine, such as 127.0.0.1");
     }
+    boolean isBridge = setting.equals(SettingsTable.DNS_BRIDGE);
     try (ServerSocket socket = new ServerSocket(0, 1, host)) {
       return socket.isBound() && mayOpen(listen.getPort())
           ? Optional.empty()
           : Optional.of(
-              "this user may not bind ports below 1024; use a higher port, or give the service AmbientCapabilities=CAP_NET_BIND_SERVICE");
+              "this process lacks CAP_NET_BIND_SERVICE, which ports below 1024 need; "
+                  + (isBridge ? "" : "use a higher port, or ")
+                  + "run it as the packaged service, in a unit with that capability in both AmbientCapabilities and CapabilityBoundingSet, or in a container with --user=0");
     } catch (IOException e) {
       return Optional.of(
-          "the address is not currently assigned to this machine; use a local address such as 127.0.0.1, or 0.0.0.0 for all interfaces");
+          "the address is not currently assigned to this machine; "
+              + (isBridge
+                  ? "start Docker, or use the address that this command shows: ip address show docker0"
+                  : "use a local address such as 127.0.0.1, or 0.0.0.0 for all interfaces"));
     }
   }
 
@@ -123,7 +130,9 @@ public final class ListenAddress {
   private static boolean mayOpen(int port) {
     try {
       Path first = Path.of("/proc/sys/net/ipv4/ip_unprivileged_port_start");
-      if (port >= Integer.parseInt(Files.readString(first).strip())) {
+      // Files.readString would return only the first digit: it starts by reading a single byte,
+      // and the kernel returns nothing for a second read of this file.
+      if (port >= Integer.parseInt(String.join("", Files.readAllLines(first)))) {
         return true;
       }
       return Files.readAllLines(Path.of("/proc/self/status")).stream()

@@ -64,7 +64,7 @@ public final class UnusedSettings {
               "the HTTP API is disabled"),
           new Need(
               List.of(SettingsTable.DNS_DOMAIN, SettingsTable.DNS_TTL, SettingsTable.DNS_NODE_TTL),
-              List.of(SettingsTable.DNS_LISTEN),
+              List.of(SettingsTable.DNS_LISTEN, SettingsTable.DNS_BRIDGE),
               "the DNS server is disabled"));
 
   private UnusedSettings() {}

@@ -102,7 +102,7 @@ class PathOverlapsTest {
     assertThat(UnusedSettings.of(settings))
         .containsExactly(
             "--deletes: watch.deletes: has no effect, because no configuration source is set; set etcd.endpoints, watch.dir or watch.store, or remove it",
-            "--dns-ttl: dns.ttl, dns.node_ttl: has no effect, because the DNS server is disabled; set dns.listen, or remove it");
+            "--dns-ttl: dns.ttl, dns.node_ttl: has no effect, because the DNS server is disabled; set dns.listen or dns.bridge, or remove it");
     assertThat(UnusedSettings.of(Settings.defaults())).isEmpty();
   }
 }
