@@ -20,6 +20,9 @@ import java.util.Optional;
  * The machine that a setup command configures: its file system and its programs. Immutable. {@link
  * Transaction} makes the changes.
  *
+ * <p>A machine is either a host with systemd or a container of the image. In the latter, the script
+ * {@value #CONTAINER_SERVICES} stands in for {@code systemctl} and accepts the same verbs.
+ *
  * @param root the root directory, which tests replace
  * @param isRoot whether this process runs as root
  */
@@ -28,6 +31,11 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
   private static final Duration PROGRAM_TIMEOUT = Duration.ofMinutes(3);
 
   private static final int LOG_LINES = 3;
+
+  private static final String CONTAINER_SERVICES = "/usr/libexec/serf-handler/services";
+
+  /** Exists while the image's entrypoint runs a node. It is writable in a read-only container. */
+  private static final String CONTAINER_STATE = "/dev/shm/serf-handler";
 
   /** Runs programs on a machine. */
   @FunctionalInterface
@@ -57,6 +65,43 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
     }
   }
 
+  /** Returns whether this is a container of the image that runs a node. */
+  public boolean isContainer() {
+    return isImage() && Files.isDirectory(path(CONTAINER_STATE));
+  }
+
+  private boolean isImage() {
+    return Files.exists(path(CONTAINER_SERVICES));
+  }
+
+  /** Returns the directory for the state of a setup command, which a restart deletes. */
+  Path stateDirectory() {
+    return path(isContainer() ? CONTAINER_STATE : "/run/serf-handler-setup");
+  }
+
+  /** Returns the name of a unit for messages. */
+  String unitName(String unit) {
+    return isContainer() ? unit : unit + ".service";
+  }
+
+  private String serviceManager() {
+    return isContainer() ? CONTAINER_SERVICES : "systemctl";
+  }
+
+  /** Fails unless this process may set up or remove a node, and has the means to do so. */
+  public void requireNodeControl(String command) {
+    if (isContainer()) {
+      return;
+    }
+    if (isImage()) {
+      throw new FailedException(
+          "%s cannot run in this container, which has no Serf agent of its own; to run a node, start a container with SERF_HANDLER_INIT or SERF_HANDLER_JOIN_TOKEN, as described in \"Run in containers\" in the manual"
+              .formatted(command));
+    }
+    requireRoot(command);
+    requireSystemd(command);
+  }
+
   /** Fails unless this process runs as root. */
   public void requireRoot(String command) {
     if (!isRoot) {
@@ -76,18 +121,18 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
 
   /** Returns whether a unit is running or about to be restarted. */
   public boolean isActive(String unit) throws InterruptedException {
-    List<String> state = programs.run(List.of("systemctl", "is-active", unit)).output();
+    List<String> state = programs.run(List.of(serviceManager(), "is-active", unit)).output();
     return state.stream().anyMatch(List.of("active", "activating", "reloading")::contains);
   }
 
   /** Returns whether a unit starts at boot. */
   public boolean isEnabled(String unit) throws InterruptedException {
-    return programs.run(List.of("systemctl", "is-enabled", unit)).output().contains("enabled");
+    return programs.run(List.of(serviceManager(), "is-enabled", unit)).output().contains("enabled");
   }
 
   /** Returns how often systemd has restarted a unit because its process had exited. */
   int restarts(String unit) throws InterruptedException {
-    List<String> argv = List.of("systemctl", "show", "--property=NRestarts", "--value", unit);
+    List<String> argv = List.of(serviceManager(), "show", "--property=NRestarts", "--value", unit);
     return Math.max(0, Addresses.number(String.join("", programs.run(argv).output())));
   }
 
@@ -108,7 +153,7 @@ public record Machine(Path root, boolean isRoot, Programs programs) {
 
   /** Runs {@code systemctl}, and throws a {@link FailedException} with its output if it fails. */
   void systemctl(String... arguments) throws InterruptedException {
-    List<String> argv = new ArrayList<>(List.of("systemctl"));
+    List<String> argv = new ArrayList<>(List.of(serviceManager()));
     argv.addAll(List.of(arguments));
     ProgramResult result = programs.run(argv);
     if (!result.succeeded()) {

@@ -23,6 +23,9 @@ public final class NodeFiles {
   static final String CONF_DIR = "/var/lib/serf-handler";
   static final String RPC_KEY = "/etc/serf-handler/rpc.key";
   static final String DROP_IN = SETTINGS + ".d/cluster.yml";
+  static final String DOCKER_DROP_IN = SETTINGS + ".d/cluster-docker.yml";
+  static final String DOCKER_UNIT_DROP_IN =
+      "/etc/systemd/system/serf-handler.service.d/cluster-docker.conf";
   static final String SERF_DIRECTORY = "/etc/serf";
   static final String SERF_CONFIG = SERF_DIRECTORY + "/serf-handler.json";
   static final String SERF_UNIT_FILE = "/etc/systemd/system/serf.service";
@@ -35,7 +38,14 @@ public final class NodeFiles {
    * last, because the machine counts as a member while it exists.
    */
   public static final List<String> DELETED_ON_LEAVE =
-      List.of(DROP_IN, SERF_UNIT_FILE, SERF_CONFIG, RPC_KEY, KEYRING);
+      List.of(
+          DOCKER_DROP_IN,
+          DOCKER_UNIT_DROP_IN,
+          DROP_IN,
+          SERF_UNIT_FILE,
+          SERF_CONFIG,
+          RPC_KEY,
+          KEYRING);
 
   private NodeFiles() {}
 
@@ -94,6 +104,25 @@ public final class NodeFiles {
         WantedBy=multi-user.target
         """
             .formatted(MARK, program, SERF_DIRECTORY));
+  }
+
+  static SystemFile dockerDropIn(DockerSocket socket) {
+    return SystemFile.of(
+        DOCKER_DROP_IN,
+        "%s\ndocker.socket: '%s'\n".formatted(MARK, socket.path().replace("'", "''")));
+  }
+
+  /** Returns the unit's drop-in. With a group name, a deleted group would prevent the start. */
+  static SystemFile dockerUnitDropIn(DockerSocket socket) {
+    return SystemFile.of(
+        DOCKER_UNIT_DROP_IN,
+        """
+        %s
+        # The group of the Docker socket. Access to this socket is equivalent to root access.
+        [Service]
+        SupplementaryGroups=%d
+        """
+            .formatted(MARK, socket.groupId()));
   }
 
   static SystemFile dropIn() {

@@ -49,6 +49,7 @@ public final class NodeInstaller {
   private final Machine machine;
   private final Optional<NodeSetup> saved;
   private final boolean isMember;
+  private final boolean hasDocker;
 
   /** Reads what earlier commands have set up. */
   public NodeInstaller(Machine machine) throws IOException {
@@ -57,6 +58,17 @@ public final class NodeInstaller {
     this.isMember =
         Files.exists(machine.path(NodeFiles.SERF_CONFIG))
             || Files.exists(machine.path(NodeFiles.KEYRING));
+    this.hasDocker = Files.exists(machine.path(NodeFiles.DOCKER_UNIT_DROP_IN));
+  }
+
+  /** Returns whether an earlier command has given the service access to the Docker socket. */
+  public boolean hasDocker() {
+    return hasDocker;
+  }
+
+  /** Finds the Docker socket, and fails if there is none that the service could use. */
+  public DockerSocket dockerSocket() throws IOException {
+    return DockerSocket.find(machine, settings().get(SettingsTable.DOCKER_SOCKET));
   }
 
   /** Returns whether this machine was set up, at least in part, and has not left since. */
@@ -88,6 +100,11 @@ public final class NodeInstaller {
     return choice.isEmpty() ? machine.read("/proc/sys/kernel/hostname").orElse("").strip() : choice;
   }
 
+  /** Returns the choice of a name to save. A container keeps its first host name when replaced. */
+  public String nameToSave(String choice) throws IOException {
+    return machine.isContainer() ? nodeName(choice) : choice;
+  }
+
   /** Loads the settings of the service, without reading any secret. */
   public Settings settings() {
     return settings(List.of());
@@ -96,7 +113,8 @@ public final class NodeInstaller {
   private Settings settings(List<Setting<?>> used) {
     Settings settings =
         SettingsLoader.load(
-            Map.of(),
+            // In a container, the daemon has the same environment as this process.
+            machine.isContainer() ? System.getenv() : Map.of(),
             Map.of(),
             machine.path(NodeFiles.SETTINGS),
             used,
@@ -125,6 +143,17 @@ public final class NodeInstaller {
     }
   }
 
+  /**
+   * Returns whether this is a container that is a member under this name and is about to start its
+   * services. It will reconnect to the nodes that it remembers.
+   */
+  public boolean isRestartingContainer(String name) throws InterruptedException {
+    return machine.isContainer()
+        && setup().map(NodeSetup::name).equals(Optional.of(name))
+        && machine.isEnabled(NodeFiles.DAEMON_UNIT)
+        && !machine.isActive(NodeFiles.SERF_UNIT);
+  }
+
   /** Makes the checks that need no address, so that they can precede any request to a member. */
   public void requireUsable() throws IOException {
     Path unused = serfProgram();
@@ -144,8 +173,17 @@ public final class NodeInstaller {
                     "the program serf is not installed; see \"Other systems\" on the page \"Install\" of the manual, or on Debian run: apt install serf"));
   }
 
-  /** Writes the files, and starts or restarts the services that have to read them. */
-  public void install(Transaction transaction, NodeSetup setup, Binding binding, Keyring keyring)
+  /**
+   * Writes the files, and starts or restarts the services that have to read them.
+   *
+   * @param docker the socket for container discovery; empty to leave that as it is
+   */
+  public void install(
+      Transaction transaction,
+      NodeSetup setup,
+      Binding binding,
+      Keyring keyring,
+      Optional<DockerSocket> docker)
       throws IOException, InterruptedException {
     if (!isMember) {
       Preflight.requireNoCluster(machine, settings().value(SettingsTable.RPC_ADDR), binding.ip());
@@ -175,8 +213,14 @@ public final class NodeInstaller {
     boolean isSerfChanged = transaction.write(keyringFile(keyring, isKeyringChanged));
     boolean isDaemonChanged = transaction.write(NodeFiles.rpcKey(rpcKey));
     isSerfChanged |= transaction.write(NodeFiles.serfConfig(setup, binding, rpcKey));
-    isSerfChanged |= transaction.write(NodeFiles.serfUnit(serfProgram()));
+    if (!machine.isContainer()) {
+      isSerfChanged |= transaction.write(NodeFiles.serfUnit(serfProgram()));
+    }
     isDaemonChanged |= transaction.write(NodeFiles.dropIn());
+    if (docker.isPresent()) {
+      isDaemonChanged |= transaction.write(NodeFiles.dockerUnitDropIn(docker.get()));
+      isDaemonChanged |= transaction.write(NodeFiles.dockerDropIn(docker.get()));
+    }
     if (machine.read(NodeFiles.SETTINGS).orElse("").isEmpty()) {
       // The unit does not start without this file.
       transaction.write(SystemFile.of(NodeFiles.SETTINGS, "# Settings of serf-handler.\n"));
@@ -272,12 +316,14 @@ public final class NodeInstaller {
       boolean isLate = System.nanoTime() - begin > timeout.toNanos();
       if (isLate || machine.restarts(unit) > restarts + 1) {
         throw new FailedException(
-            "%s.service did not %s%s; its log ends with: %s"
+            "%s did not %s%s; %s"
                 .formatted(
-                    unit,
+                    machine.unitName(unit),
                     action,
                     isLate ? " within " + timeout.toSeconds() + " s" : "",
-                    machine.lastLog(unit)));
+                    machine.isContainer()
+                        ? "see the container's log"
+                        : "its log ends with: " + machine.lastLog(unit)));
       }
       Thread.sleep(POLL_INTERVAL.toMillis());
     }

@@ -74,6 +74,7 @@ final class Preflight {
   static void requireNoOverrides(Settings settings) {
     List<Setting<?>> own =
         List.of(
+            SettingsTable.CONFIG,
             SettingsTable.RPC_ADDR,
             SettingsTable.RPC_AUTH,
             SettingsTable.RPC_AUTH_FILE,
@@ -81,8 +82,8 @@ final class Preflight {
     for (Setting<?> setting : own) {
       Origin origin = settings.origin(setting);
       String value = settings.text(setting);
-      if (origin.source() == Origin.Source.FILE
-          && !List.of(NodeFiles.RPC_KEY, NodeFiles.KEYRING).contains(value)
+      if (origin.source() != Origin.Source.DEFAULT
+          && !List.of(NodeFiles.RPC_KEY, NodeFiles.KEYRING, NodeFiles.SETTINGS).contains(value)
           && !value.equals(setting.defaultText())) {
         throw new FailedException(
             "%s: %s conflicts with the Serf agent that this command sets up; remove the setting"

@@ -51,8 +51,6 @@ import org.jspecify.annotations.Nullable;
  * The marker is in {@code /run}, because after a reboot all units have read their files.
  */
 public final class Transaction {
-  private static final String STATE_DIRECTORY = "/run/serf-handler-setup";
-
   /** The body of a transaction. */
   @FunctionalInterface
   public interface Work {
@@ -87,7 +85,7 @@ public final class Transaction {
     this.machine = machine;
     this.isDryRun = isDryRun;
     this.output = output;
-    this.marker = machine.path(STATE_DIRECTORY).resolve(name + ".incomplete");
+    this.marker = machine.stateDirectory().resolve(name + ".incomplete");
     this.wasInterrupted = Files.exists(marker);
     this.needsDaemonReload = wasInterrupted;
   }
@@ -104,7 +102,7 @@ public final class Transaction {
   public static boolean run(
       Machine machine, String name, boolean isDryRun, Consumer<String> output, Work work)
       throws IOException, InterruptedException {
-    Path directory = Files.createDirectories(machine.path(STATE_DIRECTORY));
+    Path directory = Files.createDirectories(machine.stateDirectory());
     FileChannel channel =
         FileChannel.open(
             directory.resolve("lock"),
@@ -236,7 +234,7 @@ public final class Transaction {
 
   private void control(String verb, String unit) throws IOException, InterruptedException {
     change(
-        verb + " " + unit + ".service",
+        verb + " " + machine.unitName(unit),
         () -> {
           if (!units.containsKey(unit)) {
             units.put(unit, new UnitState(machine.isActive(unit), machine.isEnabled(unit)));
@@ -360,9 +358,12 @@ public final class Transaction {
     }
   }
 
-  /** Returns the group of the service; null below a replaced root, which has no such group. */
+  /**
+   * Returns the group of the service. It is null below a replaced root, which has no such group,
+   * and in a container, where the service runs as the user of this process.
+   */
   private @Nullable GroupPrincipal serviceGroup() throws IOException {
-    if (machine.root().getNameCount() > 0) {
+    if (machine.root().getNameCount() > 0 || machine.isContainer()) {
       return null;
     }
     try {

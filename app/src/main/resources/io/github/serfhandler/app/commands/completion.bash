@@ -29,6 +29,7 @@ _serf_handler() {
 |init|join|;--product=;
 |init|join|;--advertise=;
 |init|join|;--name=;
+|init|join|;--docker;
 |init|join|;--dry-run;
 |init|join|invite|leave|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
 ||help|;join;
@@ -99,6 +100,7 @@ _serf_handler() {
 |agent|doctor|;--api-names=;plain joined
 |agent|doctor|;--api-kv=;on off
 |agent|why|dns setup|doctor|;--dns-listen=;
+|agent|why|doctor|;--dns-bridge=;
 |agent|dns setup|doctor|;--dns-domain=;
 |agent|doctor|;--dns-ttl=;
 |agent|doctor|;--dns-node-ttl=;

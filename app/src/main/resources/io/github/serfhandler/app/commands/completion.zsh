@@ -19,6 +19,8 @@ _serf-handler() {
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--name=[node name (default\: the host name)]:NAME:()')
   [[ $command == ('init'|'join') ]] &&
+    flags+=('*--docker[discover containers; gives the service root-equivalent access]')
+  [[ $command == ('init'|'join') ]] &&
     flags+=('*--dry-run[show the changes without making them]')
   [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
     flags+=('*--help[shows the options, with examples]')
@@ -158,6 +160,8 @@ _serf-handler() {
     flags+=('*--api-kv=[expose published configuration through Consul'\''s key-value API (default off)]:on|off:(on off)')
   [[ $command == ('agent'|'why'|'dns setup'|'doctor') ]] &&
     flags+=('*--dns-listen=[listen address of the DNS server (UDP and TCP)]:HOST\:PORT:()')
+  [[ $command == ('agent'|'why'|'doctor') ]] &&
+    flags+=('*--dns-bridge=[DNS listen address for containers, such as 172.17.0.1\:53]:HOST\:PORT:()')
   [[ $command == ('agent'|'dns setup'|'doctor') ]] &&
     flags+=('*--dns-domain=[domain that the DNS server serves (default serf)]:NAME:()')
   [[ $command == ('agent'|'doctor') ]] &&

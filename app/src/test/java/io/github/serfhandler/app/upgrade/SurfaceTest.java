@@ -88,6 +88,10 @@ class SurfaceTest {
     addMatches(Path.of("..", "serf-handler"), "\\$\\{(SERF_HANDLER_[A-Z_]+)", "variable ");
     addMatches(
         Path.of("..", "scripts/environment.sh"), "\\$\\{(SERF_HANDLER_[A-Z_]+)", "variable ");
+    addMatches(
+        Path.of("..", "packaging/container/entrypoint"),
+        "\\$\\{(SERF_HANDLER_[A-Z_]+)",
+        "variable ");
     SurfaceList.assertKept(Set.of("variable"), today);
   }
 

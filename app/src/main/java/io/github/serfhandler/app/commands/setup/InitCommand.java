@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
 import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
@@ -36,18 +37,21 @@ public final class InitCommand {
             "creates a cluster with this machine as its first node",
             invocation -> run(invocation, machine))
         .options(
-            SetupOptions.PRODUCT, SetupOptions.ADVERTISE, SetupOptions.NAME, SetupOptions.DRY_RUN);
+            SetupOptions.PRODUCT,
+            SetupOptions.ADVERTISE,
+            SetupOptions.NAME,
+            SetupOptions.DOCKER,
+            SetupOptions.DRY_RUN);
   }
 
   private static int run(Invocation invocation, Machine machine)
       throws IOException, InterruptedException {
-    machine.requireRoot("init");
-    machine.requireSystemd("init");
+    machine.requireNodeControl("init");
     NodeInstaller node = new NodeInstaller(machine);
     SetupOptions options = new SetupOptions(invocation, node.setup());
     if (node.isMember() && node.setup().filter(NodeSetup::isFounder).isEmpty()) {
       throw new FailedException(
-          "this machine already belongs to a cluster; to add another machine to it, run serf-handler invite, or to create a new cluster, first run: serf-handler leave --yes");
+          "this machine already belongs to a cluster; to change its options, run serf-handler join again, to add another machine, run serf-handler invite, or to create a new cluster, first run: serf-handler leave --yes");
     }
     List<String> products =
         options
@@ -56,8 +60,9 @@ public final class InitCommand {
                 () ->
                     new UsageException(
                         "--product is missing; a product is a namespace for services, for example: serf-handler init --product shop"));
-    String name = options.name();
+    String name = node.nameToSave(options.name());
     node.requireUsable();
+    Optional<DockerSocket> docker = options.docker(node);
     Keyring keyring = keyring(node, machine);
     NetworkInterfaces interfaces = NetworkInterfaces.local();
     String advertise = options.advertise(interfaces).orElseGet(interfaces::choose);
@@ -72,7 +77,7 @@ public final class InitCommand {
             options.isDryRun(),
             options::progress,
             transaction -> {
-              node.install(transaction, setup, binding, keyring);
+              node.install(transaction, setup, binding, keyring, docker);
               node.enable(transaction);
             });
     if (options.summarize(hasChanges)) {
@@ -84,8 +89,13 @@ public final class InitCommand {
       if (!node.isMember() && node.lastSetup().isPresent()) {
         invocation.print("Any configuration that it stored in its previous cluster was kept.");
       }
-      printInvitation(invocation, node, setup, keyring);
-      options.printNextSteps();
+      if (machine.isContainer()) {
+        // This output is the container's log, which must not contain a token.
+        invocation.print("To get a token, run: docker exec CONTAINER serf-handler invite");
+      } else {
+        printInvitation(invocation, node, setup, keyring);
+      }
+      options.printNextSteps(machine);
     }
     return ExitStatus.DONE;
   }

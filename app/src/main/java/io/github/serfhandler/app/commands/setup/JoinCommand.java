@@ -50,6 +50,7 @@ public final class JoinCommand {
             SetupOptions.PRODUCT,
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
+            SetupOptions.DOCKER,
             SetupOptions.DRY_RUN)
         .settings("rpc")
         // A token must be able to repair a machine whose key files are missing.
@@ -77,8 +78,7 @@ public final class JoinCommand {
         throw new UsageException(setting.flag() + " needs an address instead of a token");
       }
     }
-    machine.requireRoot("join");
-    machine.requireSystemd("join");
+    machine.requireNodeControl("join");
     new TokenJoin(invocation, machine, new NodeInstaller(machine), token).run();
     return ExitStatus.DONE;
   }
@@ -124,6 +124,7 @@ public final class JoinCommand {
             SetupOptions.PRODUCT,
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
+            SetupOptions.DOCKER,
             SetupOptions.DRY_RUN)) {
       if (invocation.given(option).isPresent()) {
         throw new UsageException(option.flag() + " needs a token instead of an address");

@@ -58,8 +58,7 @@ public final class LeaveCommand {
       throw new UsageException(
           "this command drains all services of this machine, leaves the cluster, and disables Serf and serf-handler; to confirm, add --yes");
     }
-    machine.requireRoot("leave");
-    machine.requireSystemd("leave");
+    machine.requireNodeControl("leave");
     LeaveCommand command = new LeaveCommand(invocation, commands, machine);
     boolean hasChanges =
         Transaction.run(

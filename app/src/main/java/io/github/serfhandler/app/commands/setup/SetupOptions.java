@@ -4,10 +4,14 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.setup.DockerSocket;
+import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
+import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,6 +38,9 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
 
   static final Setting<String> NAME =
       Setting.option("--name", ValueTypes.text("NAME"), null, "node name (default: the host name)");
+
+  static final Setting<Boolean> DOCKER =
+      Setting.ofSwitch("--docker", "discover containers; gives the service root-equivalent access");
 
   static final Setting<Boolean> DRY_RUN =
       Setting.ofSwitch("--dry-run", "show the changes without making them");
@@ -76,6 +83,20 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
         () -> earlier.map(NodeSetup::advertise).filter(one -> interfaces.find(one).isPresent()));
   }
 
+  /** Returns the Docker socket, and warns about it the first time; empty without the option. */
+  Optional<DockerSocket> docker(NodeInstaller node) throws IOException {
+    if (!invocation.value(DOCKER)) {
+      return Optional.empty();
+    }
+    DockerSocket socket = node.dockerSocket();
+    if (!node.hasDocker()) {
+      invocation.warn(
+          "--docker gives the service and its scripts access to %s, which is equivalent to root access on this machine"
+              .formatted(socket.path()));
+    }
+    return Optional.of(socket);
+  }
+
   boolean isDryRun() {
     return invocation.value(DRY_RUN);
   }
@@ -96,9 +117,17 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
     invocation.out().flush();
   }
 
-  void printNextSteps() {
+  void printNextSteps(Machine machine) {
+    if (machine.isContainer()) {
+      invocation.print("To check the cluster, run: docker exec CONTAINER serf-handler status");
+      return;
+    }
     invocation.print("");
     invocation.print("Next steps on this machine:");
+    if (invocation.value(DOCKER)) {
+      invocation.print(
+          "  To announce a container, label it: docker run -d -p 80 -l SERVICE_NAME=web nginx");
+    }
     invocation.print(
         "  To announce a service, add it to /etc/serf-handler/serf-handler.yml, and run: systemctl reload serf-handler");
     invocation.print(

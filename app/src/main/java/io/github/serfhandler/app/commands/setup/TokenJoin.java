@@ -5,6 +5,7 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
 import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
@@ -41,7 +42,7 @@ import java.util.Optional;
  *
  * <p>A machine that is already connected needs no valid token, so that provisioning tools can
  * repeat the command. It still tries a token whose key it does not know, because it may have missed
- * a key rotation.
+ * a key rotation. The same applies to a member in a container that starts with changed variables.
  */
 final class TokenJoin {
   /** How long to retry, because the member may be booting together with this machine. */
@@ -75,8 +76,9 @@ final class TokenJoin {
     if (products.isEmpty()) {
       throw new UsageException("--product is missing, and the inviting node belongs to no product");
     }
-    String name = options.name();
+    String name = node.nameToSave(options.name());
     node.requireUsable();
+    Optional<DockerSocket> docker = options.docker(node);
     NetworkInterfaces interfaces = NetworkInterfaces.local();
     Optional<String> chosen = options.advertise(interfaces);
     Optional<Handover> handover = requestKeys(node.nodeName(name));
@@ -105,7 +107,7 @@ final class TokenJoin {
             options.isDryRun(),
             options::progress,
             transaction -> {
-              node.install(transaction, setup, binding, keyring);
+              node.install(transaction, setup, binding, keyring, docker);
               if (handover.isPresent()) {
                 Handover member = handover.get();
                 transaction.change(
@@ -120,7 +122,7 @@ final class TokenJoin {
           "This node is a member of the cluster as %s at %s, in %s."
               .formatted(
                   node.nodeName(name), Addresses.text(binding.ip()), String.join(", ", products)));
-      options.printNextSteps();
+      options.printNextSteps(machine);
     }
   }
 
@@ -147,7 +149,8 @@ final class TokenJoin {
   private Optional<Handover> requestKeys(String name) throws IOException, InterruptedException {
     Optional<Keyring> own = node.keyring();
     boolean keepsName = node.self().map(Member::name).equals(Optional.of(name));
-    if (own.isEmpty() || !keepsName || !node.hasPeers()) {
+    boolean isConnected = (keepsName && node.hasPeers()) || node.isRestartingContainer(name);
+    if (own.isEmpty() || !isConnected) {
       return Optional.of(retry(() -> client.requestKeys(name)));
     }
     if (token.isIssuedBy(own.get())) {

@@ -21,11 +21,22 @@ public final class UnknownVariables {
   private static final String PREFIX = "SERF_HANDLER_";
 
   /**
-   * Valid variables that are not settings. The launcher reads the first two, and the others are
-   * passed to scripts.
+   * Valid variables that are not settings. The launcher reads the first two, the next three are
+   * passed to scripts, and the image's entrypoint reads the others.
    */
   private static final List<String> NON_SETTING_VARIABLES =
-      List.of("JAVA_HOME", "HEAP", "PAYLOAD", "PAYLOAD_BASE64", "MEMBERS");
+      List.of(
+          "JAVA_HOME",
+          "HEAP",
+          "PAYLOAD",
+          "PAYLOAD_BASE64",
+          "MEMBERS",
+          "INIT",
+          "JOIN_TOKEN",
+          "JOIN_TOKEN_FILE",
+          "NODE_PRODUCTS",
+          "NODE_NAME",
+          "NODE_ADVERTISE");
 
   private UnknownVariables() {}
 

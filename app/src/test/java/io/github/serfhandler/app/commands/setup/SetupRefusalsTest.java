@@ -15,8 +15,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -138,6 +142,48 @@ class SetupRefusalsTest {
     assertBothFail("serf-handler leave --yes");
   }
 
+  private void assertBothRefuseDocker(String... texts) {
+    run("init", "--product=shop", "--docker").assertFailed(1, texts);
+    run("join", TOKEN, "--docker").assertFailed(1, texts);
+  }
+
+  private Path createSocket(String file) throws IOException {
+    Path path = root.resolve(file.substring(1));
+    Files.createDirectories(path.resolveSibling("."));
+    try (ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      channel.bind(UnixDomainSocketAddress.of(path));
+    }
+    return path;
+  }
+
+  @Test
+  void refuseDockerWithoutASocket() throws IOException {
+    assertBothRefuseDocker("no socket at /run/docker.sock", "start Docker");
+    // Docker creates a directory if a container mounts a path that does not exist.
+    Files.createDirectory(root.resolve("run/docker.sock"));
+    assertBothRefuseDocker("no socket at /run/docker.sock");
+  }
+
+  @Test
+  void refuseADockerSocketThatNoGroupCanUse() throws IOException {
+    Files.setPosixFilePermissions(
+        createSocket("/run/docker.sock"), PosixFilePermissions.fromString("rw-------"));
+    assertBothRefuseDocker("not writable by a group", "groupadd");
+  }
+
+  @Test
+  void refuseADockerSocketThatTheUnitHides() throws IOException {
+    Path unused = createSocket("/run/user/1000/docker.sock");
+    write(NodeFiles.SETTINGS, "docker.socket: /run/user/1000/docker.sock\n");
+    assertBothRefuseDocker("/run/user/1000/docker.sock", "ProtectHome");
+  }
+
+  @Test
+  void nameTheVariablesInAContainerThatRunsNoNode() throws IOException {
+    write("/usr/libexec/serf-handler/services", "");
+    assertBothFail("SERF_HANDLER_INIT", "SERF_HANDLER_JOIN_TOKEN");
+  }
+
   @Test
   void rejectInvalidOptions() {
     run("init").assertFailed(2, "--product is missing");
@@ -147,6 +193,7 @@ class SetupRefusalsTest {
     run("join", TOKEN, "--token-file=a").assertFailed(2, "not both");
     run("join", TOKEN, "--rpc-addr=127.0.0.1:1").assertFailed(2, "--rpc-addr needs an address");
     run("join", "[::1]:1", "--dry-run").assertFailed(2, "--dry-run needs a token");
+    run("join", "[::1]:1", "--docker").assertFailed(2, "--docker needs a token");
   }
 
   @Test
