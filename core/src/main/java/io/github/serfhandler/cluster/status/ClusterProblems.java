@@ -280,7 +280,7 @@ public final class ClusterProblems {
                   Problem.Severity.NOTE,
                   ProblemCode.INSTANCE_RESTARTING,
                   "an instance is restarting or has just crashed")
-              .because("its port is closed, so it is out of rotation: " + Names.of(restarting))
+              .because("its port is closed: " + Names.of(restarting))
               .fix("wait; it is reported as unhealthy unless it returns within 30 s")
               .on(restartingNodes));
     }

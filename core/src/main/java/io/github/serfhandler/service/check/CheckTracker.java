@@ -117,6 +117,7 @@ public final class CheckTracker {
   private @Nullable Long restartEnd;
 
   private int quickRestarts;
+  private boolean isTargetRestarting;
 
   public CheckTracker(
       CheckSpec spec, String serviceId, HealthStatus status, Instant time, long now) {
@@ -220,7 +221,14 @@ public final class CheckTracker {
 
   /** Returns whether the check is critical only because the port has closed a moment ago. */
   public boolean mayBeRestarting() {
-    return restartEnd != null;
+    return restartEnd != null || isTargetRestarting;
+  }
+
+  /** Notes whether the target of this alias may be restarting, and returns whether that is new. */
+  public boolean setTargetRestarting(boolean isRestarting) {
+    boolean isChanged = isRestarting != isTargetRestarting;
+    isTargetRestarting = isRestarting;
+    return isChanged;
   }
 
   /** Records the start of a run. */

@@ -337,7 +337,8 @@ final class CheckScheduler {
       service.checks.expectRestart();
     }
     CheckResult result = aliasedResult(alias, drained, new HashSet<>(Set.of(service.id())));
-    return result.status() != HealthStatus.PENDING && record(alias, result, service);
+    boolean isChanged = alias.setTargetRestarting(other != null && other.checks.mayBeRestarting());
+    return (result.status() != HealthStatus.PENDING && record(alias, result, service)) || isChanged;
   }
 
   /** Returns the worst check result of the aliased service. Each service is visited only once. */

@@ -970,6 +970,30 @@ class LocalServicesTest {
     return state.status() + " " + state.reason();
   }
 
+  @Test
+  void anAliasMayBeRestartingForAsLongAsItsTarget(@TempDir Path folder) {
+    LocalServices node = open(folder);
+    node.adopt(EMPTY);
+    String web = "{'Name': 'web', 'Port': 80, 'Check': {'TCP': 'localhost:80', 'Interval': '10s'}}";
+    String proxy = "{'Name': 'proxy', 'Port': 81, 'Check': {'AliasService': 'web'}}";
+    node.registrar().register(body(web.replace('\'', '"')));
+    node.registrar().register(body(proxy.replace('\'', '"')));
+    node.start().forEach(check -> node.finish(check, CheckResult.of(PASSING, "")));
+    node.seePort(node.checked().get(0), /* isOpen= */ false);
+    CheckResult refused = new CheckResult(CRITICAL, "refused", "", /* isRefused= */ true);
+    for (int run = 0; run < 2; run++) {
+      clock.advance(Duration.ofMillis(50));
+      node.start().forEach(check -> node.finish(check, refused));
+    }
+    assertThat(aliasOf(node)).isEqualTo("CRITICAL web: refused");
+    assertThat(node.service("proxy").orElseThrow().mayBeRestarting()).isTrue();
+
+    clock.advance(Duration.ofSeconds(31));
+    node.start().forEach(check -> node.finish(check, refused));
+    assertThat(aliasOf(node)).isEqualTo("CRITICAL web: refused");
+    assertThat(node.service("proxy").orElseThrow().mayBeRestarting()).isFalse();
+  }
+
   /** Otherwise services whose aliases form a cycle would never become healthy. */
   @Test
   void mutualAliasesMirrorTheOtherChecks() {
