@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 
 /** Waits until files have the expected content. Checks every millisecond. Stateless. */
 final class Watched {
@@ -26,16 +27,27 @@ final class Watched {
    */
   static double[] await(List<MeasuredProcess> programs, List<Path> files, String text, long begin)
       throws IOException {
+    return await(programs, files, text, content -> content.contains(text), begin);
+  }
+
+  /** Waits up to one minute until each file meets a condition, which {@code what} describes. */
+  static double[] await(
+      List<MeasuredProcess> programs,
+      List<Path> files,
+      String what,
+      Predicate<String> condition,
+      long begin)
+      throws IOException {
     double[] millis = new double[files.size()];
     for (int left = files.size(); left > 0; LockSupport.parkNanos(POLL_NANOS)) {
       for (int i = 0; i < millis.length; i++) {
-        if (millis[i] == 0 && holds(files.get(i), text)) {
+        if (millis[i] == 0 && holds(files.get(i), condition)) {
           millis[i] = (System.nanoTime() - begin) / 1e6;
           left--;
         }
       }
       if (System.nanoTime() - begin > TIMEOUT_NANOS) {
-        throw new IOException("no " + text + " in " + left + " of " + files);
+        throw new IOException("no " + what + " in " + left + " of " + files);
       }
       for (MeasuredProcess program : programs) {
         program.check();
@@ -44,7 +56,7 @@ final class Watched {
     return millis;
   }
 
-  private static boolean holds(Path file, String text) throws IOException {
-    return Files.exists(file) && Files.readString(file).contains(text);
+  private static boolean holds(Path file, Predicate<String> condition) throws IOException {
+    return Files.exists(file) && condition.test(Files.readString(file));
   }
 }
