@@ -3,7 +3,9 @@ package io.github.serfhandler.docker;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.docker.ContainerNetwork.Endpoint;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.definition.GoDuration;
+import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -143,11 +145,8 @@ final class ServiceLabels {
     String scheme = find(port, "check_http").isPresent() ? "http" : "https";
     Optional<Label> path = find(port, "check_" + scheme);
     if (path.isPresent()) {
-      if (!path.get().value().startsWith("/")) {
-        throw path.get().invalid("must be a path that begins with /");
-      }
-      check.put("HTTP", scheme + "://" + place + path.get().value()).put("DisableRedirects", true);
-      find(port, "check_" + scheme + "_method").ifPresent(one -> check.put("Method", one.value()));
+      check.put("HTTP", url(scheme + "://" + place, path.get())).put("DisableRedirects", true);
+      find(port, "check_" + scheme + "_method").ifPresent(one -> check.put("Method", method(one)));
     } else if (find(port, "check_tcp").isEmpty() && find(port, "check_grpc").isPresent()) {
       Optional<Label> tls = find(port, "check_grpc_use_tls");
       check.put("GRPC", place);
@@ -160,6 +159,27 @@ final class ServiceLabels {
     check.put("Interval", find(port, "check_interval").map(ServiceLabels::duration).orElse("10s"));
     find(port, "check_timeout").ifPresent(one -> check.put("Timeout", duration(one)));
     return Optional.of(check.build());
+  }
+
+  private static String url(String server, Label path) {
+    if (!path.value().startsWith("/")) {
+      throw path.invalid("must be a path that begins with /");
+    }
+    String url = server + path.value();
+    try {
+      JsonObject check = JsonObject.builder().put("HTTP", url).put("Interval", "1s").build();
+      CheckSpec unused = new RegistrationBody(check).check("id", "");
+      return url;
+    } catch (IllegalArgumentException e) {
+      throw path.invalid("is not a valid path: " + e.getMessage());
+    }
+  }
+
+  private static String method(Label label) {
+    if (!label.value().matches("[A-Za-z]{1,20}")) {
+      throw label.invalid("must be an HTTP method, such as HEAD");
+    }
+    return label.value();
   }
 
   private static String duration(Label label) {

@@ -193,6 +193,14 @@ class ContainerServicesTest {
   }
 
   @Test
+  void namesTheLabelOfAnInvalidHttpCheck() {
+    assertThat(refusal(web(TRAEFIK, "SERVICE_CHECK_HTTP=/" + "a".repeat(3000))).reason())
+        .contains("SERVICE_CHECK_HTTP");
+    assertThat(refusal(web(TRAEFIK, "SERVICE_CHECK_HTTP=/", "SERVICE_CHECK_HTTP_METHOD=A B")).reason())
+        .contains("SERVICE_CHECK_HTTP_METHOD");
+  }
+
+  @Test
   void doesNotQuoteTheValueOfALabelThatIsTooLong() {
     String users = "traefik.http.middlewares.a.basicauth.users=";
     assertThat(refusal(web(TRAEFIK, users + "hunter2".repeat(1000))).reason())
