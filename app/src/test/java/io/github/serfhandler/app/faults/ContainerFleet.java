@@ -205,7 +205,7 @@ final class ContainerFleet
 
   private static AssertionError tail(String name, String log) {
     List<String> lines = log.lines().toList();
-    List<String> last = lines.subList(Math.max(0, lines.size() - 20), lines.size());
+    List<String> last = lines.subList(Math.max(0, lines.size() - 60), lines.size());
     return new AssertionError("the log of " + name + ":\n" + String.join("\n", last));
   }
 
