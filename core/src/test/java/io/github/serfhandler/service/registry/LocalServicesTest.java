@@ -988,8 +988,10 @@ class LocalServicesTest {
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web: refused");
     assertThat(node.service("proxy").orElseThrow().mayBeRestarting()).isTrue();
 
-    clock.advance(Duration.ofSeconds(31));
-    node.start().forEach(check -> node.finish(check, refused));
+    for (int run = 0; run < 4; run++) {
+      clock.advance(Duration.ofSeconds(10));
+      node.start().forEach(check -> node.finish(check, refused));
+    }
     assertThat(aliasOf(node)).isEqualTo("CRITICAL web: refused");
     assertThat(node.service("proxy").orElseThrow().mayBeRestarting()).isFalse();
   }
