@@ -18,6 +18,9 @@ public final class TagSecrets {
   private static final Pattern RULE_VALUE =
       Pattern.compile("((?:Header|Query)\\w*\\(\\s*[`\"][^`\"=]*(?:=|[`\"]\\s*,\\s*[`\"]))[^`\"]*");
 
+  /** An entry of htpasswd. An unescaped comma in a list of tags makes it a tag of its own. */
+  private static final Pattern PASSWORD_HASH = Pattern.compile(":(\\$\\w{1,4}\\$|\\{SHA})\\S+");
+
   private TagSecrets() {}
 
   public static List<String> masked(List<String> tags) {
@@ -27,7 +30,7 @@ public final class TagSecrets {
   public static String masked(String tag) {
     int equals = tag.indexOf('=');
     if (equals < 0 || !tag.strip().regionMatches(true, 0, "traefik.", 0, "traefik.".length())) {
-      return tag;
+      return PASSWORD_HASH.matcher(tag).replaceAll(":" + MASK);
     } else if (SECRET_KEY.matcher(tag.substring(0, equals)).matches()) {
       return tag.substring(0, equals + 1) + MASK;
     }

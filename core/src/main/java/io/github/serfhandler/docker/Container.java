@@ -14,6 +14,7 @@ import java.util.TreeSet;
  * only those that configure a service are kept. Immutable.
  *
  * @param isRunning false also while the container is paused or waiting for a restart
+ * @param isRestarting whether the container has ended, and Docker will start it again
  * @param exitStatus the status with which the container has ended; 0 if it has not
  * @param startedAt identifies the current run
  * @param health "starting", "healthy" or "unhealthy"; empty without a HEALTHCHECK
@@ -22,6 +23,7 @@ import java.util.TreeSet;
 record Container(
     String name,
     boolean isRunning,
+    boolean isRestarting,
     int exitStatus,
     String startedAt,
     String health,
@@ -65,6 +67,7 @@ record Container(
         Fields.isTrue(json, "State", "Running")
             && !Fields.isTrue(json, "State", "Paused")
             && !Fields.isTrue(json, "State", "Restarting"),
+        Fields.isTrue(json, "State", "Restarting"),
         Fields.find(json, "State", "ExitCode").map(code -> (int) code.asLong()).orElse(0),
         Fields.text(json, "State", "StartedAt"),
         Fields.text(json, "State", "Health", "Status").replace("none", ""),

@@ -176,6 +176,16 @@ final class ContainerServices {
           .because("it has no port")
           .fix("publish its port, and name it in Traefik's label loadbalancer.server.port");
     }
+    for (ContainerPort other : network.published().keySet()) {
+      boolean isMistaken =
+          other.isUdp() == port.isUdp()
+              && network.bindings(other).stream().anyMatch(one -> one.port() == port.number());
+      if (bound.isEmpty() && isMistaken) {
+        return problem
+            .because("a label names the port %s, which is the port on the host".formatted(port))
+            .fix("name the port inside the container instead: " + other.number());
+      }
+    }
     return bound.isEmpty()
         ? problem
             .because("its port " + port + " is not published")
@@ -208,7 +218,10 @@ final class ContainerServices {
     if (service.isBlank() || service.contains("/") || (slash >= 0 && !NameRules.isLegal(product))) {
       throw name.invalid("must be SERVICE or PRODUCT/SERVICE, not " + SafeText.quote(name.value()));
     } else if (slash >= 0 && !host.products().contains(product)) {
-      throw name.invalid("names the product " + product + ", to which this node does not belong");
+      throw name.invalid(
+          "names the product "
+              + product
+              + ", which is not among the products of this node; add it to them, or omit it");
     }
     String id = host.idPrefix(container.name()) + port.number() + (port.isUdp() ? ":udp" : "");
     JsonObject body =

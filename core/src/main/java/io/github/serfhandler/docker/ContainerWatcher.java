@@ -62,6 +62,9 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private @Nullable Host host;
 
+  @GuardedBy("this")
+  private final CrashLoops crashLoops = new CrashLoops();
+
   /** The containers that an event has named since their last inspection began. */
   @GuardedBy("this")
   private final Set<String> changed = new LinkedHashSet<>();
@@ -305,6 +308,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
           unlabelled.add(id);
         } else {
           registry.ended(id, container == null ? 0 : container.exitStatus());
+          crashLoops.stopped(id, container, System.nanoTime());
         }
       }
     } catch (IOException e) {
@@ -319,6 +323,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   /** Returns the problems with Docker and with single containers. */
   public synchronized List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(registry.problems());
+    problems.addAll(crashLoops.problems(System.nanoTime()));
     String failure = streamFailure.isEmpty() ? listFailure : streamFailure;
     if (!failure.isEmpty()) {
       problems.add(unreachable(failure));

@@ -3,6 +3,7 @@ package io.github.serfhandler.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,6 +23,11 @@ class TagSecretsTest {
       })
   void masksOnlyTheCredential(String tag) {
     assertThat(TagSecrets.masked(List.of(tag))).containsExactly(tag.replace("hunter2", "***"));
+  }
+
+  @Test
+  void masksAPasswordHashThatHasBecomeATagOfItsOwn() {
+    assertThat(TagSecrets.masked("bob:$apr1$x$hunter2")).isEqualTo("bob:***");
   }
 
   @ParameterizedTest

@@ -138,6 +138,7 @@ class ContainerServicesTest {
     assertThat(refusal(web("SERVICE_NAME=web").port("80/tcp", "127.0.0.1:80")).reason())
         .contains("only at 127.0.0.1");
     assertThat(refusal(web("SERVICE_22_NAME=ssh")).reason()).contains("22 is not published");
+    assertThat(refusal(web(TRAEFIK, SERVER_PORT + 32768)).remedy()).endsWith("instead: 80");
     assertThat(refusal(web(TRAEFIK, SERVER_PORT + 8500)).reason()).contains("8500");
     assertThat(refusal(new TestContainer("a", TRAEFIK)).reason()).contains("no port");
   }
@@ -196,7 +197,8 @@ class ContainerServicesTest {
   void namesTheLabelOfAnInvalidHttpCheck() {
     assertThat(refusal(web(TRAEFIK, "SERVICE_CHECK_HTTP=/" + "a".repeat(3000))).reason())
         .contains("SERVICE_CHECK_HTTP");
-    assertThat(refusal(web(TRAEFIK, "SERVICE_CHECK_HTTP=/", "SERVICE_CHECK_HTTP_METHOD=A B")).reason())
+    assertThat(
+            refusal(web(TRAEFIK, "SERVICE_CHECK_HTTP=/", "SERVICE_CHECK_HTTP_METHOD=A B")).reason())
         .contains("SERVICE_CHECK_HTTP_METHOD");
   }
 

@@ -12,6 +12,8 @@ import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.registry.HealthGate;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.ServiceState;
+import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -142,6 +145,39 @@ class ContainerWatcherTest {
         {"Type": "network", "Action": "connect", "Actor": {"ID": "n", "Attributes": {"container": "web"}}}\
         """);
     awaitServices("web:2");
+  }
+
+  @Test
+  void aDrainOfOnePortFollowsTheContainerThroughARestart() throws IOException {
+    services.adopt(new ServiceTags(Map.of("products", "shop")));
+    TestContainer web = add("web", 1);
+    follow("shop/web:1");
+    services.drainer().drain("shop/web:1");
+    web.state("Running", "false");
+    engine.event("die", "web", "");
+    awaitServices();
+    web.port("80/tcp", ":2").state("Running", "true");
+    engine.event("start", "web", "");
+    awaitServices("shop/web:2");
+    assertThat(services.services()).allMatch(ServiceState::drained);
+    services.drainer().undrain("shop/web:2");
+    assertThat(services.services()).noneMatch(ServiceState::drained);
+  }
+
+  @Test
+  void reportsACrashLoopUntilTheContainerIsRemoved() throws IOException {
+    TestContainer web = add("web", 1).state("Restarting", "true").state("ExitCode", "3");
+    add("witness", 2); // Inspected after web.
+    follow("witness:2");
+    assertThat(problems()).isEmpty();
+    web.state("StartedAt", "\"later\"");
+    engine.event("die", "web", "");
+    await().until(() -> !problems().isEmpty());
+    assertThat(problems().get(0).code()).isEqualTo(ProblemCode.CONTAINER_CRASHING);
+    assertThat(problems().get(0).reason()).contains("status 3");
+    engine.containers.remove("web");
+    engine.event("destroy", "web", "");
+    await().until(() -> problems().isEmpty());
   }
 
   @Test

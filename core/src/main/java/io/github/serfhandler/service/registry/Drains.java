@@ -357,6 +357,16 @@ final class Drains {
     move(entryOf(before), entryOf(after));
   }
 
+  /** Keeps the drain of a stopped container's port under its ID, because the port may change. */
+  void suspend(Registration removed) {
+    move(removed.endpoint(), entryOf(removed));
+  }
+
+  /** Undoes {@link #suspend} for the container's new port. */
+  void resume(Registration added) {
+    move(entryOf(added), added.endpoint());
+  }
+
   /** Ends the drain of an ID that was deregistered. */
   void forget(Registration removed) {
     if (drained.entries().contains(entryOf(removed))) {

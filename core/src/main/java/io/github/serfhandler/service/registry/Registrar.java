@@ -1,6 +1,7 @@
 package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckResult;
@@ -70,8 +71,8 @@ public final class Registrar {
    *     such a service are not signed, and its checks cannot take another owner's instance at the
    *     same endpoint out of rotation
    * @throws NotAllowedException if the service would replace one of another user
-   * @throws io.github.serfhandler.files.StoreException if the registration cannot be saved; nothing
-   *     has changed then, unless only the states of its TTL checks could not be saved
+   * @throws StoreException if the registration cannot be saved; nothing has changed then, unless
+   *     only the states of its TTL checks could not be saved
    */
   public void register(LocalService service, Owner by) {
     synchronized (services) {
@@ -108,6 +109,9 @@ public final class Registrar {
       }
       old.ifPresent(before -> drains.move(before.endpoint(), added));
       replaced.forEach(before -> drains.rename(before, added));
+      if (added.isContainer()) {
+        drains.resume(added);
+      }
       services.changedByRequest();
       registrations.reports.save(added);
     }
@@ -139,7 +143,12 @@ public final class Registrar {
   public boolean deregisterContainer(String id) {
     synchronized (services) {
       Registration found = registrations.find(id);
-      return found != null && found.isContainer() && remove(id);
+      try {
+        return found != null && found.isContainer() && remove(id);
+      } catch (StoreException e) {
+        LOG.log(Level.WARNING, "cannot save the drain of " + found + ": " + e.getMessage());
+        return true;
+      }
     }
   }
 
@@ -332,8 +341,8 @@ public final class Registrar {
    * service is unknown.
    *
    * @throws NotAllowedException if another user registered the service
-   * @throws io.github.serfhandler.files.StoreException if the service was removed but the change
-   *     cannot be saved, so that a daemon restart would restore it
+   * @throws StoreException if the service was removed but the change cannot be saved, so that a
+   *     daemon restart would restore it
    */
   public boolean deregister(String id, Owner by) {
     synchronized (services) {
@@ -359,7 +368,11 @@ public final class Registrar {
         return false;
       }
       String place = removed.endpoint();
-      drains.forget(removed);
+      if (removed.isContainer()) {
+        drains.suspend(removed);
+      } else {
+        drains.forget(removed);
+      }
       boolean isLast =
           registrations.at(place).stream().noneMatch(one -> one.owner().mayChange(removed.owner()));
       if (removed.service.port() > 0 && isAnnounced && isLast) {
@@ -445,7 +458,7 @@ public final class Registrar {
    *
    * @throws NotAllowedException if the check belongs to another user, or another user reports for
    *     it
-   * @throws io.github.serfhandler.files.StoreException if the report applies but cannot be saved
+   * @throws StoreException if the report applies but cannot be saved
    */
   public boolean report(String checkId, HealthStatus status, String output, Owner by) {
     synchronized (services) {
