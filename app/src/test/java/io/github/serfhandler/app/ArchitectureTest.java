@@ -54,7 +54,7 @@ class ArchitectureTest {
           .layer("foundation")
           .definedBy(packages("client", "util", "json", "problem", "exec"))
           .layer("model")
-          .definedBy(packages("catalog", "render", "files"))
+          .definedBy(packages("catalog", "render", "files", "gossip"))
           .layer("subsystems")
           .definedBy(
               packages(

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 
 /**
@@ -90,8 +91,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * @param since when the node left the cluster or vanished from the member list, in epoch
    *     milliseconds; 0 if it has not
    * @param failedAt when the local node saw it fail, in epoch milliseconds; 0 if it has not failed
-   * @param hasHandler whether serf-handler on the node has ever responded to a status query
-   * @param hasAnswered whether the node has ever responded to {@link SerfOnlyDetector}
+   * @param hasHandler whether the node has ever shown that it runs a daemon which responds to
+   *     status queries
+   * @param release what the node has shown about its release
    * @param silentUntil until when the node is assumed to run only Serf, in epoch milliseconds; 0 if
    *     there is no evidence for that
    * @param port whether Serf is running on the node; only known for nodes that failed, left or are
@@ -104,14 +106,22 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       long since,
       long failedAt,
       boolean hasHandler,
-      boolean hasAnswered,
+      Release release,
       long silentUntil,
       Port port) {
 
     private static Known of(Node node, long now) {
       long failedAt = node.status() == MemberStatus.FAILED ? now : 0;
       return new Known(
-          addressOf(node), node.status(), true, 0, failedAt, false, false, 0, Port.UNKNOWN);
+          addressOf(node),
+          node.status(),
+          true,
+          0,
+          failedAt,
+          hasRecordTag(node),
+          Release.UNKNOWN,
+          0,
+          Port.UNKNOWN);
     }
 
     private boolean hasLeft() {
@@ -164,42 +174,42 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           true,
           left,
           stays && failedAt > 0 ? failedAt : next.failedAt,
-          hasHandler && runs,
-          hasAnswered && runs,
+          (hasHandler && runs) || next.hasHandler,
+          runs ? release : Release.UNKNOWN,
           isSame ? silentUntil : 0,
           stays ? port : Port.UNKNOWN);
     }
 
     private Known missing(MemberStatus last, long now) {
       return new Known(
-          address,
-          last,
-          false,
-          since > 0 ? since : now,
-          failedAt,
-          hasHandler,
-          hasAnswered,
-          0,
-          port);
+          address, last, false, since > 0 ? since : now, failedAt, hasHandler, release, 0, port);
     }
 
     private Known withHandler() {
-      return new Known(address, status, isListed, since, failedAt, true, hasAnswered, 0, port);
+      return new Known(address, status, isListed, since, failedAt, true, release, 0, port);
     }
 
-    private Known asked(boolean answers, long until) {
+    private Known asked(Release shown, long until) {
       return new Known(
-          address, status, isListed, since, failedAt, hasHandler, answers, until, port);
+          address,
+          status,
+          isListed,
+          since,
+          failedAt,
+          hasHandler || shown.hasRecords(),
+          shown,
+          until,
+          port);
     }
 
     private Known with(Port found) {
       return new Known(
-          address, status, isListed, since, failedAt, hasHandler, hasAnswered, silentUntil, found);
+          address, status, isListed, since, failedAt, hasHandler, release, silentUntil, found);
     }
 
     /** Returns whether the node is alive and has never responded to a query. */
     boolean isSilent() {
-      return isAlive() && !hasHandler && !hasAnswered;
+      return isAlive() && !hasHandler && release == Release.UNKNOWN;
     }
 
     private JsonObject json() {
@@ -212,12 +222,14 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           .put("listed", isListed)
           .put("since", since)
           .put("handler", hasHandler)
-          .put("answered", hasAnswered)
+          .put("answered", release != Release.UNKNOWN)
+          .put("release", release.word())
           .put("silent_until", silentUntil)
           .build();
     }
 
     private static Known parse(JsonValue json) {
+      boolean hasAnswered = json.member("answered").map(JsonValue::asBoolean).orElse(false);
       return new Known(
           json.required("address").asText(),
           MemberStatus.ofWord(json.required("status").asText()),
@@ -225,7 +237,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           json.required("since").asLong(),
           json.member("failed_at").map(JsonValue::asLong).orElse(0L),
           json.required("handler").asBoolean(),
-          json.member("answered").map(JsonValue::asBoolean).orElse(false),
+          json.member("release")
+              .map(word -> Release.of(word.asText()))
+              .orElse(hasAnswered ? Release.UNCONFIRMED : Release.UNKNOWN),
           json.member("silent_until").map(JsonValue::asLong).orElse(0L),
           Port.UNKNOWN);
     }
@@ -303,6 +317,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return REMOVED.equals(node.tags().get(REMOVED_TAG));
   }
 
+  /** Returns whether a node's tags name a service record, which only a daemon sets. */
+  static boolean hasRecordTag(Node node) {
+    return node.tags().containsKey(Node.RECORD) && !isRemoved(node);
+  }
+
   public static String addressOf(Node node) {
     return node.addr() == null
         ? ""
@@ -323,27 +342,56 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     return next.equals(nodes) ? this : new KnownNodes(self, address, next);
   }
 
+  /** Returns a copy with the releases that nodes have shown. */
+  public KnownNodes withReleases(Map<String, Release> shown) {
+    return with(shown, (known, release) -> known.asked(release, 0));
+  }
+
   /**
-   * Returns a copy with the results of a {@link SerfOnlyDetector} query.
+   * Returns a copy in which nodes count as running only Serf, unless they have ever responded.
    *
-   * @param until until when the silent nodes are assumed to run only Serf, in epoch milliseconds
+   * @param until by node, when that assumption expires, in epoch milliseconds
    */
-  public KnownNodes asked(Collection<String> answered, Collection<String> silent, long until) {
-    SortedMap<String, Known> next = new TreeMap<>(nodes);
-    for (String name : answered) {
-      next.computeIfPresent(name, (same, known) -> known.asked(true, 0));
-    }
-    for (String name : silent) {
-      next.computeIfPresent(
-          name, (same, known) -> known.isSilent() ? known.asked(false, until) : known);
-    }
-    return next.equals(nodes) ? this : new KnownNodes(self, address, next);
+  public KnownNodes withSerfOnly(Map<String, Long> until) {
+    return with(
+        until,
+        (known, time) ->
+            known.isSilent()
+                ? known.asked(Release.UNKNOWN, Math.max(time, known.silentUntil))
+                : known);
+  }
+
+  /** Returns what a node has shown about its release. */
+  public Release release(String name) {
+    Known known = nodes.get(name);
+    return known == null ? Release.UNKNOWN : known.release;
+  }
+
+  /** Returns the nodes with a release, except those that have left the cluster. */
+  public Set<String> running(Release release) {
+    return addresses((name, known) -> known.release == release && !known.hasLeft()).keySet();
+  }
+
+  /** Returns whether an alive member has a release. */
+  public boolean hasAlive(Release release) {
+    return nodes.values().stream().anyMatch(known -> known.release == release && known.isAlive());
+  }
+
+  /** Returns whether a member runs the current release, or has a record and may run it. */
+  public boolean mayBeCurrent(Node node) {
+    Release release = release(node.name());
+    return release == Release.CURRENT || (release == Release.UNKNOWN && hasRecordTag(node));
   }
 
   /** Returns a copy with the results of probing the addresses from {@link #addressesToProbe}. */
   public KnownNodes with(Map<String, Port> found) {
+    return with(found, Known::with);
+  }
+
+  private <T> KnownNodes with(Map<String, T> values, BiFunction<Known, T, Known> change) {
     SortedMap<String, Known> next = new TreeMap<>(nodes);
-    found.forEach((name, port) -> next.computeIfPresent(name, (same, known) -> known.with(port)));
+    values.forEach(
+        (name, value) -> next.computeIfPresent(name, (same, known) -> change.apply(known, value)));
     return next.equals(nodes) ? this : new KnownNodes(self, address, next);
   }
 

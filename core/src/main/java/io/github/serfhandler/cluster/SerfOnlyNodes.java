@@ -24,8 +24,8 @@ import java.util.concurrent.ThreadLocalRandom;
  *
  * <p>One missing response is not sufficient evidence, and neither is a missing tag: older releases
  * and nodes without services have no {@link Node#RECORD} tag. A node is Serf-only if it has never
- * responded and {@link SerfOnlyDetector} has recently seen it ignore queries that Serf
- * acknowledged. Any other node may run serf-handler and gets the full query timeout.
+ * responded and {@link MemberSurvey} has recently seen it ignore queries that Serf acknowledged.
+ * Any other node may run serf-handler and gets the full query timeout.
  *
  * <p>A command reads this information from the local state file; see {@link KnownNodes}. Without
  * that file, it queries one daemon.
@@ -101,7 +101,7 @@ public final class SerfOnlyNodes {
   private static String informant(String self, Catalog members) {
     List<String> tagged = new ArrayList<>();
     for (Node node : members.nodes()) {
-      if (node.status() == MemberStatus.ALIVE && hasTag(node)) {
+      if (node.status() == MemberStatus.ALIVE && KnownNodes.hasRecordTag(node)) {
         tagged.add(node.name());
       }
     }
@@ -160,10 +160,6 @@ public final class SerfOnlyNodes {
   }
 
   private static boolean isWithoutTag(Node node) {
-    return node.status() == MemberStatus.ALIVE && !hasTag(node);
-  }
-
-  private static boolean hasTag(Node node) {
-    return node.tags().containsKey(Node.RECORD) && !KnownNodes.isRemoved(node);
+    return node.status() == MemberStatus.ALIVE && !KnownNodes.hasRecordTag(node);
   }
 }

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * delay. A step normally sends one request to the Serf agent. The agent's statistics are cheap to
  * read in a cluster of any size, and reveal joins, leaves, failures and the tags of the local node.
  * The member list reveals every change; reading it periodically uses at most 1/{@value #COST_SHARE}
- * of a core. For a few seconds after a change, polling is faster. Under continuous change, the
- * poller pauses three times as long as it worked, so that a large cluster does not keep the CPU
- * busy. The first changes of a burst are not delayed.
+ * of a core. For a few seconds after a change, polling is faster in a small cluster. Under
+ * continuous change, the poller pauses three times as long as it worked, so that a large cluster
+ * does not keep the CPU busy. The first changes of a burst are not delayed.
  *
  * <p>While the Serf agent does not respond, or a file cannot be written, the files stay unchanged.
  * Requests are retried with exponential backoff, and writes after 3 s.
@@ -32,6 +32,7 @@ public final class MembershipPoller {
 
   private static final Duration FAST_PROBE = Duration.ofMillis(75);
   private static final Duration FAST_TIME = Duration.ofSeconds(5);
+  private static final int MAX_FAST_MEMBERS = 20;
   private static final Duration PASS_MIN = Duration.ofSeconds(3);
   private static final Duration FIRST_RETRY = Duration.ofMillis(100);
   private static final int PAUSE_FACTOR = 3;
@@ -152,7 +153,9 @@ public final class MembershipPoller {
         }
       }
       lastChanged = changed;
-      return begin - fastUntil < 0 ? fastProbe : settings.probe();
+      // In a larger cluster something changes most of the time, and gossip itself takes longer.
+      boolean isFast = begin - fastUntil < 0 && catalog.nodes().size() <= MAX_FAST_MEMBERS;
+      return isFast ? fastProbe : settings.probe();
     } catch (SerfClosedException e) {
       return settings.probe(); // This process closed the connection because it is stopping.
     } catch (SerfException e) {

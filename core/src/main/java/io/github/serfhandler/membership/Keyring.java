@@ -77,7 +77,8 @@ public record Keyring(List<String> keys) {
     return decoded().get(0);
   }
 
-  List<byte[]> decoded() {
+  /** Returns all keys, the primary key first. */
+  public List<byte[]> decoded() {
     return keys.stream().map(Base64.getDecoder()::decode).toList();
   }
 

@@ -9,7 +9,9 @@ import io.github.serfhandler.problem.ProblemCode;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keyring file of the local Serf agent, which rewrites it whenever its keys change.
@@ -27,6 +29,10 @@ public final class KeyringFile {
   @GuardedBy("this")
   private Keyring keyring;
 
+  /** The content that was last parsed successfully. */
+  @GuardedBy("this")
+  private byte @Nullable [] parsed;
+
   @GuardedBy("this")
   private String error = "";
 
@@ -42,13 +48,13 @@ public final class KeyringFile {
    */
   public static KeyringFile open(Path path) throws IOException {
     try (FileInputStream in = new FileInputStream(path.toFile())) {
-      return new KeyringFile(path, parse(in, path));
+      return new KeyringFile(path, parse(in.readNBytes(MAX_BYTES), path));
     }
   }
 
-  private static Keyring parse(FileInputStream in, Path path) throws IOException {
+  private static Keyring parse(byte[] bytes, Path path) throws IOException {
     try {
-      return Keyring.parse(new String(in.readNBytes(MAX_BYTES), UTF_8));
+      return Keyring.parse(new String(bytes, UTF_8));
     } catch (IllegalArgumentException e) {
       throw new IOException(path + ": " + e.getMessage(), e);
     }
@@ -57,7 +63,9 @@ public final class KeyringFile {
   /** Reads the file again, and returns its keys or else the last valid ones. */
   public synchronized Keyring current() {
     try (FileInputStream in = new FileInputStream(path.toFile())) {
-      Keyring read = parse(in, path);
+      byte[] bytes = in.readNBytes(MAX_BYTES);
+      Keyring read = Arrays.equals(bytes, parsed) ? keyring : parse(bytes, path);
+      parsed = bytes;
       if (!read.equals(keyring)) {
         keyring = read;
         in.getFD().sync();

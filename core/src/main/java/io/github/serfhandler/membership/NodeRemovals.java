@@ -9,6 +9,8 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -40,6 +42,7 @@ public final class NodeRemovals implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final Supplier<SerfClient> clients;
+  private final GossipBudget budget;
   private final Consumer<String> forget;
   private final Logger log;
   private final WorkerThread worker = new WorkerThread();
@@ -52,8 +55,10 @@ public final class NodeRemovals implements AutoCloseable {
    *
    * @param forget removes a node from the known nodes
    */
-  public NodeRemovals(Supplier<SerfClient> clients, Consumer<String> forget, Logger log) {
+  public NodeRemovals(
+      Supplier<SerfClient> clients, GossipBudget budget, Consumer<String> forget, Logger log) {
     this.clients = clients;
+    this.budget = budget;
     this.forget = forget;
     this.log = log;
   }
@@ -99,7 +104,8 @@ public final class NodeRemovals implements AutoCloseable {
     if (status.isEmpty() || status.get() == MemberStatus.LEFT) {
       forget.accept(name);
       pending.remove(name);
-    } else if (status.get() == MemberStatus.FAILED) {
+    } else if (status.get() == MemberStatus.FAILED
+        && budget.tryAcquire(Priority.BACKGROUND, 1) == 0) {
       client.forceLeave(name, /* prune= */ false);
     }
   }

@@ -146,8 +146,16 @@ public final class ProblemList {
     }
     times = next;
     lastFound = Collections.unmodifiableMap(detectionTimes);
-    last = List.copyOf(problems.subList(0, Math.min(MAX_PROBLEMS, problems.size())));
-    lastOwn = last.stream().filter(one -> ofThisNode.contains(one.statement())).toList();
+    last =
+        OverloadSymptoms.merge(problems, self).stream()
+            .sorted(WORST_FIRST)
+            .limit(MAX_PROBLEMS)
+            .toList();
+    lastOwn =
+        problems.stream()
+            .limit(MAX_PROBLEMS)
+            .filter(one -> ofThisNode.contains(one.statement()))
+            .toList();
     onEvaluated.run();
     return last;
   }

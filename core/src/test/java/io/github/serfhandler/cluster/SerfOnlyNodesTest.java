@@ -15,7 +15,9 @@ import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.Records;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -41,7 +43,7 @@ class SerfOnlyNodesTest {
       KnownNodes.NONE
           .next("web1", members, false, 0)
           .withHandler(List.of("old"))
-          .asked(List.of(), PLAIN, UNTIL);
+          .withSerfOnly(PLAIN.stream().collect(Collectors.toMap(name -> name, name -> UNTIL)));
 
   @AfterEach
   void close() {
@@ -86,7 +88,7 @@ class SerfOnlyNodesTest {
   void needsASilenceThatHasNotExpired() {
     KnownNodes unasked = KnownNodes.NONE.next("web1", members, false, 0);
     assertThat(SerfOnlyNodes.of(members, unasked, 0)).isEmpty();
-    KnownNodes asked = unasked.asked(List.of(), List.of("db1"), 100);
+    KnownNodes asked = unasked.withSerfOnly(Map.of("db1", 100L));
     assertThat(SerfOnlyNodes.of(members, asked, 99)).containsExactly("db1");
     assertThat(SerfOnlyNodes.of(members, asked, 100)).isEmpty();
   }
@@ -95,9 +97,9 @@ class SerfOnlyNodesTest {
   void oneResponseTakesPrecedenceOverAnySilence() {
     KnownNodes later =
         known
-            .asked(List.of("db1"), List.of(), 0)
+            .withReleases(Map.of("db1", Release.WITHOUT_RECORDS))
             .withHandler(List.of("db2"))
-            .asked(List.of(), PLAIN, UNTIL);
+            .withSerfOnly(PLAIN.stream().collect(Collectors.toMap(name -> name, name -> UNTIL)));
     KnownNodes saved = KnownNodes.parse(JsonValue.parse(later.json().compact()));
     assertThat(SerfOnlyNodes.of(members, saved, 0)).hasSize(7).doesNotContain("db1", "db2");
     assertThat(saved.hasHandler("db1")).as("status does not miss an earlier version").isFalse();
@@ -121,8 +123,8 @@ class SerfOnlyNodesTest {
     KnownNodes early =
         KnownNodes.NONE
             .next("old", members, false, 0)
-            .asked(List.of(), PLAIN, UNTIL)
-            .asked(List.of(), List.of("web1"), UNTIL);
+            .withSerfOnly(PLAIN.stream().collect(Collectors.toMap(name -> name, name -> UNTIL)))
+            .withSerfOnly(Map.of("web1", UNTIL));
     assertThat(SerfOnlyNodes.find(client, "old", members, early)).hasSameElementsAs(PLAIN);
   }
 

@@ -2,13 +2,18 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.MemberSurvey;
+import io.github.serfhandler.cluster.MemberSurvey.Introduction;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.cluster.status.ConfigFreshness;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.files.managed.ManagedFiles;
+import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.render.ServiceName;
+import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,7 +22,8 @@ import java.util.Optional;
  *
  * @param replica empty if this node receives no configuration
  */
-record ClusterModule(Context context, ManagedFiles files, Optional<Replica> replica)
+record ClusterModule(
+    Context context, ManagedFiles files, Optional<Replica> replica, PeerMessages peers)
     implements AgentModule {
   @Override
   public void register(Registry registry) {
@@ -27,8 +33,26 @@ record ClusterModule(Context context, ManagedFiles files, Optional<Replica> repl
     registry.lifecycle.add(Part.CLUSTER, cluster::detach);
     Optional<List<ServiceName>> uses = context.settings().get(SettingsTable.USES);
     cluster.reach().configure(uses, context.workload().files(), files::unreached);
-    registry.listen(Stage.CLUSTER, cluster);
+    MemberSurvey survey =
+        new MemberSurvey(
+            () -> Factories.client(context.settings()),
+            cluster,
+            context.state().budget(),
+            peers,
+            introduction(),
+            Clock.systemUTC(),
+            System::nanoTime,
+            Daemon.LOG);
+    registry.lifecycle.add(Part.CLUSTER, survey::close);
+    registry.listen(Stage.CLUSTER, cluster, survey);
     registry.housekeeping.add(cluster::writeStatus);
+  }
+
+  private Introduction introduction() {
+    if (context.workload().proxy().isEmpty()) {
+      return Introduction.NONE;
+    }
+    return context.state().services().size() > 0 ? Introduction.RECORD : Introduction.PROBE;
   }
 
   private static ConfigFreshness freshness(Replica replica) {

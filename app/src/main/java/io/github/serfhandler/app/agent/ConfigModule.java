@@ -15,6 +15,7 @@ import io.github.serfhandler.config.sync.ConfigSync;
 import io.github.serfhandler.config.sync.PeerException;
 import io.github.serfhandler.config.sync.SyncSettings;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import java.util.Optional;
@@ -31,7 +32,8 @@ final class ConfigModule implements AgentModule {
   private final Settings settings;
 
   /** Opens the peer port, and throws a {@link PeerException} if that fails. */
-  ConfigModule(Context context, SerfHandlerProxy proxy) throws InterruptedException {
+  ConfigModule(Context context, SerfHandlerProxy proxy, PeerMessages peers)
+      throws InterruptedException {
     this.context = context;
     settings = context.settings();
     replica = Factories.replica(settings, context.state().configuration().store(settings));
@@ -45,10 +47,10 @@ final class ConfigModule implements AgentModule {
     }
     boolean isSynchronized =
         settings.value(SettingsTable.CONFIG_SYNC) && receivesConfiguration(proxy, Context::warn);
-    sync = isSynchronized ? Optional.of(openSync()) : Optional.empty();
+    sync = isSynchronized ? Optional.of(openSync(peers)) : Optional.empty();
   }
 
-  private ConfigSync openSync() {
+  private ConfigSync openSync(PeerMessages peers) {
     return new ConfigSync(
         new SyncSettings(
             settings.value(SettingsTable.CONFIG_SYNC_MAX),
@@ -58,6 +60,8 @@ final class ConfigModule implements AgentModule {
         replica,
         context.state().configuration().index(settings),
         context.client(),
+        context.state().budget(),
+        peers,
         context.store(),
         context.confDir(),
         System::nanoTime,

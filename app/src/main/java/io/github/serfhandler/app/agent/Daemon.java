@@ -62,7 +62,7 @@ public final class Daemon {
   private final StopSignal stop;
   private final Function<Settings, Workload> planner;
   private final Timing timing;
-  private final DaemonState state = DaemonState.create(this::client);
+  private final DaemonState state = DaemonState.create(this::client, this::stats);
 
   /** Why the last reload was rejected; empty if it succeeded. */
   private volatile List<Problem> settingsProblems = List.of();
@@ -70,7 +70,7 @@ public final class Daemon {
   /** The settings in effect. */
   private volatile Settings latest;
 
-  private AgentConnection connection;
+  private volatile AgentConnection connection;
 
   /** The lock on the configuration directory, which is held across reloads. */
   private @Nullable AgentLock lock;
@@ -219,6 +219,10 @@ public final class Daemon {
 
   private SerfClient client() {
     return Factories.client(latest);
+  }
+
+  private AgentStats stats() {
+    return connection.client().stats();
   }
 
   private Agent start(Plan plan) throws IOException, InterruptedException {

@@ -3,13 +3,16 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.app.agent.network.NetworkServices;
 import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.settings.LocalConfiguration;
+import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.replication.SerfKey;
 import java.time.Clock;
+import java.util.Random;
 import java.util.function.Supplier;
 
 /** The objects that survive a reload of the settings. Each of them is thread-safe. */
@@ -20,19 +23,27 @@ record DaemonState(
     LocalConfiguration configuration,
     ProblemList problems,
     ClusterMonitor cluster,
-    SerfKey serfKey) {
-  /** Creates the state; {@code clients} opens a new client of the Serf agent for each call. */
-  static DaemonState create(Supplier<SerfClient> clients) {
+    SerfKey serfKey,
+    GossipBudget budget) {
+  /**
+   * Creates the state.
+   *
+   * @param clients opens a new client of the Serf agent for each call
+   * @param stats requests the statistics of the Serf agent over the daemon's connection
+   */
+  static DaemonState create(Supplier<SerfClient> clients, Supplier<AgentStats> stats) {
+    GossipBudget budget = new GossipBudget(stats, System::nanoTime, new Random());
     Clock clock = Clock.systemUTC();
     Metrics metrics = new Metrics(clock, System::nanoTime);
     LocalServices services = new LocalServices(clock);
     LocalConfiguration configuration = new LocalConfiguration();
     ProblemList problems = new ProblemList(clock);
     ClusterMonitor cluster =
-        new ClusterMonitor(clients, problems, Cli.version(), clock, System::nanoTime, Daemon.LOG);
+        new ClusterMonitor(
+            clients, budget, problems, Cli.version(), clock, System::nanoTime, Daemon.LOG);
     NetworkServices network =
         new NetworkServices(metrics, services, configuration, problems, cluster);
     return new DaemonState(
-        metrics, services, network, configuration, problems, cluster, new SerfKey());
+        metrics, services, network, configuration, problems, cluster, new SerfKey(), budget);
   }
 }

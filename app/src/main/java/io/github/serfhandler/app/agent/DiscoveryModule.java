@@ -5,6 +5,7 @@ import io.github.serfhandler.app.agent.Workload.Mode;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.metadata.CatalogMetadata;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
@@ -15,12 +16,16 @@ import io.github.serfhandler.discovery.MembershipPoller.FollowSettings;
 import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.gossip.GossipBudget;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Polls the members of the Serf agent, and passes each snapshot to the other modules. */
 final class DiscoveryModule implements AgentModule {
+  private static final Duration MAX_LOAD_AGE = Duration.ofSeconds(2);
+
   final MembershipPoller poller;
   private final Context context;
   private final Runnable wake;
@@ -36,16 +41,22 @@ final class DiscoveryModule implements AgentModule {
     boolean isAgent = context.workload().mode() == Mode.AGENT;
     Discovery.Sources sources =
         new Discovery.Sources(
-            members -> metadata.apply(context.records().apply(members)),
+            tags -> metadata.apply(context.records().apply(tags)),
             metadata::apply,
             isAgent ? context.state().services()::missingIn : null,
             NodeDistances.forDaemon(client::coordinate, System::nanoTime));
     Discovery discovery =
         Factories.discovery(settings, files, context.store(), sources, Context::warn);
     FollowSettings intervals = intervals(settings, files);
+    GossipBudget budget = context.state().budget();
+    Supplier<List<Member>> members =
+        () -> {
+          budget.refresh(MAX_LOAD_AGE); // The poller may read only the members for a long time.
+          return client.members();
+        };
     poller =
         new MembershipPoller(
-            client::stats, client::members, discovery, intervals, System::nanoTime, listeners);
+            budget::readStats, members, discovery, intervals, System::nanoTime, listeners);
   }
 
   private static FollowSettings intervals(Settings settings, List<FileSpec> files) {

@@ -77,19 +77,19 @@ public final class Lifecycle implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Lifecycle.class.getPackageName());
 
   private final Map<Part, Finish> finishes = new EnumMap<>(Part.class);
-  private final Map<Part, End> ends = new EnumMap<>(Part.class);
+  private final Map<Part, List<End>> ends = new EnumMap<>(Part.class);
 
   public Lifecycle() {}
 
-  /** Adds a component to close with this lifecycle. */
+  /** Adds a component to close with this lifecycle, after earlier components of the same part. */
   public void add(Part part, End end) {
-    ends.put(part, end);
+    ends.computeIfAbsent(part, unused -> new ArrayList<>()).add(end);
   }
 
   /** Adds a component whose work in progress can take a long time to finish. */
   public void add(Part part, Finish finish, End end) {
     finishes.put(part, finish);
-    ends.put(part, end);
+    add(part, end);
   }
 
   /** Returns whether all components have finished their work; see {@link Finish}. */
@@ -107,11 +107,13 @@ public final class Lifecycle implements AutoCloseable {
   /** Closes all components in order, continuing after a failure. Idempotent. */
   @Override
   public void close() {
-    for (Map.Entry<Part, End> part : ends.entrySet()) {
-      try {
-        part.getValue().close();
-      } catch (RuntimeException e) {
-        LOG.log(Level.ERROR, "internal error while stopping " + part.getKey(), e);
+    for (Map.Entry<Part, List<End>> part : ends.entrySet()) {
+      for (End end : part.getValue()) {
+        try {
+          end.close();
+        } catch (RuntimeException e) {
+          LOG.log(Level.ERROR, "internal error while stopping " + part.getKey(), e);
+        }
       }
     }
     finishes.clear();

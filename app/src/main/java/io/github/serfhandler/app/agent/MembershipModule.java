@@ -11,6 +11,7 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.membership.JoinEndpoint;
 import io.github.serfhandler.membership.KeyringFile;
+import io.github.serfhandler.membership.LeftoverTags;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.membership.Rejoiner;
 import java.time.Clock;
@@ -19,8 +20,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Forgets removed nodes. If {@code keyring_file} is set, it also admits new machines and reconnects
- * to lost nodes. It must be added after {@link ClusterModule}, which updates the known nodes.
+ * Forgets removed nodes, and deletes outdated tags. If {@code keyring_file} is set, it also admits
+ * new machines and reconnects to lost nodes. It must be added after {@link ClusterModule}, which
+ * updates the known nodes.
  *
  * @param sync the owner of the peer port; empty if this node receives no configuration
  */
@@ -28,9 +30,12 @@ record MembershipModule(Context context, Optional<ConfigSync> sync) implements A
   @Override
   public void register(Registry registry) {
     ClusterMonitor cluster = context.state().cluster();
-    NodeRemovals removals = new NodeRemovals(this::newClient, cluster::forget, log());
+    NodeRemovals removals =
+        new NodeRemovals(this::newClient, context.state().budget(), cluster::forget, log());
     registry.lifecycle.add(Part.CLUSTER, removals::close);
     registry.userEvents.add(removals::received);
+    boolean hasPeerPort = sync.filter(ConfigSync::hasPeerPort).isPresent();
+    registry.listen(Stage.CLUSTER, new LeftoverTags(context.client(), hasPeerPort, log()));
     Factories.keyringFile(context.settings())
         .ifPresent(
             keyring -> {

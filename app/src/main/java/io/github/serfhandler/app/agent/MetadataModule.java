@@ -2,9 +2,13 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
 import io.github.serfhandler.config.metadata.PublishedMetadata;
 import io.github.serfhandler.service.legacy.MetadataPublisher;
+import io.github.serfhandler.service.legacy.MetadataPublisher.Demand;
+import io.github.serfhandler.service.replication.LocalRecord;
 import java.time.Clock;
 import java.util.function.Consumer;
 
@@ -13,17 +17,30 @@ final class MetadataModule implements AgentModule {
   private final Context context;
   private final MetadataPublisher publisher;
 
-  MetadataModule(Context context, ConfigModule config) {
+  MetadataModule(Context context, ConfigModule config, LocalRecord record) {
     this.context = context;
     publisher =
         new MetadataPublisher(
-            context.state().services(),
+            () -> demand(context.state().cluster().known()),
+            context.state().budget(),
             config.replica,
             config::signed,
             config.sync.orElse(null),
             Clock.systemUTC(),
             Math::random,
             System.getLogger("io.github.serfhandler.health"));
+    record.addListener(publisher::show);
+  }
+
+  private static Demand demand(KnownNodes known) {
+    if (known.hasAlive(Release.WITHOUT_RECORDS)) {
+      return Demand.PUBLISH;
+    } else if (!known.running(Release.WITHOUT_RECORDS).isEmpty()) {
+      return Demand.KEEP;
+    }
+    return known.hasAlive(Release.EARLIER) || known.hasAlive(Release.UNCONFIRMED)
+        ? Demand.KEEP_SHARED
+        : Demand.NONE;
   }
 
   @Override

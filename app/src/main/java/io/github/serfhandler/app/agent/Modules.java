@@ -3,6 +3,7 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.app.agent.Workload.Mode;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.config.validation.Rule;
+import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.service.replication.MissingRecords.Cause;
 import java.io.IOException;
@@ -40,16 +41,17 @@ final class Modules {
     modules.add(new ServiceModule(context));
     modules.add(new DockerModule(context));
     FilesModule files = modules.add(new FilesModule(context, rules));
-    ConfigModule config = modules.add(new ConfigModule(context, proxy));
+    ConfigModule config = modules.add(new ConfigModule(context, proxy, replication.peers));
     HandlerModule handlers = modules.add(new HandlerModule(context, proxy, config, Duration.ZERO));
     SourceModule sources = modules.add(new SourceModule(context, config));
-    modules.add(new MetadataModule(context, config));
-    modules.add(new QueryModule(context, handlers.handlers, files.files, replication.exchange));
+    modules.add(new MetadataModule(context, config, replication.exchange.local()));
+    modules.add(new QueryModule(context, handlers.handlers, files.files));
     config.replica.addListener(context.state().network());
     files.subscribeTo(config.replica);
     modules.add(new RolloutModule(context, config.replica, files, rules));
     modules.add(NetworkModule.withEvents(context, files, config, handlers, sources));
-    modules.add(new ClusterModule(context, files.files, Optional.of(config.replica)));
+    modules.add(
+        new ClusterModule(context, files.files, Optional.of(config.replica), replication.peers));
     modules.add(new MembershipModule(context, config.sync));
     modules.add(new CompletenessModule(context, replication::causeOfMissingRecords));
     config.replica.addListener(context.state().configuration().metadata(context.settings()));
@@ -60,7 +62,7 @@ final class Modules {
     modules.add(new DockerModule(context));
     FilesModule files = modules.add(new FilesModule(context, List.of()));
     modules.add(NetworkModule.withoutEvents(context, files));
-    modules.add(new ClusterModule(context, files.files, Optional.empty()));
+    modules.add(new ClusterModule(context, files.files, Optional.empty(), PeerMessages.none()));
     modules.add(new MembershipModule(context, Optional.empty()));
     modules.add(new CompletenessModule(context, () -> Cause.NOT_REQUESTED));
   }
@@ -73,7 +75,7 @@ final class Modules {
   private static void watch(Context context, Registry modules, SerfHandlerProxy proxy)
       throws InterruptedException {
     FilesModule files = modules.add(new FilesModule(context, List.of()));
-    ConfigModule config = modules.add(new ConfigModule(context, proxy));
+    ConfigModule config = modules.add(new ConfigModule(context, proxy, PeerMessages.none()));
     modules.add(new HandlerModule(context, proxy, config, context.timing().watchResponseDelay()));
     modules.add(new SourceModule(context, config));
     files.subscribeTo(config.replica);

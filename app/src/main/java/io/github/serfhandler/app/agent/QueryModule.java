@@ -1,15 +1,15 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.Queries;
+import io.github.serfhandler.cluster.ReleaseProbe;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.handler.dispatch.AgentHandlers;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
-import io.github.serfhandler.service.replication.RecordExchange;
 
 /** Responds to the queries of other nodes about this node's files, services and status. */
-record QueryModule(
-    Context context, AgentHandlers handlers, ManagedFiles files, RecordExchange exchange)
+record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
     implements AgentModule {
   @Override
   public void register(Registry registry) {
@@ -21,11 +21,13 @@ record QueryModule(
         });
     NodeQueries queries = handlers.queries();
     queries.register(Queries.DOWN_REASONS, none -> context.state().services().downReasons());
-    queries.register(
-        Queries.STATUS,
-        asker -> {
-          exchange.started(asker); // Every version sends this query when it starts.
-          return cluster.answer(asker);
+    queries.register(Queries.STATUS, cluster::answer);
+    queries.intercept(
+        Queries.DRAIN_ACK,
+        ReleaseProbe::isProbe,
+        probe -> {
+          cluster.heard(probe.node(), /* isCurrent= */ true);
+          return Payload.ofText(ReleaseProbe.RESPONSE).bytes();
         });
     queries.register(Queries.DEPENDENCIES, cluster.reach()::answer);
     queries.register(Queries.REACHABILITY, cluster.reach()::answer);

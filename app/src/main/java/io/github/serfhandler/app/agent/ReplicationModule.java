@@ -2,51 +2,80 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.cluster.Release;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
 import io.github.serfhandler.handler.dispatch.EventRelay;
+import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.replication.DirectMessages;
 import io.github.serfhandler.service.replication.MissingRecords.Cause;
 import io.github.serfhandler.service.replication.RecordExchange;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Exchanges service records with the other nodes by direct messages, without Serf's tags. */
-final class ReplicationModule implements AgentModule {
+final class ReplicationModule implements AgentModule, SnapshotListener {
   final RecordExchange exchange;
+  final PeerMessages peers;
   private final Context context;
   private final DirectMessages messages;
 
   ReplicationModule(Context context) {
     this.context = context;
-    messages = new DirectMessages(context.client(), context.state().serfKey(), Daemon.LOG);
-    exchange = new RecordExchange(messages, context.records(), context.store(), context.confDir());
+    DaemonState state = context.state();
+    Optional<KeyringFile> file = Factories.keyringFile(context.settings());
+    Supplier<List<byte[]>> keyring =
+        () -> file.map(one -> one.current().decoded()).orElse(List.of());
+    messages =
+        new DirectMessages(context.client(), state.serfKey(), keyring, state.budget(), Daemon.LOG);
+    exchange =
+        new RecordExchange(
+            messages, state.cluster(), context.records(), context.store(), context.confDir());
+    peers = new PeerMessages(messages::send, node -> state.cluster().known().mayBeCurrent(node));
   }
 
   @Override
   public void register(Registry registry) {
     AgentConnection connection = context.connection();
     messages.onChange(exchange::wake);
-    context.state().services().attach(exchange);
+    LocalServices services = context.state().services();
+    services.attach(
+        new LocalServices.Records(exchange.local(), context.records(), this::hasLegacyNodes));
     registry.lifecycle.add(
         Part.RECORDS,
         () -> {
           connection.onDirectMessage(() -> {}, payload -> {});
           exchange.close();
-          context.state().services().detach();
+          services.attach(null);
           messages.close();
         });
     connection.onDirectMessage(
         messages::connected,
         payload -> {
-          if (messages.received(payload)) {
+          if (messages.received(payload) && !peers.received(payload)) {
             exchange.received(payload);
           }
         });
     EventRelay relay = new EventRelay(messages);
-    registry.listen(Stage.REPLICATION, exchange, relay);
+    registry.listen(Stage.REPLICATION, exchange, relay, this);
     registry.userEvents.add(relay::received);
     registry.report(context.timing().retryGrace(), this::messageProblems);
     registry.report(context.timing().retryGrace(), exchange::transportProblems);
+  }
+
+  @Override
+  public void read(Snapshot snapshot) {
+    peers.update(snapshot);
+  }
+
+  private boolean hasLegacyNodes() {
+    return context.state().cluster().known().hasAlive(Release.WITHOUT_RECORDS);
   }
 
   private List<Problem> messageProblems() {

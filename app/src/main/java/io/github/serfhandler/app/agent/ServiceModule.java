@@ -17,10 +17,16 @@ final class ServiceModule implements AgentModule {
     this.context = context;
     services = context.state().services();
     services.open(context.store(), context.confDir());
+    services.signs(context.settings().get(SettingsTable.SIGNING_KEY_FILE).isPresent());
     services.configure(context.settings().value(SettingsTable.SERVICES));
     monitor =
         new ServiceMonitor(
-            services, context.client(), context.store(), context.confDir(), System.nanoTime());
+            services,
+            context.client(),
+            context.state().budget(),
+            context.store(),
+            context.confDir(),
+            System.nanoTime());
     if (context.settings().value(SettingsTable.WATCH_PORTS)) {
       monitor.watchPorts();
     }

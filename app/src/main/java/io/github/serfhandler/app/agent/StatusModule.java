@@ -70,6 +70,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
     registry.listen(Stage.DIAGNOSTICS, report, this);
     registry.report(Duration.ZERO, conflict::problems);
     registry.report(timing.restartGrace(), logger::problems);
+    registry.report(timing.overloadGrace(), context.state().budget()::problems);
     registry.report(timing.retryGrace(), warnings::omissions);
     registry.report(timing.retryGrace(), machine::disk);
     registry.report(timing.restartGrace(), machine::programs);

@@ -8,6 +8,7 @@ import java.time.Duration;
  *
  * @param retryGrace how long a problem that a retry may solve must last before it is reported
  * @param restartGrace how long a restart of the Serf agent may take before it is reported
+ * @param overloadGrace how long gossip may be overloaded before that is reported
  * @param deploymentGrace how long changed settings may wait for a reload before that is reported
  * @param errorRetry the delay before the next step after an internal error
  * @param keyRetry the minimum interval between two attempts with a new RPC key
@@ -21,6 +22,7 @@ import java.time.Duration;
 public record Timing(
     Duration retryGrace,
     Duration restartGrace,
+    Duration overloadGrace,
     Duration deploymentGrace,
     Duration errorRetry,
     Duration keyRetry,
@@ -33,6 +35,7 @@ public record Timing(
       new Timing(
           Duration.ofSeconds(2),
           Duration.ofSeconds(5),
+          Duration.ofSeconds(15),
           Duration.ofMinutes(2),
           Duration.ofSeconds(1),
           Duration.ofMinutes(1),

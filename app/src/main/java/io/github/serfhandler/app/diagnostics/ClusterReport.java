@@ -29,6 +29,7 @@ import io.github.serfhandler.cluster.status.StatusQuery;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.DownReasons;
 import java.time.Clock;
@@ -120,10 +121,10 @@ public record ClusterReport(
       Evidence evidence = new Evidence(reasons.join(), latest, status.isFailedForOthers(self));
       List<Problem> found = new ArrayList<>(ClusterProblems.of(snapshot, evidence, now));
       List<Problem> own = new ArrayList<>(own(saved, status.answers().get(self)));
-      // The daemon's status file also includes other nodes' reachability problems.
-      own.removeIf(one -> one.kind() == Kind.REACH);
+      // The daemon's status file merges these problems with those of other nodes.
+      own.removeIf(ClusterReport::isMerged);
       List<Problem> reported = new ArrayList<>(status.problems(snapshot));
-      reported.addAll(unreached(status.answers().get(self), self));
+      reported.addAll(unmerged(status.answers().get(self), self));
       found.addAll(uses.mergeProblems(reported));
       if (!isDaemonRunning && before.self().equals(self)) {
         found.add(ClusterStatus.silent(List.of(self)));
@@ -206,13 +207,14 @@ public record ClusterReport(
             .exceptionally(e -> DownReasons.NONE);
   }
 
-  /** Returns the local daemon's reachability problems. */
-  private static List<Problem> unreached(@Nullable NodeStatus answer, String self) {
+  private static boolean isMerged(Problem problem) {
+    return problem.kind() == Kind.REACH || problem.code() == ProblemCode.GOSSIP_OVERLOADED;
+  }
+
+  /** Returns the local daemon's own part of the problems that its status file merges. */
+  private static List<Problem> unmerged(@Nullable NodeStatus answer, String self) {
     return (answer == null ? List.<Problem>of() : answer.problems())
-        .stream()
-            .filter(one -> one.kind() == Kind.REACH)
-            .map(one -> one.on(List.of(self)))
-            .toList();
+        .stream().filter(ClusterReport::isMerged).map(one -> one.on(List.of(self))).toList();
   }
 
   private static boolean isAlive(Node node) {

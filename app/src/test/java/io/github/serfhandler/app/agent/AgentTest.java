@@ -10,6 +10,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.ConsumerHandler;
@@ -87,7 +88,8 @@ class AgentTest {
     proxy.register(SerfHandlerProxy.DEFAULT, new ConfigHandler());
     Map<String, ConfigSource> stores = Map.of("dir", new DirectorySource(confDir));
     Workload workload = new Workload(Mode.WATCH, List.of(), Optional.of(proxy), stores);
-    DaemonState state = DaemonState.create(() -> Factories.client(settings));
+    DaemonState state =
+        DaemonState.create(() -> Factories.client(settings), () -> new AgentStats(Map.of()));
     try (AgentConnection connection = connect(settings)) {
       new Agent(settings, workload, connection, state, Timing.DEFAULT, () -> {}).close();
     } finally {
@@ -111,7 +113,8 @@ class AgentTest {
   void dropsTheMetricsOfModulesThatAReloadRemoves() throws Exception {
     Settings withEvents = settings("on");
     Settings withoutEvents = settings("off");
-    DaemonState state = DaemonState.create(() -> Factories.client(withEvents));
+    DaemonState state =
+        DaemonState.create(() -> Factories.client(withEvents), () -> new AgentStats(Map.of()));
     try (AgentConnection connection = connect(withEvents)) {
       assertThat(metrics(withEvents, connection, state)).contains("serf_handler_events_");
       assertThat(metrics(withoutEvents, connection, state)).doesNotContain("serf_handler_events_");
@@ -121,19 +124,20 @@ class AgentTest {
     }
   }
 
-  /** A node without a record exchange serves older nodes at once, through the tags. */
+  /** A node without a record exchange announces its services through the tags. */
   @Test
   void dropsTheRecordExchangeThatAReloadRemoves() throws Exception {
     Settings withEvents = settings("on");
-    DaemonState state = DaemonState.create(() -> Factories.client(withEvents));
+    DaemonState state =
+        DaemonState.create(() -> Factories.client(withEvents), () -> new AgentStats(Map.of()));
     try (AgentConnection connection = connect(withEvents)) {
       try (Agent agent = start(withEvents, connection, state)) {
         Duration unused = agent.step();
-        assertThat(state.services().olderNodesIn()).isPositive();
+        assertThat(state.services().isAttached()).isTrue();
       }
       try (Agent agent = start(settings("off"), connection, state)) {
         Duration unused = agent.step();
-        assertThat(state.services().olderNodesIn()).isZero();
+        assertThat(state.services().isAttached()).isFalse();
       }
     } finally {
       state.network().close();

@@ -26,6 +26,7 @@ public final class ShortTimingAgent implements CommandTable {
       new Timing(
           Timing.DEFAULT.retryGrace(),
           Timing.DEFAULT.restartGrace(),
+          Timing.DEFAULT.overloadGrace(),
           Timing.DEFAULT.deploymentGrace(),
           Timing.DEFAULT.errorRetry(),
           Timing.DEFAULT.keyRetry(),

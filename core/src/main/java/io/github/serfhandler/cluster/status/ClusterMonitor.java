@@ -12,9 +12,9 @@ import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfProtocolException;
 import io.github.serfhandler.client.SerfTimeoutException;
-import io.github.serfhandler.client.TagChange;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.cluster.SerfOnlyDetector;
+import io.github.serfhandler.cluster.MemberSurvey;
+import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
@@ -24,18 +24,22 @@ import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.service.replication.RecordExchange;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -44,30 +48,30 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The daemon's view of the other nodes. It remembers them, responds to their status queries, and
  * queries them while someone is watching the status. Thread-safe.
  *
- * <p>The monitor sends one query at a random time after startup, so that other nodes learn that
- * serf-handler runs here. Apart from {@link SerfOnlyDetector}, it then sends nothing until {@link
+ * <p>On a new node, the monitor sends one query if some members run an earlier release, which has
+ * no other way to learn that serf-handler runs here. It then sends nothing until {@link
  * #requestStatus} is called. While a person is watching, it queries every five seconds. For
- * monitoring programs, which poll every node, the whole cluster sends about one query per second. A
- * node that does not respond or has different configuration is queried again and is only reported
- * if that persists, so a restart of serf-handler is not reported as a problem.
+ * monitoring programs, which poll every node, the queries are background work within the {@link
+ * GossipBudget}. A node that does not respond or has different configuration is queried again and
+ * is only reported if that persists, so a restart of serf-handler is not reported as a problem.
  */
-public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
+public final class ClusterMonitor
+    implements SnapshotListener, MemberSurvey.Memory, RecordExchange.Releases, AutoCloseable {
   /**
    * How long a cluster problem must last before it is reported, since Serf may be restarting on a
    * node.
    */
   private static final Duration MIN_PROBLEM_DURATION = Duration.ofSeconds(2);
 
-  /**
-   * The jitter of the startup query per cluster member, since all nodes may have started together.
-   */
-  private static final long START_NANOS = Duration.ofMillis(50).toNanos();
+  /** The number of queries that a round usually needs if nodes are silent or report problems. */
+  private static final int QUERIES_WITH_PROBLEMS = 4;
 
   private static final long PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
 
@@ -98,7 +102,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private final System.Logger log;
   private final ReasonQueries reasons;
   private final ReachabilityMonitor reach;
-  private final SerfOnlyDetector serfOnly;
+  private final GossipBudget budget;
   private final WorkerThread worker = new WorkerThread();
 
   // Confined to the thread that polls the Serf agent.
@@ -118,11 +122,13 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @GuardedBy("this")
   private KnownNodes known = KnownNodes.NONE;
 
-  /**
-   * Whether a query has shown on which nodes serf-handler runs. Until then, the state file would be
-   * wrong.
-   */
-  private volatile boolean hasAnswers;
+  /** Whether nodes with earlier releases have yet to learn that serf-handler runs here. */
+  @GuardedBy("this")
+  private boolean isNew;
+
+  /** The releases that members have shown since the last pass, before they were known. */
+  @GuardedBy("this")
+  private final Map<String, Release> early = new HashMap<>();
 
   /** The {@code nanoTime} of the next query; null if none is scheduled. */
   @GuardedBy("this")
@@ -170,7 +176,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   private long share = -1;
 
   /**
-   * The nodes whose silence in the last query is outdated: since it began, they have sent a query
+   * The nodes whose silence in the last query is outdated: since it began, they have sent a message
    * themselves, or their member status, tags or services have changed, as during a reboot.
    */
   @GuardedBy("this")
@@ -202,6 +208,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
    */
   public ClusterMonitor(
       Supplier<SerfClient> agent,
+      GossipBudget budget,
       ProblemList problems,
       String version,
       Clock clock,
@@ -213,9 +220,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.log = log;
-    this.reasons = new ReasonQueries(agent, log);
+    this.reasons = new ReasonQueries(agent, budget, log);
     this.reach = new ReachabilityMonitor(nanoTime, log);
-    this.serfOnly = new SerfOnlyDetector(agent, new Memory(), clock, nanoTime, log);
+    this.budget = budget;
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
     problems.others(
@@ -305,19 +312,25 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     synchronized (this) {
       forgetSilenceOfChangedNodes(result.snapshot().catalog());
       snapshot = result.snapshot();
+      isNew |=
+          !known.self().equals(snapshot.self())
+              || snapshot.node(snapshot.self()).filter(KnownNodes::isRemoved).isPresent();
       known = known.next(snapshot.self(), snapshot.catalog(), mayHaveRestarted, clock.millis());
-      if (!worker.isStarted()) {
-        due =
-            nanoTime.getAsLong()
-                + ThreadLocalRandom.current().nextLong(START_NANOS * (members() + 1));
-        worker.start("fleet", this::ask, log);
+      known = early.isEmpty() ? known : known.withReleases(early);
+      early.clear();
+      if (due == null && !isAsking && needsIntroduction()) {
+        due = askedAt + PAUSE_NANOS;
+        worker.signal();
       }
+      worker.start("fleet", this::ask, log);
     }
     reach.read(result.snapshot());
-    if (hasAnswers) {
-      serfOnly.checkMembers();
-    }
     mayHaveRestarted = false;
+  }
+
+  @GuardedBy("this")
+  private boolean needsIntroduction() {
+    return isNew && (known.hasAlive(Release.EARLIER) || known.hasAlive(Release.WITHOUT_RECORDS));
   }
 
   @GuardedBy("this")
@@ -348,16 +361,40 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @SuppressWarnings("ReferenceEquality") // Unchanged nodes are the same object.
   private void write() {
     KnownNodes latest = known();
-    if (file != null && hasAnswers && latest != written) {
+    if (file != null && latest != written) {
       file.write(latest.json().compact() + "\n");
       written = latest;
       writtenAt = nanoTime.getAsLong();
     }
   }
 
-  /** Returns the other nodes that this node has seen. */
+  @Override
   public synchronized KnownNodes known() {
     return known;
+  }
+
+  @Override
+  public synchronized void update(UnaryOperator<KnownNodes> change) {
+    known = change.apply(known);
+  }
+
+  @Override
+  public Set<String> withoutRecords() {
+    return known().running(Release.WITHOUT_RECORDS);
+  }
+
+  @Override
+  public void heard(String node, boolean isCurrent) {
+    heard(node, isCurrent ? Release.CURRENT : Release.EARLIER);
+  }
+
+  private synchronized void heard(String node, Release release) {
+    if (known.nodes().containsKey(node)) {
+      forgetSilence(node);
+      known = known.release(node) == release ? known : known.withReleases(Map.of(node, release));
+    } else if (early.size() < KnownNodes.MAX_NODES) {
+      early.put(node, release);
+    }
   }
 
   /** Forgets a node that has been removed from the cluster. */
@@ -378,7 +415,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
       requestedAt = now;
       watchedAt = isUrgent ? Long.valueOf(now) : watchedAt;
       long wait = isUrgent ? Math.max(0, askedAt + PAUSE_NANOS - now) : waitForProgram(now);
-      if (worker.isStarted() && (due == null || isUrgent || (hasAnswers && wait < due - now))) {
+      if (worker.isStarted() && (due == null || isUrgent || wait < due - now)) {
         due = now + wait;
       }
       worker.signal();
@@ -415,13 +452,26 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
 
   /** Sends the status query if it is due, and returns the nanoseconds until the next call. */
   private long ask() throws InterruptedException {
-    Snapshot seen;
-    KnownNodes nodes;
+    Priority priority;
+    int queries;
     synchronized (this) {
       long now = nanoTime.getAsLong();
       if (due == null || due - now > 0) {
         return due == null ? WorkerThread.NEVER : due - now;
       }
+      priority = isRecent(watchedAt) ? Priority.PROMPT : Priority.BACKGROUND;
+      queries = status.incomplete().isEmpty() && !wantsUses() ? 1 : QUERIES_WITH_PROBLEMS;
+    }
+    long wait = budget.tryAcquire(priority, queries);
+    if (wait > 0) {
+      return wait;
+    }
+    Snapshot seen;
+    KnownNodes nodes;
+    boolean isIntroduction;
+    synchronized (this) {
+      long now = nanoTime.getAsLong();
+      isIntroduction = needsIntroduction();
       due = null;
       seen = snapshot;
       nodes = known;
@@ -433,28 +483,26 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     try (SerfClient client = agent.get()) {
       StatusQuery query = new StatusQuery(client, seen, nodes);
       long time = clock.millis();
-      accept(worker.interruptibly(() -> query.askAsDaemon(time)));
-      serfOnly.checkMembers();
+      accept(worker.interruptibly(() -> query.askAsDaemon(isIntroduction, time)));
+      synchronized (this) {
+        isNew &= !isIntroduction;
+      }
       accept(
           wantsUses()
               ? worker.interruptibly(
                   () -> query.consumerReports(QueryEnd.TIMEOUT, Optional.empty()))
               : ConsumerReports.NONE);
-      // Uninstalling the package leaves this tag behind. With it, other nodes would not notice if
-      // this process stopped.
-      if (seen.catalog().node(seen.self()).filter(KnownNodes::isRemoved).isPresent()) {
-        client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
-      }
+
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot query the status of the other nodes: " + e.getMessage());
     }
     synchronized (this) {
       isAsking = false;
-      if (due == null && (isRecent(watchedAt) || !hasAnswers)) {
+      if (due == null && isRecent(watchedAt)) {
         due = askedAt + PAUSE_NANOS;
       } else if (due == null && isRecent(requestedAt) && !status.problems(snapshot).isEmpty()) {
         // Keep querying until the problem is resolved.
-        due = askedAt + Math.max(PAUSE_NANOS, SHARE_NANOS * members() / 10);
+        due = askedAt + Math.max(PAUSE_NANOS, SHARE_NANOS * members());
       }
     }
     return 0;
@@ -481,7 +529,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
 
   private synchronized void accept(ClusterStatus answers) {
     known = answers.update(known);
-    hasAnswers = true;
+
     status = answers;
     found = answers.found();
     changed.forEach(node -> status = status.withoutSilenceOf(node));
@@ -490,9 +538,7 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
 
   /** Returns the response to {@link SerfOnlyNodes#QUERY}; empty for no response. */
   public synchronized byte[] handlerNodes() {
-    return hasAnswers
-        ? SerfOnlyNodes.answer(snapshot.catalog(), known, clock.millis())
-        : new byte[0];
+    return SerfOnlyNodes.answer(snapshot.catalog(), known, clock.millis());
   }
 
   /** Returns the response to another node's {@link NodeStatus#QUERY}. */
@@ -500,8 +546,11 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
     Snapshot seen;
     KnownNodes nodes;
     synchronized (this) {
-      known = known.withHandler(Set.of(asker));
-      forgetSilence(asker);
+      if (!asker.isEmpty()) {
+        known = known.withHandler(Set.of(asker));
+        Release last = known.release(asker);
+        heard(asker, last == Release.WITHOUT_RECORDS ? last : Release.UNCONFIRMED);
+      }
       seen = snapshot;
       nodes = known;
     }
@@ -567,30 +616,9 @@ public final class ClusterMonitor implements SnapshotListener, AutoCloseable {
   @Override
   public void close() {
     worker.close();
-    serfOnly.close();
+
     reasons.close();
     reach.close();
     write();
-  }
-
-  private final class Memory implements SerfOnlyDetector.Memory {
-    @Override
-    public Snapshot snapshot() {
-      synchronized (ClusterMonitor.this) {
-        return snapshot;
-      }
-    }
-
-    @Override
-    public KnownNodes known() {
-      return ClusterMonitor.this.known();
-    }
-
-    @Override
-    public void asked(Set<String> answered, Set<String> silent, long until) {
-      synchronized (ClusterMonitor.this) {
-        known = known.asked(answered, silent, until);
-      }
-    }
   }
 }

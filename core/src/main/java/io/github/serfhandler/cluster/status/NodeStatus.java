@@ -56,7 +56,9 @@ public record NodeStatus(
     List<RolloutProgress> rollouts,
     boolean isConsumer,
     Map<String, Long> found) {
-  /** The name of the query. Its payload is the name of the node whose daemon sends it. */
+  /**
+   * The name of the query. Its payload is empty, or the name of a node whose daemon has started.
+   */
   public static final String QUERY = "node_status";
 
   /** The remedy that points to the details which did not fit into the response. */

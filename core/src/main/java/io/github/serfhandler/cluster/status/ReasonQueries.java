@@ -9,6 +9,8 @@ import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.SerfReader;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -33,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A node is queried once for each value of its {@code down} tag. A node that has not responded
  * or has a drained instance is queried again after a minute, with a backoff of up to an hour. One
  * with an instance that may be restarting is queried again after 5 s. Every node may have polling
- * clients, so queries on their behalf are delayed by a random time that limits the whole cluster to
- * about five queries per second.
+ * clients, so queries on their behalf are delayed by a random time and wait for the {@link
+ * GossipBudget}.
  */
 public final class ReasonQueries implements AutoCloseable {
   private static final long NANOS_PER_NODE = Duration.ofMillis(200).toNanos();
@@ -95,6 +97,7 @@ public final class ReasonQueries implements AutoCloseable {
   }
 
   private final Supplier<SerfClient> agent;
+  private final GossipBudget budget;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final System.Logger log;
   private final LongSupplier nanoTime;
@@ -110,17 +113,21 @@ public final class ReasonQueries implements AutoCloseable {
   @GuardedBy("this")
   private long due;
 
+  private volatile Priority priority = Priority.BACKGROUND;
+
   /**
    * Creates an idle instance. The thread starts with the first request.
    *
    * @param agent supplies a new connection to the Serf agent
    */
-  public ReasonQueries(Supplier<SerfClient> agent, System.Logger log) {
-    this(agent, log, System::nanoTime);
+  public ReasonQueries(Supplier<SerfClient> agent, GossipBudget budget, System.Logger log) {
+    this(agent, budget, log, System::nanoTime);
   }
 
-  ReasonQueries(Supplier<SerfClient> agent, System.Logger log, LongSupplier nanoTime) {
+  ReasonQueries(
+      Supplier<SerfClient> agent, GossipBudget budget, System.Logger log, LongSupplier nanoTime) {
     this.agent = agent;
+    this.budget = budget;
     this.log = log;
     this.nanoTime = nanoTime;
   }
@@ -169,6 +176,7 @@ public final class ReasonQueries implements AutoCloseable {
       return;
     }
     due = nanoTime.getAsLong() + (isUrgent ? 0 : randomDelay(catalog.nodes().size()));
+    priority = isUrgent ? Priority.PROMPT : Priority.BACKGROUND;
     worker.start("down-reasons", this::ask, log);
     worker.signal();
   }
@@ -215,6 +223,10 @@ public final class ReasonQueries implements AutoCloseable {
       if (nodes.isEmpty() || remaining > 0) {
         return nodes.isEmpty() ? WorkerThread.NEVER : remaining;
       }
+    }
+    long wait = budget.tryAcquire(priority, 1);
+    if (wait > 0) {
+      return wait;
     }
     DownReasons answers;
     try (SerfClient client = agent.get()) {

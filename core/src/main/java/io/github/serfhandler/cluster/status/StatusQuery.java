@@ -96,13 +96,17 @@ public final class StatusQuery {
   }
 
   /**
-   * Runs the query for the daemon, which also tells the other nodes that serf-handler runs here. It
-   * always waits for the full timeout, because Serf logs an error for each query that ends early.
-   * This also gives silent nodes time to restart before they are queried again.
+   * Runs the query for the daemon. It always waits for the full timeout, because Serf logs an error
+   * for each query that ends early. This also gives silent nodes time to restart before they are
+   * queried again.
+   *
+   * @param isIntroduction whether to tell the other nodes that serf-handler has started here
    */
-  ClusterStatus askAsDaemon(long now) {
+  ClusterStatus askAsDaemon(boolean isIntroduction, long now) {
     return ask(
-        Queries.STATUS.request(snapshot.self()).end(QueryEnd.TIMEOUT), Set.copyOf(asked), now);
+        Queries.STATUS.request(isIntroduction ? snapshot.self() : "").end(QueryEnd.TIMEOUT),
+        Set.copyOf(asked),
+        now);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Version;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -143,10 +144,28 @@ public final class AntiEntropy {
     }
   }
 
-  /** Sends digests soon: after a start, a reconnection or the return of a member. */
+  /** Returns the digest for a node that has requested it; empty if this node lacks the product. */
+  public Optional<byte[]> directDigest(String product) {
+    return Optional.ofNullable(products.get(product)).map(one -> one.directDigest().payload());
+  }
+
+  /** Handles a response to {@link GossipNetwork#requestDigests}; ignores it if it is invalid. */
+  public void directDigestReceived(byte[] payload, long now) {
+    try {
+      Digest digest = Digest.parse(payload);
+      ProductSync productSync = products.get(digest.product());
+      if (productSync != null) {
+        productSync.receivedDirectDigest(digest, now);
+      }
+    } catch (RejectedException e) {
+      return; // Any member can send invalid digests.
+    }
+  }
+
+  /** Compares with other nodes soon: after a start, a reconnection or the return of a member. */
   public void compareSoon(long now) {
     for (ProductSync productSync : products.values()) {
-      productSync.compareSoon(now);
+      productSync.compareDirectly(now);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.github.serfhandler.config.antientropy;
 
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import java.util.List;
 
 /**
@@ -15,6 +17,19 @@ public interface GossipNetwork {
    * Does nothing if the key has been removed.
    */
   void repair(String product, String key);
+
+  /** Asks for permission to broadcast one message; see {@link GossipBudget#tryAcquire}. */
+  default long tryAcquire(Priority priority) {
+    return 0;
+  }
+
+  /**
+   * Asks a few nodes directly for their digest of a product, and returns false if there are none to
+   * ask. Responses are reported through {@link AntiEntropy#directDigestReceived}.
+   */
+  default boolean requestDigests(String product) {
+    return false;
+  }
 
   /** Returns whether this node can pull from another one. The name comes from the network. */
   boolean canPull(String node);

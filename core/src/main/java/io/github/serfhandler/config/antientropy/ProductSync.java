@@ -6,6 +6,8 @@ import io.github.serfhandler.config.antientropy.KeyTable.KeySum;
 import io.github.serfhandler.config.antientropy.KeyTable.LocalKey;
 import io.github.serfhandler.config.antientropy.PersistentConflicts.Answer;
 import io.github.serfhandler.config.metadata.NodeMetadata;
+import io.github.serfhandler.config.metadata.SharedMetadata;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -29,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>to a list with missing or outdated keys, with the updates themselves (repairs);
  *   <li>to a list with newer keys, with its own list, so that other nodes see what it lacks.
  * </ul>
+ *
+ * <p>After a start or a network partition, the node asks a few nodes directly for their digests
+ * instead of broadcasting its own. If they are equal, nothing is broadcast.
  *
  * <p>If a tombstone is missing from the list of a node that has too many keys, this node archives
  * it too instead of sending it, so that all nodes agree again.
@@ -60,6 +65,9 @@ final class ProductSync {
    * arrives first.
    */
   private static final int STARTUP_DIGESTS = 3;
+
+  /** The number of periodic digests that direct requests replace if nobody responds. */
+  private static final int DIRECT_ATTEMPTS = 4;
 
   /** The pause between repairs of a key doubles this often at most. */
   private static final int MAX_DOUBLINGS = 16;
@@ -112,6 +120,12 @@ final class ProductSync {
   /** Whether the periodic digest must be sent. */
   private boolean digestDue;
 
+  /** When to ask the budget for the periodic digest. */
+  private long digestAt = NEVER;
+
+  /** The remaining direct requests; negative after a response. */
+  private int directAttempts = DIRECT_ATTEMPTS;
+
   /** How many of the next digests say that this node has just started. */
   private int firstDigests = STARTUP_DIGESTS;
 
@@ -154,7 +168,10 @@ final class ProductSync {
       key.updatedAt = now;
       cancelRepair(key);
     }
-    compareSoon(now);
+    // Needless metadata is deleted slowly, which would keep the interval short for a long time.
+    if (!revision.deleted() || !name.startsWith(SharedMetadata.KEY_PREFIX)) {
+      compareSoon(now);
+    }
   }
 
   /**
@@ -217,6 +234,41 @@ final class ProductSync {
     }
     conflicts.reset();
     trickle.inconsistent(sender.delays(), now);
+  }
+
+  /** Compares with a few nodes soon, because this node may have missed changes. */
+  void compareDirectly(long now) {
+    directAttempts = DIRECT_ATTEMPTS;
+    compareSoon(now);
+  }
+
+  /** Returns the digest of all keys, for a node that has requested it. */
+  Digest directDigest() {
+    GossipNetwork network = sender.network;
+    Optional<KeySum> ordersSum = Optional.of(Objects.requireNonNull(orders).keys.sum());
+    return new Digest(
+        product,
+        false,
+        ordersSum,
+        network.self(),
+        network.archivesDeletions(),
+        false,
+        List.of(item(HashPrefix.ALL, true)));
+  }
+
+  /** Handles a digest that this node has requested. */
+  void receivedDirectDigest(Digest digest, long now) {
+    Digest own = directDigest();
+    if (digest.items().equals(own.items()) && digest.orders().equals(own.orders())) {
+      // One equal node does not disprove a difference from another.
+      if (directAttempts >= 0 && !isOutOfSync()) {
+        trickle.settle(sender.delays(), now);
+      }
+    } else {
+      continueExchange(now); // No other node has received the digest, so none will respond.
+      receivedDigest(digest, now);
+    }
+    directAttempts = -1;
   }
 
   /** Records an update from the network; returns whether this node sent it. */
@@ -329,6 +381,7 @@ final class ProductSync {
     }
     if (all) {
       trickle.consistent();
+      digestAt = NEVER;
       pulls.onEqualDigest(keys.sum(), now);
       outOfSync = false;
       firstDigests = 0;
@@ -446,7 +499,7 @@ final class ProductSync {
 
   /** Returns the time of the next {@link #run}. */
   long next() {
-    long next = Math.min(pulls.next(), Math.min(answersAt, repairsAt));
+    long next = Math.min(Math.min(pulls.next(), digestAt), Math.min(answersAt, repairsAt));
     next = localChanges.isEmpty() ? next : Math.min(next, sender.budget.nextChangeAt());
     return orders == null ? next : Math.min(next, Math.min(trickle.next(), orders.next()));
   }
@@ -457,8 +510,19 @@ final class ProductSync {
       orders.run(now);
     }
     if (orders != null && trickle.next() <= now && trickle.run(sender.delays(), now)) {
-      digestDue = true;
-      answersAt = Math.min(answersAt, now);
+      if (directAttempts > 0 && sender.network.requestDigests(product)) {
+        directAttempts--;
+      } else {
+        digestAt = now;
+      }
+    }
+    if (digestAt <= now) {
+      long wait = sender.network.tryAcquire(Priority.BACKGROUND);
+      digestAt = wait > 0 ? now + wait : NEVER;
+      if (wait == 0) {
+        digestDue = true;
+        answersAt = Math.min(answersAt, now);
+      }
     }
     pulls.run(keys.sum(), now);
     if (!localChanges.isEmpty() && sender.budget.nextChangeAt() <= now) {
@@ -472,6 +536,9 @@ final class ProductSync {
       return;
     }
     long at = sender.nextAttempt(now, isInExchange(now));
+    if (at <= now && !(digestDue && answersAt < repairsAt)) {
+      at = now + overloadDelay(now);
+    }
     if (at > now) {
       answersAt = answersAt <= now ? at : answersAt;
       repairsAt = repairsAt <= now ? at : repairsAt;
@@ -480,6 +547,21 @@ final class ProductSync {
     if (repairsAt <= answersAt || (!sendDigest(now) && repairsAt <= now)) {
       sendRepair(now);
     }
+  }
+
+  /** Returns how long overload delays the next response. Users' changes are not delayed. */
+  private long overloadDelay(long now) {
+    long wait = sender.network.tryAcquire(Priority.PROMPT);
+    if (wait == 0) {
+      return 0;
+    }
+    for (int i = repairs.size() - 1; i >= 0 && repairsAt <= now; i--) {
+      if (repairs.get(i).isLocalChange) {
+        localChanges.add(takeRepair(i));
+      }
+    }
+    repairsAt = repairs.isEmpty() ? NEVER : repairsAt;
+    return wait + answerDelay(now);
   }
 
   /**

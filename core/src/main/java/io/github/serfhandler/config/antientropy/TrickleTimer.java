@@ -28,6 +28,12 @@ final class TrickleTimer {
     redundant = true;
   }
 
+  /** Skips to the longest interval, because a direct comparison has found no difference. */
+  void settle(ResponseDelays delays, long now) {
+    interval = imax;
+    begin(delays, now);
+  }
+
   /** Returns to the shortest interval after a difference or a change. */
   void inconsistent(ResponseDelays delays, long now) {
     if (interval > delays.imin()) {

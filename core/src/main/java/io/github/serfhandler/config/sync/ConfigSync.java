@@ -1,8 +1,10 @@
 package io.github.serfhandler.config.sync;
 
 import static io.github.serfhandler.config.ConfigStore.Drift.UNMANAGED;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
@@ -32,6 +34,10 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
+import io.github.serfhandler.gossip.PeerMessages;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.WorkerThread;
@@ -39,6 +45,8 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +83,12 @@ public final class ConfigSync
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(4);
   private static final int MAX_LOGGED_ONCE = 1000;
 
+  /** The number of nodes that are asked directly for a digest. */
+  private static final int COMPARED_NODES = 3;
+
+  private static final String DIGEST_REQUEST = "digest_request";
+  private static final String DIGEST = "digest";
+
   /** Work for the thread {@code config-sync}. */
   private interface Message {
     void run() throws InterruptedException;
@@ -82,6 +96,8 @@ public final class ConfigSync
 
   private final Replica replica;
   private final SerfClient client;
+  private final GossipBudget budget;
+  private final PeerMessages peers;
   private final ConfigIndex index;
   private final AntiEntropy antiEntropy;
   private final Network network;
@@ -132,12 +148,16 @@ public final class ConfigSync
       Replica replica,
       ConfigIndex index,
       SerfClient client,
+      GossipBudget budget,
+      PeerMessages peers,
       FileStore files,
       Path confDir,
       LongSupplier nanoTime,
       Logger log) {
     this.replica = replica;
     this.client = client;
+    this.budget = budget;
+    this.peers = peers;
     this.nanoTime = nanoTime;
     this.log = log;
     this.index = index;
@@ -166,6 +186,14 @@ public final class ConfigSync
     this.nextCount = nextRefresh;
     replica.addListener(this);
     replica.useIndex(index);
+    peers.subscribe(DIGEST_REQUEST, (node, product) -> sendDigest(node, product.asText()));
+    peers.subscribe(
+        DIGEST,
+        (node, digest) -> {
+          byte[] bytes = digest.asText().getBytes(UTF_8);
+          enqueue(
+              bytes.length, () -> antiEntropy.directDigestReceived(bytes, nanoTime.getAsLong()));
+        });
   }
 
   /** Adds a route to the peer port, if this node has one. */
@@ -173,6 +201,11 @@ public final class ConfigSync
     if (server != null) {
       server.route(path, maxBytes, route);
     }
+  }
+
+  /** Returns whether this process serves the peer port. */
+  public boolean hasPeerPort() {
+    return server != null;
   }
 
   // Called by the thread that polls the Serf agent.
@@ -247,17 +280,17 @@ public final class ConfigSync
 
   @Override
   public void digestReceived(byte[] payload) {
-    // Any member can send many large digests. Dropping one is safe, because the next comparison
-    // finds the same difference.
-    if (digestBytes.addAndGet(payload.length) <= MAX_DIGEST_BYTES
-        && enqueue(
-            () -> {
-              digestBytes.addAndGet(-payload.length);
-              antiEntropy.digestReceived(payload, nanoTime.getAsLong());
-            })) {
-      return;
-    }
-    digestBytes.addAndGet(-payload.length);
+    enqueue(payload.length, () -> antiEntropy.digestReceived(payload, nanoTime.getAsLong()));
+  }
+
+  private void sendDigest(String node, String product) {
+    enqueue(
+        product.length(),
+        () ->
+            antiEntropy
+                .directDigest(product)
+                .ifPresent(
+                    digest -> peers.send(node, DIGEST, JsonValue.of(new String(digest, UTF_8)))));
   }
 
   @Override
@@ -289,12 +322,27 @@ public final class ConfigSync
     return added;
   }
 
+  /**
+   * Queues a message about digests, unless too many bytes are queued. Any member can send many of
+   * them, and dropping one is safe, because the next comparison finds the same difference.
+   */
+  private void enqueue(int bytes, Message message) {
+    Message counted =
+        () -> {
+          digestBytes.addAndGet(-bytes);
+          message.run();
+        };
+    if (digestBytes.addAndGet(bytes) > MAX_DIGEST_BYTES || !enqueue(counted)) {
+      digestBytes.addAndGet(-bytes);
+    }
+  }
+
   // Called by the thread config-sync.
 
   /** Performs the work that is due, and returns the nanoseconds until the next call. */
   private long step() throws InterruptedException {
     if (closing) {
-      tag.withdraw();
+
       ended.countDown();
       return WorkerThread.NEVER;
     }
@@ -561,6 +609,22 @@ public final class ConfigSync
     @Override
     public void digest(byte[] payload) {
       attempt(() -> client.event(ConfigEvent.DIGEST.wireName(), Payload.of(payload)));
+    }
+
+    @Override
+    public long tryAcquire(Priority priority) {
+      return budget.tryAcquire(priority, 1);
+    }
+
+    @Override
+    public boolean requestDigests(String product) {
+      List<Node> nodes = new ArrayList<>(peers.peers());
+      nodes.removeIf(node -> !node.products().contains(product));
+      Collections.shuffle(nodes);
+      nodes.stream()
+          .limit(COMPARED_NODES)
+          .forEach(node -> peers.send(node.name(), DIGEST_REQUEST, JsonValue.of(product)));
+      return !nodes.isEmpty();
     }
 
     @Override

@@ -17,10 +17,11 @@ import java.time.Duration;
  * Confined to one thread, except for {@link #problem}.
  *
  * <p>The tag is set whenever it is missing: at startup, and after a restart or reload of the Serf
- * agent. If another process on this node serves its own peer port, the tag is left unchanged, and
- * this process's digests omit the node name, so that no node pulls from the wrong process.
+ * agent. It stays at shutdown, so that a restart changes no tag. If another process on this node
+ * serves its own peer port, the tag is left unchanged, and this process's digests omit the node
+ * name, so that no node pulls from the wrong process.
  */
-final class PeerPortTag {
+public final class PeerPortTag {
   private static final Duration RETRY = Duration.ofSeconds(10);
 
   private final SerfClient client;
@@ -82,16 +83,10 @@ final class PeerPortTag {
     }
   }
 
-  /** Removes the tag at shutdown if it names this process's port. */
-  void withdraw() {
-    if (isOwn) {
-      isOwn = false;
-      try {
-        client.setTags(TagChange.none().delete(PeerFetcher.TAG));
-      } catch (SerfException e) {
-        log.log(Level.DEBUG, cannotChange(e)); // The Serf agent often stops first.
-      }
-    }
+  /** Returns whether a process serves the port in the tag of the local member. Takes up to 1 s. */
+  public static boolean isServed(Member self) {
+    InetSocketAddress port = PeerFetcher.address(self);
+    return port != null && acceptsConnections(port);
   }
 
   private static String cannotChange(SerfException e) {

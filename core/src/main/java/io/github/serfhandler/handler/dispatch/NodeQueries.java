@@ -14,6 +14,7 @@ import java.lang.System.Logger.Level;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** Dispatches the reserved {@link Queries} to their responders. Thread-safe. */
@@ -31,6 +32,18 @@ public final class NodeQueries {
   /** Sets a responder, which gets the decoded request. An empty result sends no response. */
   public <Q> void register(QueryType<Q, ?> type, Function<Q, byte[]> responder) {
     responders.put(type.name(), request -> responder.apply(type.requestDecoder().apply(request)));
+  }
+
+  /** Lets another responder handle some of the requests of a registered query. */
+  public <Q> void intercept(
+      QueryType<Q, ?> type, Predicate<Q> isHandled, Function<Q, byte[]> responder) {
+    responders.computeIfPresent(
+        type.name(),
+        (name, others) ->
+            bytes -> {
+              Q request = type.requestDecoder().apply(bytes);
+              return isHandled.test(request) ? responder.apply(request) : others.apply(bytes);
+            });
   }
 
   /** Returns the response, which is empty if there is no responder or the request is invalid. */

@@ -2,8 +2,8 @@ package io.github.serfhandler.service.legacy;
 
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.InstanceMetadata;
-import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.config.Key;
@@ -19,18 +19,18 @@ import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.legacy.MetadataPlan.Other;
-import io.github.serfhandler.service.registry.Announcer;
-import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.PassLimiter;
+import io.github.serfhandler.service.replication.RecordedService;
+import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.RateLimiter;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
-import java.net.InetAddress;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,20 +43,17 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes the tags and metadata of this node's services as configuration keys of their products,
- * according to {@link MetadataPlan}. Thread-safe. Its worker thread starts once there are services
- * or metadata, and wakes up on local and remote changes.
+ * according to {@link MetadataPlan}. It is a listener of the service record. Thread-safe. Its
+ * thread starts once there is something to publish or to delete.
  *
- * <p>It publishes only while the cluster has nodes of older releases, which cannot read this node's
- * service record. Keys of nodes or services that have been gone for a day are deleted by the first
- * node that is authorized to do so.
- *
- * <p>If the API requires no token, any local user can register services. A node that signs its
- * updates therefore omits metadata registered without a token, both here and in its service record.
+ * <p>It publishes only while a member has shown that it cannot read service records, and each key
+ * waits for the {@link GossipBudget}. {@link MetadataCleanup} decides which keys are deleted.
  */
 public final class MetadataPublisher implements SnapshotListener, AutoCloseable {
   /**
@@ -80,22 +77,14 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /** Maximum random delay per cluster node, so that nodes do not all publish at the same time. */
   private static final long JITTER_NANOS_PER_NODE = Duration.ofMillis(500).toNanos();
 
-  /**
-   * Time after which an orphaned key is deleted. Serf also removes a node one day after it has
-   * gone.
-   */
-  private static final long UNUSED_NANOS = Duration.ofDays(1).toNanos();
-
-  /**
-   * Time allowed for new metadata to reach other nodes, where it must arrive no later than the
-   * service.
-   */
-  private static final long PROPAGATION_NANOS = Duration.ofMillis(300).toNanos();
+  /** Time until a cleanup that was rejected is tried again. */
+  private static final long REJECTED_NANOS = Duration.ofDays(1).toNanos();
 
   private static final int MAX_LOGGED_ONCE = 1000;
 
-  private final LocalServices services;
   private final Replica replica;
+  private final Supplier<Demand> demand;
+  private final GossipBudget budget;
   private final UnaryOperator<Update> signer;
   private final @Nullable Broadcaster broadcaster;
   private final Clock clock;
@@ -104,6 +93,10 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private final WorkerThread worker = new WorkerThread();
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
   private volatile @Nullable PublishedMetadata known;
+  private volatile SortedMap<String, RecordedService> recorded = new TreeMap<>();
+
+  /** Confined to the thread that polls the Serf agent. */
+  private Demand lastDemand = Demand.NONE;
 
   /** For each service whose tags and metadata are not published, the reason. */
   private volatile SortedMap<Service, String> unpublished = new TreeMap<>();
@@ -112,27 +105,25 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
   private final Map<Service, PublishState> serviceStates = new HashMap<>();
 
-  /** Whether this node signs its configuration updates. */
-  private boolean signs;
-
   /** The rate limit of each key that has changed recently. */
   private final Map<Key, RateLimiter> limits = new HashMap<>();
 
-  private final PassLimiter passes;
-
-  /** When each unused key may be deleted. */
-  private final Map<Key, Long> unused = new HashMap<>();
+  private final PassLimiter passes = new PassLimiter(System::nanoTime);
+  private final MetadataCleanup cleanup;
 
   private final Set<String> logged = new HashSet<>();
 
-  /**
-   * A local service and the metadata to publish for it. Immutable.
-   *
-   * @param metadata null if the service has no endpoint, or if its endpoint belongs to another
-   *     owner
-   */
-  public record Source(
-      LocalService service, @Nullable InstanceMetadata metadata, boolean isWithoutToken) {}
+  /** What the releases of the other members require. */
+  public enum Demand {
+    /** An alive member cannot read service records. */
+    PUBLISH,
+    /** Such a member has failed and may return. */
+    KEEP,
+    /** All members read service records, but some may still publish shared keys. */
+    KEEP_SHARED,
+    /** No member needs or publishes the keys. */
+    NONE
+  }
 
   private record Service(String product, String name) implements Comparable<Service> {
     @Override
@@ -158,27 +149,14 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   }
 
   /**
-   * The metadata of a service's local instances, by endpoint. Immutable.
-   *
-   * @param signable like {@code all}, but without metadata that was registered without a token
-   */
-  private record Registered(
-      SortedMap<String, InstanceMetadata> all, SortedMap<String, InstanceMetadata> signable) {
-    static final Registered NONE = new Registered(new TreeMap<>(), new TreeMap<>());
-
-    boolean hasMetadata() {
-      return all.values().stream().anyMatch(one -> !one.isEmpty());
-    }
-  }
-
-  /**
    * A registration that cannot be published. The failure is remembered until the registration
    * changes. Immutable.
    *
    * @param isTooLong whether the metadata is too long, in which case the instances are published
    *     without metadata
    */
-  private record Failure(Registered registered, boolean isTooLong, String reason) {}
+  private record Failure(
+      Map<String, InstanceMetadata> registered, boolean isTooLong, String reason) {}
 
   /** The state of one service that is kept between publishing rounds. */
   private static final class PublishState {
@@ -217,35 +195,23 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
    * @param random returns numbers from 0 to 1
    */
   public MetadataPublisher(
-      LocalServices services,
+      Supplier<Demand> demand,
+      GossipBudget budget,
       Replica replica,
       UnaryOperator<Update> signer,
       @Nullable Broadcaster broadcaster,
       Clock clock,
       DoubleSupplier random,
       System.Logger log) {
-    this.services = services;
-    this.passes = services.newPassLimiter();
+    this.demand = demand;
+    this.budget = budget;
+    this.cleanup = new MetadataCleanup(random);
     this.replica = replica;
     this.signer = signer;
     this.broadcaster = broadcaster;
     this.clock = clock;
     this.random = random;
     this.log = log;
-    this.signs = signs(signer);
-    services.signs(signs);
-    services.onMetadata(worker::signal);
-  }
-
-  private static boolean signs(UnaryOperator<Update> signer) {
-    try {
-      return signer
-          .apply(Update.of(new Key("any", "any"), 1, JsonObject.EMPTY))
-          .signature()
-          .isPresent();
-    } catch (RejectedException e) {
-      return false;
-    }
   }
 
   @Override
@@ -253,13 +219,14 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     boolean isNew = !snapshot.catalog().equals(result.snapshot().catalog());
     show(result.snapshot());
     PublishedMetadata published = known;
-    boolean isNeeded =
-        !services.services().isEmpty() || (published != null && !published.isEmpty());
-    if (isNeeded && !worker.isStarted()) {
+    Demand now = demand.get();
+    if (now == Demand.PUBLISH || (published != null && !published.isEmpty())) {
       worker.start("metadata-publisher", this::work, log);
-    } else if (isNew) {
+    }
+    if (isNew || now != lastDemand) {
       worker.signal();
     }
+    lastDemand = now;
   }
 
   private long work() throws InterruptedException {
@@ -269,7 +236,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     }
     passes.begin();
     long next = publish(System.nanoTime());
-    passes.end(services.size());
+    passes.end(recorded.size());
     return next;
   }
 
@@ -298,6 +265,12 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     worker.signal();
   }
 
+  /** Updates the entries of this node's service record. Does not block. */
+  public void show(SortedMap<String, RecordedService> services) {
+    recorded = services;
+    worker.signal();
+  }
+
   /** Publishes what is due, and returns the nanoseconds until the next call. */
   public long publish(long now) throws InterruptedException {
     PublishedMetadata published = known;
@@ -305,69 +278,40 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       return WorkerThread.NEVER;
     }
     Snapshot seen = snapshot;
-    Map<String, Service> ids = new HashMap<>();
-    long needed = services.olderNodesIn();
-    SortedMap<Service, Registered> registered =
-        needed > 0 && !signs ? new TreeMap<>() : registered(seen, ids);
+    Demand needed = demand.get();
+    SortedMap<Service, Map<String, InstanceMetadata>> registered =
+        needed == Demand.PUBLISH ? registered(published, seen.self()) : new TreeMap<>();
     SortedMap<Service, String> problems = new TreeMap<>();
-    Map<Service, Long> delays = new HashMap<>();
     long next = WorkerThread.NEVER;
-    if (needed > 0) {
-      next = needed; // All nodes read the metadata from this node's service record.
-    } else if (broadcaster == null) {
+    if (broadcaster == null) {
       registered.forEach((service, one) -> warn(service, one, problems));
     } else {
       Round round = new Round(broadcaster, seen, seen.withFailed(), published, now);
-      next = deleteUnused(round);
-      published.forEach(
-          (product, node) -> {
-            if (node.node().equals(seen.self())) {
-              registered.putIfAbsent(new Service(product, node.service()), Registered.NONE);
-            }
-          });
       serviceStates.keySet().retainAll(registered.keySet());
       limits.values().removeIf(limit -> limit.isFull(now));
-      for (Map.Entry<Service, Registered> one : registered.entrySet()) {
+      for (Map.Entry<Service, Map<String, InstanceMetadata>> one : registered.entrySet()) {
         PublishState memory =
             serviceStates.computeIfAbsent(one.getKey(), name -> new PublishState(now));
         Work work = new Work(round, one.getKey(), one.getValue(), memory);
         next = Math.min(next, work.run());
-        delays.put(one.getKey(), work.isChanging ? PROPAGATION_NANOS : 0);
         if (!work.problem().isEmpty()) {
           problems.put(one.getKey(), work.problem());
         }
       }
+      next = Math.min(next, deleteUnused(round, needed));
     }
-    registered.forEach((service, one) -> warnOfUnsigned(service, one, problems));
     unpublished = problems;
-    if (needed > 0) {
-      return next;
-    }
-    Map<String, Long> byId = new HashMap<>();
-    ids.forEach((id, service) -> byId.put(id, delays.getOrDefault(service, 0L)));
-    services.announceAfter(byId);
     return next;
   }
 
-  private void warn(Service service, Registered registered, Map<Service, String> problems) {
-    if (registered.hasMetadata()) {
+  private void warn(
+      Service service, Map<String, InstanceMetadata> registered, Map<Service, String> problems) {
+    if (registered.values().stream().anyMatch(one -> !one.isEmpty())) {
       problems.put(
           service, "this node does not synchronise its configuration; set config.sync to on");
       warnOnce(
           "the tags and metadata of this node's services are not published, because it does not"
               + " synchronise its configuration; set config.sync to on");
-    }
-  }
-
-  private void warnOfUnsigned(
-      Service service, Registered registered, Map<Service, String> problems) {
-    if (signs && !registered.all().equals(registered.signable())) {
-      problems.put(
-          service,
-          "they were registered without a token, and this node signs its configuration; set"
-              + " api.token, or write them in the settings (services)");
-      warnOnce(
-          "the tags and metadata that applications have registered without a token are not published, because this node signs its configuration; set api.token, or write them in the settings (services)");
     }
   }
 
@@ -383,29 +327,20 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
     return (long) (nodes * JITTER_NANOS_PER_NODE);
   }
 
-  /**
-   * Deletes keys that have been unused for a day, and returns the nanoseconds until the next call.
-   */
-  private long deleteUnused(Round round) throws InterruptedException {
-    long now = round.now();
-    Set<Key> found = round.published().unused(round.seen());
-    unused.keySet().retainAll(found);
-    long next = WorkerThread.NEVER;
-    for (Key key : found) {
-      long due = unused.computeIfAbsent(key, name -> now + UNUSED_NANOS + jitter());
-      if (due - now > 0) {
-        next = Math.min(next, due - now);
-        continue;
-      }
-      unused.put(key, now + UNUSED_NANOS); // If it fails, another node may succeed.
+  /** Deletes the next key that is due, and returns the nanoseconds until the next call. */
+  private long deleteUnused(Round round, Demand needed) throws InterruptedException {
+    long wait = cleanup.update(round.published(), round.seen(), needed, round.now());
+    wait = wait > 0 ? wait : budget.tryAcquire(Priority.BACKGROUND, 1);
+    if (wait == 0) {
+      Key key = cleanup.take(round.seen().catalog().nodes().size(), round.now());
       try {
-        UpdateResult unusedResult = replica.apply(next(key, Optional.empty()), "unused");
+        UpdateResult unused = replica.apply(next(key, Optional.empty()), "unused");
         round.to().send(key);
       } catch (RejectedException | StoreException e) {
         log.log(Level.DEBUG, "cannot delete " + key + ": " + e.getMessage());
       }
     }
-    return next;
+    return wait;
   }
 
   /**
@@ -419,35 +354,31 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   }
 
   /**
-   * Returns the local instances of each service, and fills {@code ids} with the service of each ID.
+   * Returns the metadata of the local instances by service and endpoint. A service that only has a
+   * published key left has no instances.
    */
-  private SortedMap<Service, Registered> registered(Snapshot seen, Map<String, Service> ids) {
-    SortedMap<Service, Registered> all = new TreeMap<>();
-    String firstProduct = seen.defaultProduct().orElse("");
-    InetAddress node = seen.node(seen.self()).map(Node::addr).orElse(null);
-    for (Source source : services.sources(node)) {
-      LocalService service = source.service();
-      String product = service.product().isEmpty() ? firstProduct : service.product();
-      if (product.isEmpty()) {
-        continue; // The node does not belong to a product yet.
-      }
-      Service name = new Service(product, service.name());
-      ids.put(service.id(), name);
-      InstanceMetadata metadata = source.metadata();
-      if (metadata == null) {
-        continue;
-      }
-      Registered instances =
-          all.computeIfAbsent(name, unseen -> new Registered(new TreeMap<>(), new TreeMap<>()));
-      String place = NodeMetadata.instanceId(service.addr(), service.port());
-      instances.all().merge(place, metadata, Announcer::mergeMetadata);
-      instances
-          .signable()
-          .merge(
-              place,
-              source.isWithoutToken() ? InstanceMetadata.NONE : metadata,
-              Announcer::mergeMetadata);
-    }
+  private SortedMap<Service, Map<String, InstanceMetadata>> registered(
+      PublishedMetadata published, String self) {
+    SortedMap<Service, Map<String, InstanceMetadata>> all = new TreeMap<>();
+    published.forEach(
+        (product, node) -> {
+          if (node.node().equals(self)) {
+            all.put(new Service(product, node.service()), new TreeMap<>());
+          }
+        });
+    recorded.forEach(
+        (endpoint, entry) -> {
+          for (ServiceRegistration one :
+              new ServiceTags(Map.of(ServiceTags.SVC, endpoint)).node().services()) {
+            InstanceMetadata full = entry.metadata();
+            boolean warns = entry.state() == RecordedService.State.WARNS;
+            all.computeIfAbsent(new Service(one.product(), one.service()), name -> new TreeMap<>())
+                .put(
+                    NodeMetadata.instanceId(one.addr(), one.port()),
+                    new InstanceMetadata(
+                        full.labels(), full.taggedAddresses(), full.weights(), warns));
+          }
+        });
     return all;
   }
 
@@ -455,13 +386,17 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private final class Work {
     private final Round round;
     private final Service service;
-    private final Registered registered;
+    private final Map<String, InstanceMetadata> registered;
     private final PublishState memory;
 
     /** Whether other nodes do not see the metadata yet. */
     private boolean isChanging;
 
-    Work(Round round, Service service, Registered registered, PublishState memory) {
+    Work(
+        Round round,
+        Service service,
+        Map<String, InstanceMetadata> registered,
+        PublishState memory) {
       this.round = round;
       this.service = service;
       this.registered = registered;
@@ -505,8 +440,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
 
     private MetadataPlan.State state(
         Optional<SharedMetadata> shared, SortedMap<String, InstanceMetadata> own) {
-      SortedMap<String, InstanceMetadata> shown =
-          new TreeMap<>(signs ? registered.signable() : registered.all());
+      SortedMap<String, InstanceMetadata> shown = new TreeMap<>(registered);
       if (memory.failure != null) {
         shown.replaceAll((place, metadata) -> InstanceMetadata.NONE);
       }
@@ -599,10 +533,9 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
       }
       try {
         Update next = sendable(key, plan);
-        if (next.signature().isPresent() && !signs) { // The signing key was unreadable at startup.
-          signs = true;
-          services.signs(true);
-          return 0;
+        wait = budget.tryAcquire(Priority.BACKGROUND, 1);
+        if (wait > 0) {
+          return wait;
         }
         if (!round.seen().subscription().products().contains(key.product())) {
           replica.keep(key.product()); // Otherwise the update would not be sent.
@@ -613,8 +546,8 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
         log.log(Level.INFO, "published the tags and metadata of %s: %s".formatted(service, next));
       } catch (RejectedException | TooLongException e) {
         if (!isChanging) { // Only a cleanup failed; the published metadata is correct.
-          memory.nextCleanup = now + UNUSED_NANOS;
-          return UNUSED_NANOS;
+          memory.nextCleanup = now + REJECTED_NANOS;
+          return REJECTED_NANOS;
         }
         boolean isTooLong = e instanceof TooLongException && memory.failure == null;
         memory.failure = new Failure(registered, isTooLong, String.valueOf(e.getMessage()));
@@ -645,7 +578,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
         round.to().requireSendable(next);
         return next;
       } catch (TooLongException e) {
-        MetadataPlan smaller = plan.only(registered.all().keySet());
+        MetadataPlan smaller = plan.only(registered.keySet());
         if (smaller.equals(plan)) {
           throw e;
         }
@@ -670,7 +603,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   /** Stops the worker thread. Idempotent. */
   @Override
   public void close() {
-    services.onMetadata(null);
+
     worker.close();
   }
 }

@@ -14,12 +14,11 @@ import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
-import io.github.serfhandler.service.legacy.MetadataPublisher;
-import io.github.serfhandler.service.replication.RecordExchange;
+import io.github.serfhandler.service.replication.LocalRecord;
+import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.service.tags.TagPlan;
-import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -32,7 +31,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,9 +96,17 @@ public final class LocalServices {
   private SavedStates last = SavedStates.NONE;
 
   /**
-   * Replicates this node's service record; null if services are announced only through the tags.
+   * Where the service record is stored. Immutable.
+   *
+   * @param copies the records of all nodes
+   * @param hasLegacyNodes returns whether a member has shown that it cannot read service records
    */
-  private volatile @Nullable RecordExchange records;
+  public record Records(LocalRecord own, NodeRecords copies, BooleanSupplier hasLegacyNodes) {}
+
+  /** Null if services are announced only through the tags. */
+  private volatile @Nullable Records records;
+
+  private volatile String self = "";
 
   /** Limits the calls of {@link #start} that requests of applications cause. */
   @GuardedBy("this")
@@ -112,7 +121,7 @@ public final class LocalServices {
   private boolean isBatching;
 
   private volatile Runnable monitor = () -> {};
-  private volatile @Nullable Runnable publisher;
+  private volatile Runnable recorder = () -> {};
 
   /** Creates an empty registry, which saves nothing until {@link #open} is called. */
   public LocalServices(Clock clock) {
@@ -126,9 +135,7 @@ public final class LocalServices {
     this.registrations = new Registrations(clock, nanoTime);
     this.drains = new Drains(registrations, clock, nanoTime, this::changed);
     this.tags = new AnnouncedTags(registrations, this::withUntagged);
-    this.announcer =
-        new Announcer(
-            registrations, drains, tags, () -> publisher != null && olderNodesIn() == 0, nanoTime);
+    this.announcer = new Announcer(registrations, drains, tags, nanoTime);
     this.failOpen = announcer.failOpen;
     this.registrar = new Registrar(this, registrations, drains, tags, announcer);
     this.drainer = new Drainer(this, registrations, drains, tags, announcer);
@@ -196,37 +203,52 @@ public final class LocalServices {
     registrations.useJournal(isAllowed);
   }
 
-  /** Replicates this node's service record through an exchange, until {@link #detach}. */
-  public void attach(RecordExchange exchange) {
-    records = exchange;
-    exchange.setSource(this::record);
-  }
-
-  /** Detaches the record exchange, so that services are announced only through the tags. */
-  public void detach() {
-    records = null;
-  }
-
   /**
-   * Returns the nanoseconds until nodes without service records are considered to run an older
-   * release: 0 if there are such nodes already, and {@link WorkerThread#NEVER} if there are none.
+   * Sets where the service record is stored, or null to announce services only through the tags.
    */
-  public long olderNodesIn() {
-    RecordExchange exchange = records;
-    return exchange == null ? 0 : exchange.olderNodesIn();
+  public void attach(@Nullable Records next) {
+    records = next;
+  }
+
+  /** Returns whether the registry maintains a service record. */
+  public boolean isAttached() {
+    return records != null;
+  }
+
+  private @Nullable LocalRecord ownRecord() {
+    Records now = records;
+    return now == null ? null : now.own();
+  }
+
+  /** Returns whether a member has shown that it reads only the tags. */
+  boolean hasLegacyNodes() {
+    Records now = records;
+    return now != null && now.hasLegacyNodes().getAsBoolean();
+  }
+
+  /** Returns whether other nodes can receive a service record from this node. */
+  boolean isReplicated() {
+    LocalRecord own = ownRecord();
+    return own != null && own.isEnabled();
+  }
+
+  /** Sets the name and the advertised address of this node. */
+  synchronized void setNode(String name, @Nullable InetAddress address) {
+    self = name;
+    announcer.address = address;
   }
 
   /**
    * Adds to a catalog the services that are in the nodes' service records but not in their tags.
    */
   public Catalog complete(Catalog members) {
-    RecordExchange exchange = records;
-    return exchange == null ? members : exchange.complete(members);
+    Records now = records;
+    return now == null ? members : now.copies().complete(members);
   }
 
   private Node withUntagged(Node node) {
-    RecordExchange exchange = records;
-    return exchange == null ? node : exchange.withUntagged(node);
+    Records now = records;
+    return now == null ? node : now.copies().withUntagged(self, node);
   }
 
   @GuardedBy("this")
@@ -257,25 +279,20 @@ public final class LocalServices {
   }
 
   /**
-   * Starts monitoring and sets the callback that notifies the monitor of each change. The callback
-   * must not block.
+   * Starts monitoring and sets the callbacks that wake the monitor. They must not block.
+   *
+   * @param task runs after a change or, on a large node, after a batch of changes
+   * @param recordTask runs after each change, so that the monitor calls {@link #record}
    */
-  synchronized void onChange(Runnable task) {
+  synchronized void onChange(Runnable task, Runnable recordTask) {
     registrations.checks.startMonitoring();
     registrations.reports.start();
     monitor = task;
+    recorder = recordTask;
     isBatching = false;
   }
 
-  /**
-   * Sets the callback that notifies the {@link MetadataPublisher} of each change, or null if there
-   * is no publisher. The callback must not block.
-   */
-  public void onMetadata(@Nullable Runnable task) {
-    publisher = task;
-  }
-
-  /** Notifies the record exchange, the monitor and the publisher of a change. */
+  /** Notifies the monitor of a change. */
   synchronized void changed() {
     changed(/* wakesMonitor= */ true);
   }
@@ -292,22 +309,8 @@ public final class LocalServices {
   @GuardedBy("this")
   private void changed(boolean wakesMonitor) {
     announcer.changed();
-    RecordExchange exchange = records;
-    if (exchange != null) {
-      exchange.wake();
-    }
+    recorder.run();
     if (wakesMonitor) {
-      monitor.run();
-    }
-    Runnable published = publisher;
-    if (published != null) {
-      published.run();
-    }
-  }
-
-  /** See {@link Announcer#announceAfter}. */
-  public synchronized void announceAfter(Map<String, Long> delays) {
-    if (announcer.announceAfter(delays)) {
       monitor.run();
     }
   }
@@ -318,9 +321,9 @@ public final class LocalServices {
    * the record may still list a deregistered service.
    */
   synchronized boolean isIdle() {
-    RecordExchange exchange = records;
+    LocalRecord own = ownRecord();
     return registrations.checked().isEmpty()
-        && !(exchange == null ? announcer.withdrawsRecord : exchange.exists())
+        && !(own == null ? announcer.withdrawsRecord : own.exists())
         && drains.now().entries().isEmpty()
         && tags.own().services().isEmpty()
         && tags.own().down().isEmpty()
@@ -340,8 +343,8 @@ public final class LocalServices {
    * full.
    */
   List<Problem> recordProblems() {
-    RecordExchange exchange = records;
-    return exchange == null ? List.of() : RecordAdmission.problems(exchange.omitted());
+    LocalRecord own = ownRecord();
+    return own == null ? List.of() : RecordAdmission.problems(own.omitted());
   }
 
   /**
@@ -352,7 +355,7 @@ public final class LocalServices {
   public synchronized void configure(List<LocalService> configured) {
     List<Registration> before = registrations.checked();
     registrations.configure(configured).forEach(tags::withdraw);
-    announcer.newSettings(/* hasExchange= */ records != null);
+    announcer.newSettings(isAttached());
     for (Registration one : registrations.checked()) {
       if (!before.contains(one)) {
         announcer.adopt(one);
@@ -363,27 +366,15 @@ public final class LocalServices {
     changed();
   }
 
-  /**
-   * Returns a consistent snapshot of all services for the {@link MetadataPublisher}. It includes
-   * how each service was registered, which cannot be looked up once the service is deregistered.
-   *
-   * @param node the address of this node; null while it is unknown
-   */
-  public synchronized List<MetadataPublisher.Source> sources(@Nullable InetAddress node) {
-    Set<Registration> guests = registrations.guests();
-    Set<Registration> undescribed = announcer.undescribed();
-    StateReport report = report();
-    List<MetadataPublisher.Source> sources = new ArrayList<>();
-    for (Registration one : registrations.effective()) {
-      boolean warns = report.state(one).status() == HealthStatus.WARNING;
-      boolean isShown = !guests.contains(one) && !undescribed.contains(one) && !one.isUnresolved();
-      sources.add(
-          new MetadataPublisher.Source(
-              one.resolved(),
-              isShown ? one.metadata(node).withWarning(warns) : null,
-              one.isWithoutToken()));
-    }
-    return sources;
+  /** Returns the services whose tags and metadata are withheld; see {@link #signs}. */
+  synchronized List<String> undescribed() {
+    InetAddress address = announcer.address;
+    Predicate<Registration> mayDescribe = registrations::mayDescribe;
+    return registrations.effective().stream()
+        .filter(one -> !mayDescribe.test(one) && !one.metadata(address).isEmpty())
+        .map(Registration::name)
+        .distinct()
+        .toList();
   }
 
   /**
@@ -512,20 +503,20 @@ public final class LocalServices {
   }
 
   /** See {@link Announcer#record}. */
-  private synchronized long record() {
-    return announcer.record(records);
+  synchronized long record() {
+    return announcer.record(ownRecord());
   }
 
   /** Returns whether the service record has changed since the last call. */
   synchronized boolean hasRecordChanged() {
-    return announcer.hasRecordChanged(records);
+    return announcer.hasRecordChanged(ownRecord());
   }
 
   /**
    * Computes the tags that the node should have, and updates the service record with all services.
    */
   synchronized TagPlan plan(ServiceTags present) {
-    return announcer.plan(present, records);
+    return announcer.plan(present, ownRecord(), hasLegacyNodes());
   }
 
   /** Returns the nanoseconds until the result of {@link #plan} may change through time alone. */
@@ -550,7 +541,7 @@ public final class LocalServices {
   /** Returns the tags to set next, after saving the entries that they add. */
   synchronized ServiceTags next(ServiceTags present) {
     read(present);
-    return announcer.next(present, records);
+    return announcer.next(present, ownRecord(), hasLegacyNodes());
   }
 
   /**
@@ -618,7 +609,7 @@ public final class LocalServices {
   }
 
   /** Returns a new limiter for work that visits all services after each change. */
-  public PassLimiter newPassLimiter() {
+  PassLimiter newPassLimiter() {
     return new PassLimiter(nanoTime);
   }
 
@@ -679,7 +670,7 @@ public final class LocalServices {
   synchronized HealthGate.Result gateResult(long time, Set<String> except) {
     StateReport report = report();
     for (Registration one : registrations.checked()) {
-      boolean hasFailedOver = announcer.isStandby(one, report) && failOpen.hasHealthyPeer(one);
+      boolean hasFailedOver = report.isStandby(one) && failOpen.hasHealthyPeer(one);
       if (drains.of(one).isPresent() || hasFailedOver) {
         continue;
       }

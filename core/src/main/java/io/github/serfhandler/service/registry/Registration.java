@@ -51,9 +51,7 @@ final class Registration {
   /** The state that its {@link SharedAddress} keeps until one of the IDs has a check result. */
   TagPlan.State earlierState = TagPlan.State.PENDING;
 
-  /**
-   * The latest time at which this new service is added to the tags; null until that is scheduled.
-   */
+  /** When this service may be added to the tags; null until it has a check result. */
   @Nullable Long announcedFrom;
 
   Registration(RegistrationFile.Entry entry, LocalService resolved, ServiceChecks checks) {

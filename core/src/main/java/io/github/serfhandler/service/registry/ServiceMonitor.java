@@ -10,6 +10,7 @@ import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckResult;
@@ -30,6 +31,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -43,8 +45,9 @@ import org.jspecify.annotations.Nullable;
  * Runs the checks of the {@link LocalServices} when they are due, and announces the services'
  * states in the tags of the Serf agent. Thread-safe.
  *
- * <p>One thread runs the checks with a {@link CheckRunner}, one sets the tags, and one runs the
- * {@link PortWatch}. The threads start once a snapshot has arrived and there is work to do.
+ * <p>One thread runs the checks with a {@link CheckRunner}, one updates the service record, one
+ * sets the tags, and one runs the {@link PortWatch}. The threads start once a snapshot has arrived
+ * and there is work to do.
  */
 public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
@@ -60,6 +63,12 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   /** Minimum average interval between tag updates, because each update is gossiped to all nodes. */
   private static final long TAG_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /**
+   * The interval of tag updates that are not urgent while gossip is overloaded. After 20 s, other
+   * nodes would request a record that is newer than its tag again.
+   */
+  private static final long OVERLOAD_INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
 
   /** Number of tag updates allowed without delay, because applications often start together. */
   private static final int BURST = 3;
@@ -93,10 +102,12 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   private final LocalServices services;
   private final SerfClient client;
+  private final GossipBudget budget;
   private final StateFile statusFile;
   private final StateFile privateFile;
   private final CheckRunner runner = new CheckRunner();
   private final WorkerThread checker = new WorkerThread();
+  private final WorkerThread recorder = new WorkerThread();
   private final WorkerThread announcer = new WorkerThread();
   private final WorkerThread watcher = new WorkerThread();
 
@@ -119,11 +130,15 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
 
   private final long begin;
 
+  /** What the last snapshot contributed to the tag plan. Confined to the thread that polls. */
+  private List<?> planInputs = List.of();
+
   // The following fields are confined to the thread that sets the tags.
   private final Backoff retries = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(5));
   private final RateLimiter changes;
   private final PassLimiter plans;
   private long nextUrgent;
+  private long nextUnderOverload;
   private long nextTry;
   private long nextStatus;
   private long nextPlan;
@@ -135,9 +150,15 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    * @param client the client of the local Serf agent, whose tags are set
    */
   public ServiceMonitor(
-      LocalServices services, SerfClient client, FileStore store, Path confDir, long now) {
+      LocalServices services,
+      SerfClient client,
+      GossipBudget budget,
+      FileStore store,
+      Path confDir,
+      long now) {
     this.services = services;
     this.client = client;
+    this.budget = budget;
     this.statusFile = new StateFile(store, confDir, STATUS_FILE, LOG);
     this.privateFile =
         new StateFile(store, confDir, PRIVATE_STATUS_FILE, FileAccess.mode(0600), LOG);
@@ -145,9 +166,10 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.plans = services.newPassLimiter();
     this.changes = RateLimiter.every(TAG_INTERVAL_NANOS, BURST, /* maxDebt= */ 0, now);
     this.nextUrgent = now;
+    this.nextUnderOverload = now;
     this.nextTry = now;
     this.nextStatus = now;
-    services.onChange(this::changed);
+    services.onChange(this::changed, recorder::signal);
     services.useJournal(true);
   }
 
@@ -170,13 +192,19 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       runner.wakeup();
     }
     Optional<Node> self = snapshot.node(snapshot.self());
+
     address = self.map(Node::addr).orElse(address);
     Map<String, String> tags = self.map(Node::tags).orElse(Map.of());
-    ServiceTags last = present;
-    if (last == null || !last.all().equals(tags)) {
-      ServiceTags next = new ServiceTags(tags);
-      services.adopt(next);
-      present = next;
+
+    List<?> next =
+        Arrays.asList(
+            tags, snapshot.self(), address, services.isReplicated(), services.hasLegacyNodes());
+    if (!next.equals(planInputs)) {
+      planInputs = next;
+      services.setNode(snapshot.self(), address);
+      ServiceTags found = new ServiceTags(tags);
+      services.adopt(found);
+      present = found;
       changed();
     }
   }
@@ -187,6 +215,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       return;
     }
     checker.start("checks", this::check, LOG);
+    recorder.start("service-record", this::record, LOG);
     announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
     runner.wakeup();
     announcer.signal();
@@ -195,6 +224,11 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       watcher.start("check-ports", () -> watch.step(address), LOG);
       watcher.signal();
     }
+  }
+
+  private long record() {
+    long postponed = services.record();
+    return postponed > 0 ? postponed : WorkerThread.NEVER;
   }
 
   /**
@@ -259,7 +293,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     long pause =
         services.hasLostTags(tags) || !planned.inRotation().containsAll(tags.inRotation())
             ? nextUrgent - now
-            : changes.waitAt(now);
+            : Math.max(changes.waitAt(now), budget.isOverloaded() ? nextUnderOverload - now : 0);
     long wait = Math.max(nextTry - now, pause);
     if (services.isStarting()) {
       wait = Math.max(wait, begin + START_NANOS - now);
@@ -277,6 +311,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       LocalTags.Change change = announcer.interruptibly(() -> services.announce(client));
       if (!change.before().equals(change.after())) {
         changes.add(1, now);
+        nextUnderOverload = now + OVERLOAD_INTERVAL_NANOS;
       }
       nextUrgent = now + URGENT_NANOS;
       nextTry = now + READ_NANOS;
@@ -330,6 +365,16 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
               .because(failure));
     }
     found.addAll(services.recordProblems());
+    for (String service : services.undescribed()) {
+      found.add(
+          Problem.warning(
+                  ProblemCode.METADATA_NOT_PUBLISHED,
+                  "other nodes do not see the tags and metadata of " + service)
+              .because(
+                  "they were registered without a token, and this node signs its configuration; set"
+                      + " api.token, or write them in the settings (services)")
+              .naming(service));
+    }
     String unsaved = services.unsavedReports();
     if (!unsaved.isEmpty()) {
       found.add(
@@ -416,11 +461,12 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    */
   @Override
   public void close() {
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     services.useJournal(false); // The next process may be an older release.
     checker.close();
     runner.wakeup();
-    WorkerThread.closeAll(List.of(checker, announcer, watcher), CheckRunner.CLOSE_TIMEOUT);
+    WorkerThread.closeAll(
+        List.of(checker, recorder, announcer, watcher), CheckRunner.CLOSE_TIMEOUT);
     if (announcer.isStarted() && !announcer.isAlive()) {
       statusFile.writeUnsynced(services.lastStatus());
     }

@@ -80,6 +80,18 @@ record StateReport(
                     && service.checks.worst() == HealthStatus.PENDING);
   }
 
+  /**
+   * Returns whether a service is a standby: it is active/standby, and only its own check keeps it
+   * out of rotation. A check that cannot run says nothing about the role.
+   */
+  boolean isStandby(Registration one) {
+    return one.service.isActiveStandby()
+        && one.checks.worst() == HealthStatus.CRITICAL
+        && one.checks.states().stream().allMatch(check -> check.problem().isEmpty())
+        && drains.of(one).isEmpty()
+        && nodeFailure(one.owner()).isEmpty();
+  }
+
   /** Returns the services in the order of their registration. */
   List<ServiceState> services() {
     return registrations.effective().stream().map(this::state).toList();

@@ -1,5 +1,7 @@
 package io.github.serfhandler.service.replication;
 
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.util.Backoff;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
@@ -7,14 +9,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules a query that is gossiped to the whole cluster, and that all nodes may need at the same
- * moment. The first query waits for a random delay, and repetitions back off up to an hour.
- * Confined to one thread. All times are those of {@link System#nanoTime}.
+ * moment. The first query waits for a random delay, and repetitions back off up to an hour and
+ * count as background work. Confined to one thread. All times are those of {@link System#nanoTime}.
  */
 final class ClusterQueryTimer {
   private final Backoff backoff = new Backoff(Duration.ofSeconds(1), Duration.ofHours(1));
 
   /** When the next query is due; null while no query is needed. */
   private @Nullable Long due;
+
+  private final GossipBudget budget;
+
+  ClusterQueryTimer(GossipBudget budget) {
+    this.budget = budget;
+  }
 
   /**
    * Returns whether to send the query now, and if so, schedules its repetition.
@@ -27,6 +35,11 @@ final class ClusterQueryTimer {
       due = now + delay;
     }
     if (due - now > 0) {
+      return false;
+    }
+    long wait = budget.tryAcquire(backoff.isReset() ? Priority.PROMPT : Priority.BACKGROUND, 1);
+    if (wait > 0) {
+      due = now + wait + delay;
       return false;
     }
     due = now + backoff.next().toNanos() + delay;

@@ -13,6 +13,8 @@ import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
@@ -36,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,17 +83,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
 
-  /** Maximum random delay, per member, before a query that advances the Lamport clocks. */
-  private static final Duration CLOCK_DELAY_PER_MEMBER = Duration.ofMillis(300);
-
-  /** Maximum random delay, per member, before Serf's keys are listed. */
-  private static final Duration KEY_DELAY_PER_MEMBER = Duration.ofMillis(20);
-
-  /**
-   * Upper bound of the delay before the keys are listed. Other nodes wait about 15 seconds for a
-   * response from a newly started node.
-   */
-  private static final Duration MAX_KEY_DELAY = Duration.ofSeconds(5);
+  /** Maximum random delay, per member, before a query for Serf's keys or for the Lamport clocks. */
+  private static final Duration QUERY_DELAY_PER_MEMBER = Duration.ofMillis(50);
 
   /**
    * Average number of direct messages after which one node sends an ordinary query. Serf agents
@@ -122,6 +116,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   private final SerfClient client;
   private final SerfKey serfKey;
+  private final Supplier<List<byte[]>> keyring;
+  private final GossipBudget budget;
   private final LongSupplier failureClock;
   private final Logger log;
   private final MemberPorts ports;
@@ -132,8 +128,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   // Confined to the worker.
   private final Backoff pause = new Backoff(FIRST_PAUSE, MAX_PAUSE);
-  private final ClusterQueryTimer keyQuery = new ClusterQueryTimer();
-  private final ClusterQueryTimer clockQuery = new ClusterQueryTimer();
+  private final ClusterQueryTimer keyQuery;
+  private final ClusterQueryTimer clockQuery;
 
   /** Whether a self-test has passed on the current connection to the Serf agent. */
   private boolean hasPassed;
@@ -153,7 +149,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** Tests that have failed since the last success. */
   private final AtomicInteger failures = new AtomicInteger();
 
-  /** Number of messages still to receive before this node sends an ordinary query. */
+  /** Number of messages still to receive before this node may send an ordinary query. */
   private final AtomicInteger untilQuery = new AtomicInteger(MESSAGES_PER_QUERY);
 
   private final AtomicBoolean isAvailable = new AtomicBoolean();
@@ -202,14 +198,30 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * @param client the client of the local Serf agent; the caller closes it after closing this
    *     sender
    * @param serfKey may already know the key, for example after a reload
+   * @param keyring reads the keys in {@code keyring_file}; returns none if there is no such file
    */
-  public DirectMessages(SerfClient client, SerfKey serfKey, Logger log) {
-    this(client, serfKey, log, System::nanoTime);
+  public DirectMessages(
+      SerfClient client,
+      SerfKey serfKey,
+      Supplier<List<byte[]>> keyring,
+      GossipBudget budget,
+      Logger log) {
+    this(client, serfKey, keyring, budget, log, System::nanoTime);
   }
 
-  DirectMessages(SerfClient client, SerfKey serfKey, Logger log, LongSupplier failureClock) {
+  DirectMessages(
+      SerfClient client,
+      SerfKey serfKey,
+      Supplier<List<byte[]>> keyring,
+      GossipBudget budget,
+      Logger log,
+      LongSupplier failureClock) {
     this.client = client;
     this.serfKey = serfKey;
+    this.keyring = keyring;
+    this.budget = budget;
+    this.keyQuery = new ClusterQueryTimer(budget);
+    this.clockQuery = new ClusterQueryTimer(budget);
     this.failureClock = failureClock;
     this.log = log;
     this.ports = new MemberPorts(log);
@@ -253,6 +265,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   @Override
+  public boolean isOverloaded() {
+    return budget.isOverloaded();
+  }
+
+  /** Returns whether incoming messages wait for a script of the local Serf agent. */
   public boolean isBlockedByScript() {
     return isRunningScript;
   }
@@ -410,7 +427,10 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     Optional<byte[]> key = Optional.empty();
     try {
       if (port != null) {
-        key = port.isEncrypted ? serfKey.primary(port.address) : Optional.of(new byte[0]);
+        key =
+            port.isEncrypted
+                ? serfKey.primary(port.address, keyring.get())
+                : Optional.of(new byte[0]);
       }
     } catch (IOException e) {
       log.log(Level.DEBUG, "cannot confirm Serf's primary key: " + e.getMessage());
@@ -549,11 +569,13 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   private Outcome test(AgentStats agent) throws InterruptedException {
     long members = Math.min(Math.max(1, agent.members()), 1_000_000);
+    // Every node counts the messages, so only one node in the cluster, on average, sends the query.
     if (untilQuery.get() <= 0) {
-      // Every node counts the messages, so scale the threshold by the cluster size.
-      int all = (int) members * MESSAGES_PER_QUERY;
-      untilQuery.set(all / 2 + ThreadLocalRandom.current().nextInt(all));
-      advanceClocks(agent.agentName());
+      untilQuery.set(MESSAGES_PER_QUERY);
+      if (ThreadLocalRandom.current().nextLong(members) == 0
+          && budget.tryAcquire(Priority.PROMPT, 1) == 0) {
+        advanceClocks(agent.agentName());
+      }
     }
     InetSocketAddress port = localAddress(agent.agentName()).orElse(null);
     if (port == null) {
@@ -615,12 +637,12 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Returns whether the primary key is known. If it is not, lists the keys when that is due. */
   private boolean findKey(InetSocketAddress port, long members) throws IOException {
-    if (serfKey.primary(port).isPresent()) {
+    if (serfKey.primary(port, keyring.get()).isPresent()) {
       return true;
     }
-    Duration delay = KEY_DELAY_PER_MEMBER.multipliedBy(isKeyUrgent.get() ? 0 : members);
-    if (!keyQuery.tryStart(
-        System.nanoTime(), delay.compareTo(MAX_KEY_DELAY) < 0 ? delay : MAX_KEY_DELAY)) {
+
+    Duration delay = QUERY_DELAY_PER_MEMBER.multipliedBy(isKeyUrgent.get() ? 0 : members);
+    if (!keyQuery.tryStart(System.nanoTime(), delay)) {
       return false;
     }
     // Use a separate client: this may take seconds, and tag updates share the caller's connection.
@@ -629,7 +651,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot list Serf's keys: " + e.getMessage());
     }
-    return serfKey.primary(port).isPresent();
+    return serfKey.primary(port, keyring.get()).isPresent();
   }
 
   /**
@@ -638,7 +660,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * sends an ordinary query.
    */
   private boolean advanceClocksIfDue(AgentStats agent, long members) {
-    if (!clockQuery.tryStart(System.nanoTime(), CLOCK_DELAY_PER_MEMBER.multipliedBy(members))) {
+    // An agent that has passed the test is only slow, and a query would add to its load.
+    if (hasPassed
+        || !clockQuery.tryStart(System.nanoTime(), QUERY_DELAY_PER_MEMBER.multipliedBy(members))) {
       return false;
     }
     advanceClocks(agent.agentName());

@@ -19,14 +19,18 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * This node's service record, the secret that authenticates its next change (see {@link
- * NodeRecord}), and its readers: the nodes that have subscribed to its changes. Thread-safe.
+ * NodeRecord}), and its readers: the nodes that receive its changes. Thread-safe.
+ *
+ * <p>The registry is its only writer, and the outputs are its listeners.
  */
-final class LocalRecord {
+public final class LocalRecord {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.record");
 
   /**
@@ -44,6 +48,12 @@ final class LocalRecord {
   private static final int MIN_READERS = 1000;
 
   private final RandomGenerator random;
+  private final boolean isFromEarlierRelease;
+  private final List<Consumer<SortedMap<String, RecordedService>>> listeners =
+      new CopyOnWriteArrayList<>();
+
+  /** The name of this node; empty while it cannot have a record. */
+  private volatile String self = "";
 
   /** The current version; null while this node has no service record. */
   @GuardedBy("this")
@@ -75,6 +85,8 @@ final class LocalRecord {
    */
   LocalRecord(JsonObject saved, RandomGenerator random) {
     this.random = random;
+    this.isFromEarlierRelease =
+        saved.member("record").isPresent() && saved.member("format").isEmpty();
     saved
         .member("record")
         .ifPresent(
@@ -97,6 +109,51 @@ final class LocalRecord {
     byte[] bytes = new byte[16];
     random.nextBytes(bytes);
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+  }
+
+  /** Adds a listener that receives the services of each update. It must not block. */
+  public void addListener(Consumer<SortedMap<String, RecordedService>> listener) {
+    listeners.add(listener);
+  }
+
+  /** Sets the name of this node, or an empty name while a record could not reach other nodes. */
+  void setNode(String name) {
+    self = name;
+  }
+
+  /** Returns whether this node can have a record. */
+  public boolean isEnabled() {
+    return !self.isEmpty();
+  }
+
+  /** Returns whether the saved record was written by an earlier release. */
+  boolean isFromEarlierRelease() {
+    return isFromEarlierRelease;
+  }
+
+  /** Returns whether this node has a record. */
+  public synchronized boolean exists() {
+    return present != null;
+  }
+
+  /**
+   * Updates the record and notifies the listeners. Does not block.
+   *
+   * @param services the services, keyed as in the tag {@code svc}
+   * @param hasRoomForTag whether the Serf tags can name a record
+   * @return the value for the tag {@code record}; empty if there is no record, so that the tags
+   *     apply
+   */
+  public String update(SortedMap<String, RecordedService> services, boolean hasRoomForTag) {
+    String node = self;
+    String hash = "";
+    if (node.isEmpty() || !hasRoomForTag) {
+      end();
+    } else {
+      hash = update(node, services).map(NodeRecord::hash).orElse("");
+    }
+    listeners.forEach(listener -> listener.accept(services));
+    return hash;
   }
 
   /**
@@ -127,7 +184,7 @@ final class LocalRecord {
   }
 
   /** Returns what the record leaves out. */
-  synchronized RecordLimits.Omitted omitted() {
+  public synchronized RecordLimits.Omitted omitted() {
     return present == null
         ? RecordLimits.Omitted.NOTHING
         : new RecordLimits.Omitted(surplusServices, lacksReasons, isTooLong);
@@ -221,13 +278,13 @@ final class LocalRecord {
   }
 
   /** Discards the service record. */
-  synchronized void end() {
+  private synchronized void end() {
     present = null;
     sent = null;
   }
 
   /** Returns whether a service is new to the record or is recorded as starting. */
-  synchronized boolean isStarting(String place) {
+  public synchronized boolean isStarting(String place) {
     RecordedService service = present == null ? null : present.services.get(place);
     return service == null || service.state() == RecordedService.State.STARTING;
   }
@@ -279,7 +336,7 @@ final class LocalRecord {
     String names = JsonArray.ofTexts(List.copyOf(readers)).compact();
     return present == null
         ? "{\"readers\":%s}\n".formatted(names)
-        : "{\"readers\":%s,\"secret\":%s,\"record\":%s}\n"
+        : "{\"format\":6,\"readers\":%s,\"secret\":%s,\"record\":%s}\n"
             .formatted(names, JsonValue.of(present.secret).compact(), present.record.jsonText());
   }
 }

@@ -522,7 +522,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    * Merges the recorded services into a catalog like {@link #apply}, but bypasses the cache. This
    * is for occasional callers with a different member list.
    */
-  synchronized Catalog complete(Catalog catalog) {
+  public synchronized Catalog complete(Catalog catalog) {
     return complete(catalog, nanoTime.getAsLong());
   }
 
@@ -588,7 +588,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   /** Returns the local node with the services added that are in its record but not in its tags. */
-  synchronized Node withUntagged(String name, Node node) {
+  public synchronized Node withUntagged(String name, Node node) {
     Copy copy = copies.get(name);
     return copy == null ? node : merged(copy, node, /* isNewer= */ false);
   }

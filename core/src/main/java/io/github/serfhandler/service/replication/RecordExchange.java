@@ -8,6 +8,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -16,24 +17,18 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.RateLimiter;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -43,11 +38,11 @@ import org.jspecify.annotations.Nullable;
  * Replicates the service records of all nodes through direct messages. Thread-safe; sends on its
  * own thread.
  *
- * <p>This node's record holds the services last passed to {@link #update}. Each change is sent
- * directly to all nodes that have requested the record before. A node that sees an unknown hash in
- * another node's tags, or a change that does not follow its copy, requests the record from that
- * node. Lost messages are therefore harmless, and nodes that can neither send nor receive direct
- * messages fall back to the tags.
+ * <p>Each change of the {@link LocalRecord} is sent directly to its readers: the members with a
+ * record tag, and those that have requested the record. A node that sees an unknown hash in another
+ * node's tags, or a change that does not follow its copy, requests the record; see {@link
+ * RecordRequests}. Lost messages are therefore harmless, and nodes that can neither send nor
+ * receive direct messages fall back to the tags.
  *
  * <pre>{@code
  * {"node": "web1", "hash": …, "from": …, "secret": …, "next": …, "set": {…}, "remove": […]}
@@ -55,6 +50,11 @@ import org.jspecify.annotations.Nullable;
  * {"ask": "web1", "to": "web1", "by": "lb1", "id": …, "have": …}    a request
  * {"id": …, "node": "web1", "record": {…}}     its response; no record if the requester has it
  * }</pre>
+ *
+ * <p>A request can name further nodes in {@code others}. The response then has their records in a
+ * field of the same name, and each must match the hash in its owner's tags. Requests, responses and
+ * hashes have the field {@code format}, except with earlier releases, which ignore {@code others}
+ * and have only the second kind of readers.
  *
  * <p>Where UDP packets do not arrive, messages use TCP; see {@link TcpFallback}.
  *
@@ -85,55 +85,12 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
    */
   private static final long FIRST_SAVE_NANOS = Duration.ofMillis(50).toNanos();
 
-  /**
-   * Maximum random delay of a request, per cluster node, so that nodes do not all request a record
-   * at the same moment.
-   */
-  private static final long REQUEST_JITTER_NANOS_PER_NODE = Duration.ofMillis(1).toNanos();
+  private static final String FORMAT = "format";
+  private static final int CURRENT_FORMAT = 6;
+  private static final String OTHERS = "others";
 
-  /** Maximum random delay, per cluster node, of a request that only verifies an existing copy. */
-  private static final long VERIFY_JITTER_NANOS_PER_NODE = Duration.ofMillis(50).toNanos();
-
-  /** Time after which all nodes have noticed that a node has started. */
-  private static final long STARTUP_ANNOUNCE_NANOS = Duration.ofSeconds(1).toNanos();
-
-  /** Delay after the first attempt of a request. Each further delay is longer by this amount. */
-  private static final long PAUSE_NANOS = Duration.ofMillis(500).toNanos();
-
-  /**
-   * Number of requests to a record's owner before other nodes are asked too, because the owner may
-   * not be running serf-handler.
-   */
-  private static final int REQUESTS_TO_OWNER = 3;
-
-  /**
-   * Number of unanswered requests, about 15 seconds, after which a restarted node is assumed to
-   * have no service record.
-   */
-  private static final int MAX_VERIFY_ATTEMPTS = 8;
-
-  /** Interval at which a restarted node announces its record while it cannot receive requests. */
-  private static final long ANNOUNCE_NANOS = Duration.ofSeconds(5).toNanos();
-
-  private static final int MAX_ANNOUNCEMENTS = 24;
-
-  /**
-   * Minimum time that another node is given to request this node's record before it is assumed to
-   * run an older release.
-   */
-  private static final long SETTLE_NANOS = Duration.ofSeconds(5).toNanos();
-
-  /**
-   * Time allowed per cluster member for the first request. In a larger cluster, a node waits longer
-   * for Serf's key.
-   */
-  private static final long SETTLE_NANOS_PER_NODE = Duration.ofSeconds(1).toNanos();
-
-  /**
-   * Maximum time allowed for the first request. It always applies to a node with a record tag,
-   * which can run an older release only if the tag is left over.
-   */
-  private static final long MAX_SETTLE_NANOS = Duration.ofMinutes(6).toNanos();
+  /** Maximum size of all records in a response that has several, in bytes. */
+  private static final int MAX_BATCH_BYTES = NodeRecord.MAX_SIZE / 2;
 
   /**
    * Average send rate. With the burst below, it allows one change per second to 1,000 nodes, or
@@ -185,89 +142,59 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
      */
     boolean hasFailed();
 
-    /** Returns whether incoming messages wait for a script of the local Serf agent. */
-    default boolean isBlockedByScript() {
+    /** Returns whether the cluster is overloaded, so that responses are probably late. */
+    default boolean isOverloaded() {
       return false;
     }
   }
 
-  /**
-   * An outstanding request for a record. It is kept until shortly after the copy arrives. Guarded
-   * by the lock of the exchange.
-   */
-  private static final class OutgoingRequest {
-    /**
-     * The request ID. All attempts use the same ID, because a slow node's responses would otherwise
-     * always be too late.
-     */
-    final String id;
+  /** What this node knows about the releases that other nodes run. Methods must not block. */
+  public interface Releases {
+    /** Returns the members that have shown that they do not support service records. */
+    Set<String> withoutRecords();
 
-    /** Whether the request verifies an existing copy, which only the record's owner can confirm. */
-    final boolean isVerification;
-
-    /**
-     * The hash in the node's tags when the request was last sent. The response is at least as new.
-     */
-    String seen = "";
-
-    int attempts;
-    boolean isAnswered;
-
-    /** When the request is sent again or discarded. */
-    long due;
-
-    OutgoingRequest(String id, boolean isVerification) {
-      this.id = id;
-      this.isVerification = isVerification;
-    }
+    /** Records that a node has sent a message, in the current format or in an earlier one. */
+    void heard(String node, boolean isCurrent);
   }
 
   /**
    * A request from another node that awaits its response, with the hash of the requester's copy.
    */
   private record IncomingRequest(
-      String node, String by, String id, String have, boolean needsTcp) {}
+      String node,
+      String by,
+      String id,
+      String have,
+      boolean needsTcp,
+      boolean isCurrent,
+      List<String> others) {}
 
   private final Sender sender;
   private final NodeRecords records;
   private final RecordFiles files;
   private final LocalRecord own;
   private final TcpFallback tcp;
+  private final RecordRequests requests;
+  private final Releases releases;
   private final LongSupplier nanoTime;
   private final RandomGenerator random;
   private final WorkerThread worker = new WorkerThread();
   private final Runnable listener = this::changed;
   private volatile Catalog catalog = Catalog.EMPTY;
   private volatile String self = "";
-  private volatile LongSupplier source = () -> 0;
 
-  /**
-   * For each alive node that has not requested this node's record, since when it could have done
-   * so.
-   */
-  private final Map<String, Long> unsubscribedSince = new ConcurrentHashMap<>();
-
-  /**
-   * When the first node in {@link #unsubscribedSince} is assumed to run an older release; null if
-   * there is none.
-   */
-  private volatile @Nullable Long olderAt;
-
-  @GuardedBy("this")
-  private final Map<String, OutgoingRequest> pendingRequests = new HashMap<>();
+  /** Whether the last message of each member had the current format. */
+  private final Map<String, Boolean> formats = new ConcurrentHashMap<>();
 
   /** The latest unanswered request from each node. */
   @GuardedBy("this")
   private final Map<String, IncomingRequest> asked = new LinkedHashMap<>();
 
-  /**
-   * Whether the source may have changes. Polling the source takes time for each service, so it is
-   * done only when this is set.
-   */
-  private final AtomicBoolean isWoken = new AtomicBoolean();
-
   /** Whether a file has to be written. */
   private volatile boolean isUnsaved;
+
+  /** Whether the readers of a saved record have been told that serf-handler runs again. */
+  private volatile boolean hasAnnounced;
 
   /** Confined to the thread that receives messages. */
   private final RateLimiter reading;
@@ -275,8 +202,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   // The following fields are confined to the worker thread.
   private byte[] repeated = new byte[0];
   private long repeatAt;
-  private int announcementsLeft = MAX_ANNOUNCEMENTS;
-  private long announceAt;
+
   private @Nullable Long saveAt;
   private long savedAt;
   private final RateLimiter sending;
@@ -285,9 +211,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
    * Creates an exchange and loads the records that a previous process saved in a configuration
    * directory.
    */
-  public RecordExchange(Sender sender, NodeRecords records, FileStore store, Path confDir) {
+  public RecordExchange(
+      Sender sender, Releases releases, NodeRecords records, FileStore store, Path confDir) {
     this(
         sender,
+        releases,
         records,
         new RecordFiles(store, confDir, LOG),
         System::nanoTime,
@@ -296,6 +224,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   RecordExchange(
       Sender sender,
+      Releases releases,
       NodeRecords records,
       RecordFiles files,
       LongSupplier nanoTime,
@@ -307,14 +236,19 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     this.random = random;
     long now = nanoTime.getAsLong();
     this.savedAt = now;
-    this.announceAt = now;
+    this.releases = releases;
+
     this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_BURST, now);
     this.sending = RateLimiter.perSecond(SENT_BYTES_PER_SECOND, SEND_BURST, now);
     this.own = files.own(random);
+    this.hasAnnounced = !own.exists();
+    this.requests = new RecordRequests(records, this::sendsUnasked, random, now);
     this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
     files.read(records);
     own.record().ifPresent(record -> records.restore(record, Instant.now()));
     records.onChange(listener);
+    own.addListener(
+        services -> own.record().ifPresentOrElse(records::putOwn, () -> records.remove(self)));
   }
 
   private void changed() {
@@ -322,62 +256,20 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     worker.signal();
   }
 
-  /**
-   * Sets the source callback, which calls {@link #update} if the services have changed. It runs on
-   * the sending thread after each {@link #wake}. If it postpones its work, it returns the
-   * nanoseconds after which it has to be called again, and otherwise 0.
-   */
-  public void setSource(LongSupplier action) {
-    source = action;
-    wake();
-  }
-
-  /**
-   * Wakes the sending thread, because messages can be delivered again or the services may have
-   * changed.
-   */
+  /** Wakes the sending thread, because messages can be delivered again. */
   public void wake() {
-    isWoken.set(true);
     worker.signal();
   }
 
-  /**
-   * Updates this node's service record. Does not block.
-   *
-   * @param services the services, keyed as in the tag {@code svc}
-   * @return the value for the tag {@link Node#RECORD}; empty if this node has no service record, so
-   *     that its tags apply
-   */
-  public String update(SortedMap<String, RecordedService> services) {
-    if (self.isEmpty() || sender.hasFailed()) {
-      return end();
-    }
-    Optional<NodeRecord> record = own.update(self, services);
-    record.ifPresent(records::putOwn);
-    return record.map(NodeRecord::hash).orElse("");
-  }
-
-  /** Discards this node's service record, so that its tags apply. Returns an empty hash. */
-  public String end() {
-    own.end();
-    records.remove(self);
-    return "";
-  }
-
-  /** Returns what the record of this node leaves out to stay within its limits. */
-  public RecordLimits.Omitted omitted() {
-    return own.omitted();
-  }
-
-  /** Returns whether this node has a record. */
-  public boolean exists() {
-    return own.record().isPresent();
+  /** Returns the record of this node, whose changes this exchange sends. */
+  public LocalRecord local() {
+    return own;
   }
 
   /** Returns whether there is a record that this node should send or get. */
   public boolean isNeeded() {
     // After a failure of the sender, this node's record has been discarded.
-    boolean hasOwn = exists() || sender.hasFailed();
+    boolean hasOwn = own.exists() || sender.hasFailed();
     return catalog.nodes().stream()
         .filter(node -> node.status() == MemberStatus.ALIVE && !node.name().equals(self))
         .anyMatch(node -> hasOwn || node.tags().containsKey(Node.RECORD));
@@ -401,26 +293,6 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             .fix("allow UDP from any source port to Serf's port, in both directions"));
   }
 
-  /** Returns whether a local service is new to the service record or is recorded as starting. */
-  public boolean isStarting(String place) {
-    return own.isStarting(place);
-  }
-
-  /** Returns this node with the services added that are in its record but not in its tags. */
-  public Node withUntagged(Node node) {
-    return records.withUntagged(self, node);
-  }
-
-  /** Returns a catalog with the services of all records. */
-  public Catalog complete(Catalog members) {
-    return records.complete(members);
-  }
-
-  /** Returns the address of this node; null while it is unknown. */
-  public @Nullable InetAddress address() {
-    return catalog.node(self).map(Node::addr).orElse(null);
-  }
-
   @Override
   public void read(Snapshot snapshot) {
     updateMembers(snapshot.self(), snapshot.catalog());
@@ -432,94 +304,37 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   void updateMembers(String node, Catalog members) {
     self = node;
     catalog = members;
-    Set<String> readers = own.readers();
-    long now = nanoTime.getAsLong();
-    long settle = members.nodes().size() * SETTLE_NANOS_PER_NODE;
-    settle = Math.min(MAX_SETTLE_NANOS, Math.max(SETTLE_NANOS, settle));
-    boolean hasRecord = own.record().isPresent();
-    Set<String> awaited = new HashSet<>();
-    long wait = Long.MAX_VALUE;
+    own.setNode(sender.hasFailed() ? "" : node);
+    Set<String> legacy = releases.withoutRecords();
+    for (String downgraded : legacy) {
+      records.remove(downgraded); // Its release leaves the record tag unchanged.
+      if (own.removeReader(downgraded)) {
+        changed();
+      }
+    }
     for (Node one : members.nodes()) {
-      if (one.name().equals(self)) {
-        continue;
-      }
-      if (hasRecord && one.status() == MemberStatus.ALIVE && !readers.contains(one.name())) {
-        awaited.add(one.name());
-        long waited = now - unsubscribedSince.computeIfAbsent(one.name(), first -> now);
-        boolean hasTag = one.tags().containsKey(Node.RECORD);
-        wait = Math.min(wait, (hasTag ? MAX_SETTLE_NANOS : settle) - waited);
-      }
-      if (records.isMissing(one)) {
-        ask(one.name(), one.tags().getOrDefault(Node.RECORD, ""), /* isVerification= */ false);
+      if (one.tags().containsKey(Node.RECORD)
+          && !one.name().equals(node)
+          && !legacy.contains(one.name())) {
+        addReader(one.name());
       }
     }
-    unsubscribedSince.keySet().retainAll(awaited);
-    olderAt = awaited.isEmpty() ? null : now + wait;
-  }
-
-  /**
-   * Returns the nanoseconds until a node that has not requested this node's record is assumed to
-   * run an older release without service records: 0 if there are such nodes already, and {@link
-   * WorkerThread#NEVER} if there are none.
-   */
-  public long olderNodesIn() {
-    Long at = olderAt;
-    if (sender.hasFailed()) {
-      return 0;
-    } else if (at == null) {
-      return own.record().isPresent() ? WorkerThread.NEVER : SETTLE_NANOS;
-    }
-    return Math.max(0, at - nanoTime.getAsLong());
-  }
-
-  /**
-   * Notes that serf-handler has started on a node, which every release signals by querying the
-   * state of all other nodes. The node may now run an older release that has no service records and
-   * leaves the record tag unchanged. A node with records therefore announces its hash after it
-   * starts, and the other nodes send it a request if no announcement arrives.
-   */
-  public void started(String node) {
-    if (!tag(node).isEmpty()) {
-      ask(node, /* hash= */ "", /* isVerification= */ true);
+    if (requests.update(node, members, legacy, nanoTime.getAsLong()) || !hasAnnounced) {
+      worker.signal();
     }
   }
 
+  private void heard(String node, boolean isCurrent) {
+    formats.put(node, isCurrent);
+    releases.heard(node, isCurrent);
+  }
+
   /**
-   * Schedules a request for a node's record, unless one is due soon or was already sent for the
-   * same hash. At most two requests per second are sent, because any member can send changes that
-   * do not follow the copy.
-   *
-   * @param hash the hash of the record; empty if only its node knows it
+   * A node with an earlier release shows that by requesting this node's record, unless it did so
+   * before this node was upgraded.
    */
-  private void ask(String node, String hash, boolean isVerification) {
-    synchronized (this) {
-      long now = nanoTime.getAsLong();
-      OutgoingRequest last = pendingRequests.get(node);
-      boolean isOpen = last != null && !last.isAnswered;
-      OutgoingRequest next = last;
-      if (next == null
-          || !isOpen
-          || (next.isVerification && !isVerification && !next.seen.equals(hash))) {
-        next = new OutgoingRequest(LocalRecord.secret(random), isVerification);
-        pendingRequests.put(node, next);
-      } else if (next.due - now <= PAUSE_NANOS || next.seen.equals(hash)) {
-        return;
-      }
-      long spread =
-          catalog.nodes().size()
-              * (isVerification ? VERIFY_JITTER_NANOS_PER_NODE : REQUEST_JITTER_NANOS_PER_NODE);
-      long wait = random.nextLong(spread + 1);
-      next.attempts = 0;
-      next.due =
-          now
-              + (node.equals(self)
-                  ? STARTUP_ANNOUNCE_NANOS
-                  : isVerification ? 2 * STARTUP_ANNOUNCE_NANOS + wait : wait);
-      if (last != null && last.isAnswered && last.due - next.due > 0) {
-        next.due = last.due;
-      }
-    }
-    worker.signal();
+  private boolean sendsUnasked(String node) {
+    return own.exists() && formats.getOrDefault(node, !own.isFromEarlierRelease());
   }
 
   /**
@@ -530,6 +345,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     try {
       byte[] text = text(payload);
       JsonObject message = text.length == 0 ? JsonObject.EMPTY : RecordMessage.read(text);
+
       if (message.member("ask").isPresent()) {
         asked(message);
       } else if (message.member("id").isPresent()) {
@@ -558,21 +374,40 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     String by = question.required("by").asText();
     // Check the addressee, because a request may have been sent to all nodes to make them all
     // respond.
-    if (!question.required("to").asText().equals(self)
-        || !isAlive(by)
-        || records.get(node).isEmpty()) {
+    if (!question.required("to").asText().equals(self) || !isAlive(by)) {
+      return;
+    }
+    boolean isCurrent = question.member(FORMAT).isPresent();
+    heard(by, isCurrent);
+    if (records.get(node).isEmpty()) {
       return;
     }
     String have = question.member("have").map(JsonValue::asText).orElse("");
     String id = question.required("id").asText();
+    List<String> others =
+        others(question).stream()
+            .limit(RecordRequests.MAX_OTHERS)
+            .flatMap(name -> catalog.node(name.asText()).stream())
+            .map(Node::name)
+            .toList();
     boolean needsTcp = tcp.requestReceived(by, id, nanoTime.getAsLong());
     synchronized (this) {
-      asked.put(by, new IncomingRequest(node, by, id, have, needsTcp));
+      asked.put(by, new IncomingRequest(node, by, id, have, needsTcp, isCurrent, others));
     }
-    if (node.equals(self) && own.addReader(by)) {
-      isUnsaved = true;
+    if (node.equals(self)) {
+      addReader(by);
     }
     worker.signal();
+  }
+
+  private static List<JsonValue> others(JsonObject message) {
+    return message.member(OTHERS).map(all -> all.asArray().elements()).orElse(List.of());
+  }
+
+  private void addReader(String node) {
+    if (own.addReader(node)) {
+      isUnsaved = true;
+    }
   }
 
   private boolean isAlive(String node) {
@@ -582,10 +417,14 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private void onResponse(JsonObject answer, boolean overTcp) {
     String node = answer.required("node").asText();
     String id = answer.required("id").asText();
-    OutgoingRequest question = question(node);
-    if (tcp.probeAnswered(node, id) || question == null || !TcpFallback.matches(id, question.id)) {
+    RecordRequests.Request request = requests.find(node, id).orElse(null);
+    if (tcp.probeAnswered(node, id) || request == null) {
       return;
     }
+    if (request.isForOwner()) {
+      heard(node, answer.member(FORMAT).isPresent());
+    }
+    others(answer).forEach(json -> acceptCopy(NodeRecord.parse(json.asObject()), request));
     NodeRecord record =
         answer
             .member("record")
@@ -593,16 +432,26 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
             .or(() -> records.get(node))
             .orElse(null);
     // A record from a third party must match the hash in its owner's tags.
-    boolean isFromOwner = question.isVerification || question.attempts <= REQUESTS_TO_OWNER;
     if (record != null
         && record.node().equals(node)
-        && (isFromOwner || record.hash().equals(tag(node)))
-        && records.put(record, question.seen)) {
-      end(question);
-      if (overTcp) {
+        && (request.isForOwner() || record.hash().equals(tag(node)))
+        && records.put(record, request.seen())) {
+      requests.answered(request, nanoTime.getAsLong());
+      if (overTcp && others(answer).isEmpty()) {
         tcp.startProbing(node, nanoTime.getAsLong());
-        worker.signal();
       }
+      worker.signal();
+    }
+  }
+
+  /** Stores an additional record from a response, if its owner's tags confirm it. */
+  private void acceptCopy(NodeRecord record, RecordRequests.Request request) {
+    String node = record.node();
+    if (request.others().contains(node)
+        && record.hash().equals(tag(node))
+        && catalog.node(node).filter(records::isMissing).isPresent()) {
+      records.put(record);
+      requests.receivedInBatch(node);
     }
   }
 
@@ -613,15 +462,6 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       records.reject(node);
       throw e;
     }
-  }
-
-  private synchronized @Nullable OutgoingRequest question(String node) {
-    return pendingRequests.get(node);
-  }
-
-  private synchronized void end(OutgoingRequest question) {
-    question.isAnswered = true;
-    question.due = nanoTime.getAsLong() + PAUSE_NANOS;
   }
 
   /** Returns the hash in the tags of a node; empty if it has none. */
@@ -635,28 +475,28 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     NodeRecord copy = records.get(node).orElse(null);
     if (node.equals(self) || !isAlive(node)) {
       return;
-    } else if (copy != null && copy.hash().equals(hash)) {
-      OutgoingRequest question = question(node);
-      if (question != null && question.isVerification) {
-        end(question);
-      }
-    } else if (copy != null && copy.isFollowedBy(change)) {
+    }
+    if (change.member("from").isEmpty()) {
+      heard(node, change.member(FORMAT).isPresent());
+    }
+    if (copy != null && copy.hash().equals(hash)) {
+      return;
+    }
+    if (copy != null && copy.isFollowedBy(change)) {
       reading.add(copy.size(), nanoTime.getAsLong());
       records.put(copy.after(change));
     } else {
-      ask(node, /* hash= */ "", /* isVerification= */ false);
+      requests.ask(node, /* hash= */ "", nanoTime.getAsLong());
+      worker.signal();
     }
   }
 
   /** Does what is due, and returns the nanoseconds until the next call. */
   long work() {
     long now = nanoTime.getAsLong();
-    long postponed = isWoken.getAndSet(false) ? source.getAsLong() : 0;
+
     long next = sender.isAvailable() ? sendAll(now) : WorkerThread.NEVER;
-    if (postponed > 0) {
-      isWoken.set(true);
-      next = Math.min(next, postponed);
-    }
+
     return Math.min(next, save(now)); // Save last, so that no message waits for the disk.
   }
 
@@ -664,9 +504,13 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     long next = WorkerThread.NEVER;
     if (sending.waitAt(now) == 0) {
       sendChange(now);
+      if (!hasAnnounced && !self.isEmpty()) {
+        hasAnnounced = true;
+        sendHash(now);
+      }
       next = Math.min(repeat(now), sendRequests(now));
       sendResponses(now);
-      next = Math.min(next, Math.min(sendProbes(now), announce(now)));
+      next = Math.min(next, sendProbes(now));
     }
     long wait = sending.waitAt(now);
     return wait > 0 ? Math.min(next, wait) : next;
@@ -692,22 +536,6 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /**
-   * Announces the own record while a script blocks the local agent after a start. Other nodes would
-   * otherwise take the silence for a release without records, and drop their copies.
-   */
-  private long announce(long now) {
-    if (announcementsLeft == 0 || !sender.isBlockedByScript()) {
-      return WorkerThread.NEVER;
-    }
-    if (announceAt - now <= 0) {
-      announcementsLeft--;
-      announceAt = now + ANNOUNCE_NANOS;
-      sendHash(now);
-    }
-    return announceAt - now;
-  }
-
   private void sendHash(long now) {
     own.record().ifPresent(record -> sendToReaders(RecordMessage.write(hash(record.hash())), now));
   }
@@ -726,12 +554,17 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   private JsonObject request(String node, String to, String id) {
     JsonObject.Builder message =
-        JsonObject.builder().put("ask", node).put("to", to).put("by", self).put("id", id);
+        JsonObject.builder()
+            .put("ask", node)
+            .put("to", to)
+            .put("by", self)
+            .put("id", id)
+            .put(FORMAT, CURRENT_FORMAT);
     records.get(node).ifPresent(copy -> message.put("have", copy.hash()));
     return message.build();
   }
 
-  /** Sends a request. The length of its ID alone decides whether it uses TCP. */
+  /** Sends a request. Its length alone decides whether it uses TCP. */
   private void sendRequest(String to, JsonObject request, long now) {
     send(members(List.of(to)), RecordMessage.write(request), now);
   }
@@ -766,7 +599,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Returns a message that announces the hash of this node's record. */
   private JsonObject hash(String hash) {
-    return JsonObject.builder().put("node", self).put("hash", hash).build();
+    return JsonObject.builder()
+        .put("node", self)
+        .put("hash", hash)
+        .put(FORMAT, CURRENT_FORMAT)
+        .build();
   }
 
   private long repeat(long now) {
@@ -817,6 +654,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         answer.put("record", json);
         sending.add(record.size() / TEXT_PER_BYTE, now);
       }
+      if (question.isCurrent()) {
+        answer.put(FORMAT, CURRENT_FORMAT);
+        answer.put(OTHERS, copies(question.others(), MAX_BATCH_BYTES - record.size(), now));
+      }
       List<Member> requester = members(List.of(question.by()));
       byte[] message = RecordMessage.write(answer.build());
       send(requester, message, now);
@@ -824,6 +665,21 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         sendOverTcp(requester, message, now);
       }
     }
+  }
+
+  /** Returns those of the nodes' records that match their tags and fit into the given bytes. */
+  private JsonArray copies(List<String> nodes, int maxBytes, long now) {
+    List<JsonValue> found = new ArrayList<>();
+    int room = maxBytes;
+    for (String node : nodes) {
+      NodeRecord copy = records.get(node).orElse(null);
+      if (copy != null && copy.hash().equals(tag(node)) && copy.size() <= room) {
+        room -= copy.size();
+        found.add(copy.json());
+      }
+    }
+    sending.add((maxBytes - room) / TEXT_PER_BYTE, now);
+    return JsonArray.of(found);
   }
 
   private synchronized @Nullable IncomingRequest nextAsked() {
@@ -837,64 +693,16 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   }
 
   private long sendRequests(long now) {
-    List<Map.Entry<String, JsonObject>> due = new ArrayList<>();
-    boolean hasStarted = false;
-    List<String> older = new ArrayList<>();
-    long next = WorkerThread.NEVER;
-    synchronized (this) {
-      for (var all = pendingRequests.entrySet().iterator(); all.hasNext(); ) {
-        Map.Entry<String, OutgoingRequest> one = all.next();
-        String node = one.getKey();
-        OutgoingRequest question = one.getValue();
-        if (question.due - now <= 0) {
-          if (node.equals(self)) {
-            all.remove();
-            hasStarted = true;
-            continue;
-          } else if (question.isAnswered
-              || (question.isVerification
-                  ? !isAlive(node)
-                  : question.attempts > 0 && !isMissing(node))) {
-            // The request was answered, the node is gone, or its tags match the copy again.
-            all.remove();
-            continue;
-          } else if (question.isVerification && question.attempts == MAX_VERIFY_ATTEMPTS) {
-            older.add(node);
-          }
-          boolean isForOther =
-              !question.isVerification
-                  && question.attempts > REQUESTS_TO_OWNER
-                  && question.attempts % 2 == 0;
-          question.attempts++;
-          question.seen = tag(node);
-          question.due = now + question.attempts * PAUSE_NANOS;
-          String to = isForOther ? otherThan(node) : node;
-          String id = tcp.requestId(to, question.id, question.attempts);
-          due.add(Map.entry(to, request(node, to, id)));
-        }
-        next = Math.min(next, question.due - now);
-      }
-    }
-    if (hasStarted) {
-      announcementsLeft = 0;
-      own.record()
-          .ifPresent(record -> publishToReaders(RecordMessage.write(hash(record.hash())), now));
-    }
-    due.forEach(one -> sendRequest(one.getKey(), one.getValue(), now));
-    for (String node : older) {
-      records.remove(node);
-      // A node that was never a reader may be starting for the first time and still waiting for
-      // Serf's key.
-      if (own.removeReader(node)) {
-        unsubscribedSince.put(node, now - MAX_SETTLE_NANOS);
-        isUnsaved = true;
-      }
-    }
-    return next;
-  }
+    for (RecordRequests.Request one : requests.takeDue(now, sender.isOverloaded())) {
+      String to = one.isForOwner() ? one.node() : otherThan(one.node());
+      JsonObject message = request(one.node(), to, tcp.requestId(to, one.id(), one.attempt()));
 
-  private boolean isMissing(String node) {
-    return catalog.node(node).map(records::isMissing).orElse(false);
+      sendRequest(
+          to,
+          one.others().isEmpty() ? message : message.with(OTHERS, JsonArray.ofTexts(one.others())),
+          now);
+    }
+    return requests.nextIn(now);
   }
 
   /** Returns a random other node that is known to keep service records; empty if there is none. */
@@ -931,6 +739,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         catalog.nodes().stream().map(Node::name).collect(Collectors.toUnmodifiableSet());
     own.pruneReaders(present);
     tcp.retain(present);
+    formats.keySet().retainAll(present);
     files.keep(own, /* isUrgent= */ false);
     files.write(records, present);
   }

@@ -14,7 +14,9 @@ import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * no change. However, an agent encrypts everything that it sends with its primary key. So before
  * the key is used, this class pings the local agent and checks which key decrypts the response.
  * After {@code serf keys -use NEW}, for example, the old key fails that check and is forgotten, and
- * the caller has to list the keys again.
+ * the caller has to list the keys again, unless the new key is in the keyring file.
  *
  * <p>The key is held only in memory, because applications mount the configuration directory.
  */
@@ -39,6 +41,11 @@ public final class SerfKey {
 
   /** A burst of messages shares one ping. */
   private static final long CONFIRMED_NANOS = Duration.ofMillis(20).toNanos();
+
+  /**
+   * The same while the agent's keyring file agrees. The agent may be unable to rewrite that file.
+   */
+  private static final long CONFIRMED_BY_FILE_NANOS = Duration.ofSeconds(10).toNanos();
 
   /**
    * Maximum number of keys to try. Any member can add keys to the list, so the work must be
@@ -119,17 +126,23 @@ public final class SerfKey {
    * Returns the primary key of an agent; empty if it is not among the known keys.
    *
    * @param agent the Serf port of the local agent
+   * @param keyring the keys in the agent's keyring file, the primary key first; empty without one
    * @throws IOException if the agent does not respond in time; the known keys are kept
    */
-  synchronized Optional<byte[]> primary(InetSocketAddress agent) throws IOException {
+  synchronized Optional<byte[]> primary(InetSocketAddress agent, List<byte[]> keyring)
+      throws IOException {
     long now = nanoTime.getAsLong();
-    if (!candidates.isEmpty() && (confirmedAt == null || now - confirmedAt > CONFIRMED_NANOS)) {
-      byte[] response = ping.send(agent, candidates.get(0));
+    boolean isInFile =
+        !candidates.isEmpty()
+            && !keyring.isEmpty()
+            && MessageDigest.isEqual(candidates.get(0), keyring.get(0));
+    long valid = isInFile ? CONFIRMED_BY_FILE_NANOS : CONFIRMED_NANOS;
+    List<byte[]> keys = new ArrayList<>(candidates);
+    keys.addAll(keyring);
+    if (!keys.isEmpty() && (confirmedAt == null || now - confirmedAt > valid)) {
+      byte[] response = ping.send(agent, keys.get(0));
       candidates =
-          candidates.stream()
-              .filter(key -> SerfMessage.isEncryptedWith(response, key))
-              .limit(1)
-              .toList();
+          keys.stream().filter(key -> SerfMessage.isEncryptedWith(response, key)).limit(1).toList();
       confirmedAt = now;
     }
     return candidates.stream().findFirst();

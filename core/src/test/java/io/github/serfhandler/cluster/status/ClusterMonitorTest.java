@@ -14,12 +14,14 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfProtocolException;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RolloutProgress;
@@ -29,6 +31,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.ManualClock;
@@ -42,7 +45,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -77,6 +79,7 @@ class ClusterMonitorTest {
   private final ClusterMonitor watch =
       new ClusterMonitor(
           () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
+          Budgets.unlimited(),
           problems,
           "1.0",
           clock,
@@ -291,35 +294,29 @@ class ClusterMonitorTest {
   }
 
   @Test
-  void savesSerfOnlyNodesUntilSerfHandlerStartsThere() {
-    missed.set(Integer.MAX_VALUE);
-    look(Duration.ZERO, 1);
-    await().untilAsserted(() -> assertThat(savedSerfOnly()).containsExactly("web3"));
-    assertThat(watch.answer("web3")).isNotEmpty();
-    assertThat(savedSerfOnly()).isEmpty();
-  }
-
-  private Set<String> savedSerfOnly() {
-    long unused = nanos.addAndGet(Duration.ofSeconds(3).toNanos());
-    watch.writeStatus();
-    KnownNodes saved = file().read(KnownNodes.NONE, KnownNodes::parse);
-    return SerfOnlyNodes.of(THREE.snapshot().catalog(), saved, clock.millis());
+  void forgetsThatANodeRunsOnlySerfWhenItSendsAMessage() {
+    watch.update(known -> known.withSerfOnly(Map.of("web3", Long.MAX_VALUE)));
+    Catalog members = THREE.snapshot().catalog();
+    assertThat(SerfOnlyNodes.of(members, watch.known(), clock.millis())).containsExactly("web3");
+    watch.heard("web3", /* isCurrent= */ true);
+    assertThat(SerfOnlyNodes.of(members, watch.known(), clock.millis())).isEmpty();
   }
 
   @Test
-  void deletesTheTagThatMarksItAsRemoved() {
-    Member self =
-        new Member(
-            "web1",
-            SERF.getInetAddress(),
-            SERF.getLocalPort(),
-            Map.of("serf_handler", "removed"),
-            ALIVE);
-    watch.passed(three(self));
-    look(Duration.ZERO, 1);
-    await().untilAsserted(() -> assertThat(agent.requests("tags")).hasSize(1));
-    assertThat(agent.requests("tags").get(0).field("DeleteTags"))
-        .isEqualTo(List.of("serf_handler"));
+  void aNewNodeIntroducesItselfToAnEarlierRelease() {
+    watch.heard("web2", /* isCurrent= */ false);
+    watch.passed(THREE);
+    await().untilAsserted(() -> assertThat(handled).hasValue(1));
+    assertThat(agent.requests("query").get(0).field("Payload"))
+        .isEqualTo(Payload.ofText("web1").bytes());
+  }
+
+  @Test
+  void theStartOfAnEarlierReleaseMakesTheReleaseOfItsNodeUnconfirmed() {
+    watch.heard("web2", /* isCurrent= */ true);
+    assertThat(watch.answer("web2")).isNotEmpty();
+    assertThat(watch.known().release("web2")).isEqualTo(Release.UNCONFIRMED);
+    assertThat(watch.withoutRecords()).isEmpty();
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -38,6 +39,7 @@ class ReasonQueriesTest {
         ReasonQueries queries =
             new ReasonQueries(
                 () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
+                Budgets.unlimited(),
                 new RecordingLog(),
                 now::get)) {
       queries.onChange(changes::release);

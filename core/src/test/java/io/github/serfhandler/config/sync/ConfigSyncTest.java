@@ -22,7 +22,9 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.util.MetricSink;
@@ -82,6 +84,8 @@ class ConfigSyncTest {
             replica,
             new ConfigIndex(replica.store(), Clock.systemUTC()),
             client,
+            Budgets.unlimited(),
+            PeerMessages.none(),
             files,
             confDir,
             now::get,

@@ -41,6 +41,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -135,6 +136,7 @@ class ConsulApiTest {
     reasons =
         new ReasonQueries(
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
+            Budgets.unlimited(),
             log);
     ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
     metadata = new MetadataWatcher(index.share(), log);

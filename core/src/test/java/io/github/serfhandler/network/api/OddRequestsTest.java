@@ -22,6 +22,7 @@ import io.github.serfhandler.config.metadata.CatalogMetadata;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.util.http.HttpServer;
@@ -162,6 +163,7 @@ class OddRequestsTest {
     ReasonQueries reasons =
         new ReasonQueries(
             () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
+            Budgets.unlimited(),
             log);
     ConfigIndex index = new ConfigIndex(store, Clock.systemUTC());
     ConsulApi api = new ConsulApi(false, index, true, reasons, log);

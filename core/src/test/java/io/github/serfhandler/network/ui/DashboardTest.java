@@ -40,6 +40,7 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.source.Checkout;
 import io.github.serfhandler.source.watch.SourceStatus;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -100,7 +101,13 @@ class DashboardTest {
         () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
     fleet =
         new ClusterMonitor(
-            clients, problems, "1", Clock.systemUTC(), System::nanoTime, new RecordingLog());
+            clients,
+            Budgets.unlimited(),
+            problems,
+            "1",
+            Clock.systemUTC(),
+            System::nanoTime,
+            new RecordingLog());
     api =
         new ConsulApi(
             false,

@@ -62,7 +62,7 @@ class FailOpenPolicyTest {
   void open() {
     services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
     services.open(new FileStore(clock, notice -> {}), folder);
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     told = new ServiceRecordFixture(services, folder);
   }
 

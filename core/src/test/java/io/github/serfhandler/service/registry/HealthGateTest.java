@@ -29,7 +29,7 @@ class HealthGateTest {
 
   @BeforeEach
   void register() {
-    services.onChange(() -> {}); // ServiceMonitor does the same.
+    services.onChange(() -> {}, () -> {}); // ServiceMonitor does the same.
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     services
         .registrar()

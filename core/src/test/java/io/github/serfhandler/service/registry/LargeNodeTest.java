@@ -57,7 +57,7 @@ class LargeNodeTest {
     // Each reading of the time advances it, so that a pass has a duration.
     LocalServices services = new LocalServices(Clock.systemUTC(), () -> now.addAndGet(MILLI / 50));
     AtomicInteger wakeups = new AtomicInteger();
-    services.onChange(wakeups::incrementAndGet);
+    services.onChange(wakeups::incrementAndGet, () -> {});
     long wait = 0;
     int port = 0;
     while (port < PassLimiter.MIN_SERVICES + 50) {

@@ -72,7 +72,7 @@ class LocalServicesTest {
   private LocalServices open(Path folder) {
     LocalServices opened = create();
     opened.open(new FileStore(clock, notice -> {}), folder);
-    opened.onChange(() -> {}); // ServiceMonitor does the same.
+    opened.onChange(() -> {}, () -> {}); // ServiceMonitor does the same.
     return opened;
   }
 

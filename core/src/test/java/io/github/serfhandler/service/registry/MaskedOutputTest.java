@@ -50,7 +50,7 @@ class MaskedOutputTest {
           """)
   void onlyPrivilegedReadersSeeValues(String check, HealthStatus status, String output) {
     try (ServiceRecordFixture record = new ServiceRecordFixture(services, folder)) {
-      services.onChange(() -> {});
+      services.onChange(() -> {}, () -> {});
       services.adopt(TAGS);
       register("web", 80, "{'TTL':'1h','Status':'passing'}");
       register("alias", 81, "{'AliasService':'web'}");

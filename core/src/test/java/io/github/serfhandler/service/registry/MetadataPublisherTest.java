@@ -24,11 +24,15 @@ import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.legacy.MetadataPublisher;
+import io.github.serfhandler.service.legacy.MetadataPublisher.Demand;
 import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.service.tags.TagPlan;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.util.WorkerThread;
 import java.nio.file.Path;
@@ -40,16 +44,19 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MetadataPublisherTest {
   private static final Key WEB = new Key("shop", "service.web");
+  private static final ServiceTags TAGS = new ServiceTags(Map.of("products", "shop"));
   private static final Clock CLOCK = Clock.fixed(Instant.ofEpochSecond(60 * 1000), ZoneOffset.UTC);
 
   private static final SigningKey KEY =
@@ -64,6 +71,9 @@ class MetadataPublisherTest {
   private int maxLength = 100_000;
   private boolean isSynchronised = true;
   private long now;
+  private Demand demand = Demand.PUBLISH;
+  private GossipBudget budget = Budgets.unlimited();
+  private final List<ServiceRecordFixture> records = new ArrayList<>();
   private UnaryOperator<Update> signer = UnaryOperator.identity();
 
   /**
@@ -89,8 +99,20 @@ class MetadataPublisherTest {
       }
       publisher =
           new MetadataPublisher(
-              services, replica, signer, isSynchronised ? this : null, CLOCK, () -> 0, log);
+              () -> demand,
+              budget,
+              replica,
+              signer,
+              isSynchronised ? this : null,
+              CLOCK,
+              () -> 0,
+              log);
       nodes.put(name, this);
+      ServiceRecordFixture record = new ServiceRecordFixture(services, folder.resolve(name));
+      record.hasLegacyNodes = true;
+      record.exchange.local().addListener(publisher::show);
+      records.add(record);
+      services.adopt(TAGS);
     }
 
     @Override
@@ -133,6 +155,7 @@ class MetadataPublisherTest {
 
     /** Publishes what is due, and returns the nanoseconds until the next work is due. */
     long step() throws InterruptedException {
+      TagPlan unused = services.plan(TAGS);
       publisher.show(snapshot());
       publisher.show(published());
       return publisher.publish(now);
@@ -152,7 +175,10 @@ class MetadataPublisherTest {
                 "products=shop",
                 "svc=" + services.replaceAll("(^|,)([^/,]+)(?=,|$)", "$1shop/$2")));
       }
-      Catalog catalog = Catalog.of(members);
+      Catalog tags = Catalog.of(members);
+      Catalog catalog =
+          tags.with(
+              tags.nodes().stream().map(node -> node.withRecorded(node.services())).toList(), tags);
       ProductSubscription shop = ProductSubscription.of(List.of("shop"), List.of());
       return new Snapshot(name, catalog, catalog.view(shop), Map.of());
     }
@@ -198,6 +224,11 @@ class MetadataPublisherTest {
         long unused = node.step();
       }
     }
+  }
+
+  @AfterEach
+  void close() {
+    records.forEach(ServiceRecordFixture::close);
   }
 
   private static LocalService service(String name, List<String> tags) {
@@ -328,7 +359,7 @@ class MetadataPublisherTest {
     unused = stays.step();
     assertThat(sent).hasSize(3);
     now += Duration.ofHours(2).toNanos();
-    unused = stays.step();
+    clean();
     assertThat(sent.subList(3, sent.size()))
         .allMatch(Update::isDeletion)
         .extracting(Update::key)
@@ -346,19 +377,80 @@ class MetadataPublisherTest {
     TestNode primary = new TestNode("a");
     primary.register("primary");
     TestNode replica = new TestNode("b");
-    ServiceTags present = new ServiceTags(Map.of("products", "shop"));
-    replica.services.adopt(present);
-    replica.services.registrar().register(service("web", List.of("replica")));
-    assertThat(replica.services.plan(present).tags()).isEqualTo(present);
-    long unused = replica.step();
-    assertThat(replica.services.plan(present).tags()).isEqualTo(present);
-    assertThat(replica.services.planIn()).isEqualTo(Duration.ofMillis(300).toNanos());
+    replica.register("replica");
+    assertThat(primary.tags(replica)).containsExactly("replica");
+    assertThat(replica.services.plan(TAGS).tags().entries(ServiceTags.SVC)).isEmpty();
     now += replica.services.planIn();
-    assertThat(replica.services.plan(present).tags()).isNotEqualTo(present);
-    replica.services.registrar().register(service("job", List.of()));
-    unused = replica.step();
-    // A service without metadata has nothing to publish, so its announcement is not delayed.
+    assertThat(replica.services.plan(TAGS).tags().entries(ServiceTags.SVC))
+        .containsExactly("shop/web:80");
     assertThat(replica.services.planIn()).isEqualTo(WorkerThread.NEVER);
+  }
+
+  @Test
+  void publishesNothingUntilAMemberNeedsIt() throws Exception {
+    demand = Demand.NONE;
+    TestNode node = new TestNode("a");
+    node.register("v1");
+    clean();
+    assertThat(sent).isEmpty();
+    demand = Demand.PUBLISH;
+    long unused = node.step();
+    assertThat(node.tags(node)).containsExactly("v1");
+  }
+
+  @Test
+  void publishesWithinItsShareOfTheBudget() throws Exception {
+    budget = new GossipBudget(() -> Budgets.stats(60, 0, 0), () -> now, new Random(1));
+    TestNode node = new TestNode("a");
+    for (int i = 0; i < 20; i++) {
+      node.services.registrar().register(service("s" + i, List.of("v1")));
+    }
+    while (now < Duration.ofMinutes(2).toNanos()) {
+      long wait = node.step();
+      now += wait;
+    }
+    assertThat(sent).hasSizeBetween(4, 5);
+  }
+
+  @Test
+  void deletesNeedlessKeysOneAtATimeOnceNoMemberNeedsThem() throws Exception {
+    TestNode first = new TestNode("a");
+    first.register("primary");
+    first.register("former primary");
+    TestNode second = new TestNode("b");
+    second.register("replica");
+    first.services.registrar().register(service("job", List.of("nightly")));
+    long unused = first.step();
+    sent.clear();
+    demand = Demand.KEEP;
+    clean();
+    assertThat(sent).isEmpty();
+    demand = Demand.KEEP_SHARED;
+    clean();
+    assertThat(sent)
+        .hasSize(2)
+        .allMatch(one -> one.isDeletion() && NodeMetadata.isKey(one.key().name()));
+    demand = Demand.NONE;
+    long wait = first.step();
+    now += wait;
+    assertThat(first.step()).isZero();
+    assertThat(first.step()).isEqualTo(Duration.ofSeconds(4).toNanos());
+    assertThat(sent).hasSize(3);
+    clean();
+    assertThat(sent).hasSize(4);
+    assertThat(second.published().isEmpty()).isTrue();
+  }
+
+  @Test
+  void keepsASharedKeyThatAUserHasWritten() throws Exception {
+    demand = Demand.NONE;
+    TestNode node = new TestNode("a");
+    var unused =
+        node.replica.apply(
+            Update.of(WEB, 1, JsonValue.parse("{\"tags\":[\"v1\"]}").asObject()), "event");
+    node.register();
+    clean();
+    assertThat(node.tags(node)).containsExactly("v1");
   }
 
   /**
@@ -410,12 +502,12 @@ class MetadataPublisherTest {
     sent.clear();
     signer = KEY::sign;
     TestNode signing = new TestNode("b");
+    signing.services.signs(true);
     signing.services.registrar().register(service("web", List.of("v1")), Owner.ANYBODY);
     unused = signing.step();
     unused = signing.step();
     assertThat(sent).isEmpty();
-    assertThat(log.lines()).filteredOn(line -> line.contains("set api.token")).hasSize(1);
-    assertThat(signing.problems()).contains("set api.token");
+    assertThat(signing.services.undescribed()).containsExactly("shop/web");
 
     signing
         .services

@@ -45,7 +45,7 @@ class OddRegistrationTest {
     LocalServices services =
         new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
     services.open(new FileStore(clock, notice -> {}), folder);
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     return services;
   }
 

@@ -60,7 +60,7 @@ class SavedReportsTest {
     services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
     services.open(store, folder);
     services.configure(configured);
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     services.adopt(tags);
   }
 

@@ -21,6 +21,7 @@ import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.check.Services;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.tags.ServiceTags;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.util.WorkerThread;
@@ -70,7 +71,8 @@ class ServiceMonitorIT {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     services = new LocalServices(Clock.systemUTC());
     services.open(store, folder);
-    monitor = new ServiceMonitor(services, client, store, folder, System.nanoTime());
+    monitor =
+        new ServiceMonitor(services, client, Budgets.unlimited(), store, folder, System.nanoTime());
   }
 
   @AfterEach
@@ -217,7 +219,7 @@ class ServiceMonitorIT {
   @Test
   void changesTheTagsThreeTimesAtOnceAndThenEveryFiveSeconds() throws Exception {
     assertThat(tags()).doesNotContainKey("svc"); // Without services, no thread starts.
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     long second = Duration.ofSeconds(1).toNanos();
     long now = System.nanoTime();
     for (int i = 1; i <= 3; i++) {
@@ -243,7 +245,7 @@ class ServiceMonitorIT {
   @Test
   void announcesWithinASecondWhatIsOutOfRotation() throws Exception {
     Map<String, String> unused = tags();
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     long second = Duration.ofSeconds(1).toNanos();
     long now = System.nanoTime();
     for (int i = 1; i <= 9; i++) {
@@ -261,7 +263,7 @@ class ServiceMonitorIT {
   @Test
   void restoresLostTagsAfterOneSecond() throws Exception {
     Map<String, String> before = tags();
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     long now = System.nanoTime();
     services.registrar().register(web(80));
     assertThat(monitor.announce(now)).isPositive();
@@ -275,7 +277,7 @@ class ServiceMonitorIT {
   @Test
   void writesTheStatesBeforeTheTagsChange() throws Exception {
     Map<String, String> unused = tags();
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     long now = System.nanoTime();
     assertThat(monitor.announce(now)).isPositive();
     services.registrar().register(web(80));
@@ -360,6 +362,7 @@ class ServiceMonitorIT {
         new ServiceMonitor(
             services,
             client,
+            Budgets.unlimited(),
             new FileStore(Clock.systemUTC(), notice -> {}),
             folder,
             System.nanoTime());

@@ -9,6 +9,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.service.replication.RecordExchange;
+import io.github.serfhandler.testing.HeardReleases;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -32,12 +33,14 @@ final class ServiceRecordFixture implements RecordExchange.Sender, AutoCloseable
                   MemberStatus.ALIVE)));
 
   private final NodeRecords records = new NodeRecords();
-  private final RecordExchange exchange;
+  final RecordExchange exchange;
+  boolean hasLegacyNodes;
 
   ServiceRecordFixture(LocalServices services, Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
-    exchange = new RecordExchange(this, records, store, folder);
-    services.attach(exchange);
+    exchange = new RecordExchange(this, new HeardReleases(), records, store, folder);
+    services.attach(new LocalServices.Records(exchange.local(), records, () -> hasLegacyNodes));
+    services.setNode("n1", InetAddress.getLoopbackAddress());
     exchange.read(new Snapshot("n1", CATALOG, View.EMPTY, Map.of()));
   }
 

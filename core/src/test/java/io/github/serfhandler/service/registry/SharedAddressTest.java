@@ -51,7 +51,7 @@ class SharedAddressTest {
     Instant start = clock.instant();
     services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
     services.open(new FileStore(clock, notice -> {}), folder);
-    services.onChange(() -> {});
+    services.onChange(() -> {}, () -> {});
     told = new ServiceRecordFixture(services, folder);
     services.adopt(tags);
   }

@@ -15,6 +15,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.StreamGap;
 import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -63,7 +64,8 @@ class DirectMessagesIT {
 
     Node(SerfNode agent) {
       client = SerfClient.open(SerfClientOptions.builder().address(agent.rpc()).build());
-      messages = new DirectMessages(client, new SerfKey(), log, clock::get);
+      messages =
+          new DirectMessages(client, new SerfKey(), List::of, Budgets.unlimited(), log, clock::get);
       EventStream stream = client.stream(EventFilter.all());
       messages.connected();
       Thread reader = new Thread(() -> read(stream), "reader");

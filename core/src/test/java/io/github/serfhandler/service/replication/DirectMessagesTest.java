@@ -9,6 +9,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
@@ -41,7 +42,8 @@ class DirectMessagesTest {
     port = FakeSerfPort.open(InetAddress.getLoopbackAddress());
     agent.members(FakeMember.named("fake").withPort(port.number()));
     client = SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
-    messages = new DirectMessages(client, new SerfKey(), log, now::get);
+    messages =
+        new DirectMessages(client, new SerfKey(), List::of, Budgets.unlimited(), log, now::get);
   }
 
   @AfterEach

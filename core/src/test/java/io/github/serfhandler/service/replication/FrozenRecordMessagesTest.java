@@ -17,6 +17,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.testing.FrozenMessages.Message;
+import io.github.serfhandler.testing.HeardReleases;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -95,7 +96,8 @@ class FrozenRecordMessagesTest {
     RecordFiles files =
         new RecordFiles(
             new FileStore(Clock.systemUTC(), notice -> {}), temp, System.getLogger("test"));
-    RecordExchange exchange = new RecordExchange(sender, records, files, now::get, new Random(1));
+    RecordExchange exchange =
+        new RecordExchange(sender, new HeardReleases(), records, files, now::get, new Random(1));
     exchange.updateMembers(self, Catalog.of(FOURTH.members()));
     return exchange;
   }
@@ -160,7 +162,8 @@ class FrozenRecordMessagesTest {
               .filter(json -> json.required("ask").asText().equals("m1"))
               .findFirst()
               .orElseThrow();
-      assertThat(request.without("id")).isEqualTo(received("m2", "ask").get(0).without("id"));
+      assertThat(request.without("id").without("format"))
+          .isEqualTo(received("m2", "ask").get(0).without("id"));
 
       JsonValue id =
           sent.stream()

@@ -80,35 +80,6 @@ class RecordExchangeTest {
   }
 
   @Test
-  void doesNotLookAtItsOwnServicesForTheChangeOfAnotherNode() {
-    AtomicInteger looks = new AtomicInteger();
-    first
-        .exchange()
-        .setSource(
-            () -> {
-              looks.incrementAndGet();
-              return 0;
-            });
-    second.register("shop/new:80", RecordFleet.service(State.WORKS, true, "", List.of()));
-    fleet.pass(Duration.ofSeconds(1));
-    assertThat(shown(first, second)).contains("shop/new:80");
-    assertThat(looks).as("only that of the beginning").hasValue(1);
-
-    first.exchange().wake();
-    long unused = first.exchange().work();
-    assertThat(looks).hasValue(2);
-  }
-
-  @Test
-  void callsASourceAgainThatHasPostponedItsWork() {
-    AtomicInteger looks = new AtomicInteger();
-    first.exchange().setSource(() -> looks.incrementAndGet() == 1 ? RecordFleet.MILLIS : 0);
-    assertThat(first.exchange().work()).isLessThanOrEqualTo(RecordFleet.MILLIS);
-    fleet.pass(Duration.ofSeconds(1));
-    assertThat(looks).hasValue(2);
-  }
-
-  @Test
   void sendsAChangeBeforeItSavesAnEarlierOne() {
     first.register("shop/a:80", RecordFleet.service(State.WORKS, true, "", List.of()));
     fleet.pass(Duration.ofMillis(10));
@@ -123,32 +94,98 @@ class RecordExchangeTest {
     assertThat(sentBeforeDisk).containsExactly(2L);
   }
 
-  @Test
-  void takesANodeForAnOlderOneOnceItHasGoneBack() {
-    assertThat(first.seesOlderNodes()).isFalse();
-    third.goBack();
-    fleet.pass(Duration.ofMinutes(1));
-    assertThat(first.seesOlderNodes()).isTrue();
-    third.start();
-    fleet.pass(Duration.ofMinutes(1));
-    first.register("shop/new:80", RecordFleet.service(State.WORKS, true, "", List.of()));
-    fleet.pass(Duration.ofSeconds(10));
-    assertThat(first.seesOlderNodes()).isFalse();
+  /** Returns a settled cluster of 40 nodes, and one more node that has not joined yet. */
+  private static RecordFleet withNewNode() {
+    RecordFleet large = new RecordFleet(41, 1);
+    for (Peer peer : large.peers) {
+      SERVICES.forEach(
+          one -> peer.register(one, RecordFleet.service(State.WORKS, true, "", List.of())));
+    }
+    large.peers.subList(0, 40).forEach(Peer::join);
+    large.pass(Duration.ofMinutes(1));
+    return large;
   }
 
-  /** Otherwise every node would publish the metadata of all its services as configuration keys. */
   @Test
-  void doesNotMistakeASlowlyStartingNodeForAnOlderReleaseInALargerCluster() {
-    RecordFleet large = new RecordFleet(40, 1);
-    for (Peer peer : large.peers) {
-      peer.register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
-      peer.join();
+  void aNewNodeFetchesAllRecordsFromOneNodeAndThenReceivesChangesDirectly() {
+    RecordFleet large = withNewNode();
+    Peer late = large.peers.get(40);
+    late.join();
+    large.pass(Duration.ofMinutes(1));
+    assertThat(large.peers).allSatisfy(peer -> assertThat(shown(late, peer)).isEqualTo(SERVICES));
+    assertThat(late.sent)
+        .filteredOn(message -> message.member("ask").isPresent())
+        .hasSizeBetween(1, 8);
+    large.peers.forEach(
+        peer ->
+            peer.register("shop/zoo:82", RecordFleet.service(State.WORKS, true, "", List.of())));
+    large.pass(Duration.ofMillis(10));
+    assertThat(large.peers)
+        .allSatisfy(peer -> assertThat(shown(late, peer)).contains("shop/zoo:82"));
+  }
+
+  @Test
+  void aNewNodeWithoutServicesSubscribesToTheRecordsThatItGotFromOthers() {
+    RecordFleet large = withNewNode();
+    Peer balancer = large.peers.get(40);
+    balancer.services.clear();
+    balancer.join();
+    large.pass(Duration.ofMinutes(1));
+    List<Peer> owners = large.peers.subList(0, 40);
+    owners.forEach(
+        peer ->
+            peer.register("shop/zoo:82", RecordFleet.service(State.WORKS, true, "", List.of())));
+    large.pass(Duration.ofMillis(10));
+    assertThat(owners)
+        .allSatisfy(peer -> assertThat(shown(balancer, peer)).contains("shop/zoo:82"));
+  }
+
+  @Test
+  void ignoresAdditionalRecordsThatTheTagsDoNotConfirm() {
+    RecordFleet large = withNewNode();
+    Peer late = large.peers.get(40);
+    AtomicInteger forged = new AtomicInteger();
+    for (Peer peer : large.peers.subList(0, 40)) {
+      peer.stop();
+      peer.other =
+          request ->
+              request
+                  .member("others")
+                  .ifPresent(
+                      names -> {
+                        String record =
+                            "{'node': '%s', 'next': 'x', 'services': {}}"
+                                .formatted(names.asArray().elements().get(0).asText());
+                        late.receive(
+                            json(
+                                "{'id': '%s', 'node': '%s', 'others': [%s]}"
+                                    .formatted(
+                                        request.required("id").asText(), peer.name, record)));
+                        forged.incrementAndGet();
+                      });
     }
-    large.peers.get(1).stop();
-    large.pass(Duration.ofSeconds(30));
-    assertThat(large.peers.get(0).seesOlderNodes()).isFalse();
-    large.pass(Duration.ofSeconds(15));
-    assertThat(large.peers.get(0).seesOlderNodes()).isTrue();
+    late.join();
+    large.pass(Duration.ofMinutes(1));
+    assertThat(forged).hasPositiveValue();
+    assertThat(late.records.all()).extracting(NodeRecord::node).containsExactly(late.name);
+  }
+
+  @Test
+  void keepsTheRecordOfASilentNodeAndAsksItLessAndLessOften() {
+    first.stop();
+    first.start();
+    fleet.pass(Duration.ofMinutes(10));
+    first.sent.clear();
+    fleet.pass(Duration.ofMinutes(10));
+    assertThat(first.sent).hasSizeBetween(1, 3);
+    assertThat(shown(first, third)).isEqualTo(SERVICES);
+  }
+
+  @Test
+  void learnsTheReleaseOfANodeFromItsMessages() {
+    assertThat(first.releases.isCurrent).containsEntry("n1", true).containsEntry("n2", true);
+    first.receive(json("{'ask': 'n0', 'to': 'n0', 'by': 'n2', 'id': 'x'}"));
+    assertThat(first.releases.isCurrent).containsEntry("n2", false);
   }
 
   private static Stream<Arguments> records() {

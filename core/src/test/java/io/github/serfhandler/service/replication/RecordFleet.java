@@ -11,13 +11,16 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.replication.RecordedService.State;
+import io.github.serfhandler.testing.HeardReleases;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -229,6 +232,11 @@ final class RecordFleet {
     SortedMap<String, RecordedService> told = new TreeMap<>();
 
     NodeRecords records = new NodeRecords(() -> now);
+
+    /** The small messages that the node has sent, unless the cluster is large. */
+    final Deque<JsonObject> sent = new ArrayDeque<>();
+
+    final HeardReleases releases = new HeardReleases();
     private Disk disk = new Disk();
     private RecordExchange exchange;
     private long workAt;
@@ -252,10 +260,6 @@ final class RecordFleet {
 
     Member member() {
       return new Member(name, InetAddress.getLoopbackAddress(), 1 + number, tags, status);
-    }
-
-    boolean seesOlderNodes() {
-      return exchange.olderNodesIn() == 0;
     }
 
     boolean needsMessages() {
@@ -288,20 +292,11 @@ final class RecordFleet {
 
     void start() {
       records = new NodeRecords(() -> now);
-      exchange = new RecordExchange(this, records, disk, () -> now, random);
+      exchange = new RecordExchange(this, releases, records, disk, () -> now, random);
       nextTag = now;
       startedAt = now;
       later(random.nextLong(300 * MILLIS), this::look);
-      // Every release queries the other nodes for their state at startup.
       isOlder = false;
-      RecordExchange started = exchange;
-      later(
-          random.nextLong(50 * MILLIS * peers.size()),
-          () -> {
-            if (exchange == started) {
-              peers.forEach(this::tellStart);
-            }
-          });
     }
 
     /**
@@ -311,19 +306,14 @@ final class RecordFleet {
     void goBack() {
       stop();
       isOlder = true;
-      peers.forEach(this::tellStart);
+      later(10_000 * MILLIS, () -> peers.forEach(this::tellRelease));
     }
 
-    private void tellStart(Peer other) {
-      if (!isFar(number, other.number)) {
-        later(
-            other == this ? 0 : random.nextLong(500 * MILLIS),
-            () -> {
-              if (other.exchange != null && !other.runsScript) {
-                other.exchange.started(name);
-                other.wake(0);
-              }
-            });
+    /** Stands in for the member survey. */
+    private void tellRelease(Peer other) {
+      if (isOlder && other != this && !isFar(number, other.number)) {
+        other.releases.withoutRecords().add(name);
+        other.look();
       }
     }
 
@@ -420,7 +410,7 @@ final class RecordFleet {
             new RecordedService(
                 service.state(), isNamed, service.reason(), service.since(), service.metadata()));
       }
-      String hash = exchange.update(told);
+      String hash = exchange.local().update(told, /* hasRoomForTag= */ true);
       Map<String, String> next = new TreeMap<>();
       next.put("svc", String.join(",", named));
       next.put("down", String.join(",", down));
@@ -455,12 +445,10 @@ final class RecordFleet {
     }
 
     @Override
-    public boolean isBlockedByScript() {
-      return runsScript;
-    }
-
-    @Override
     public void send(Collection<Member> members, byte[] message) {
+      if (peers.size() < 100 && message.length < 10_000) {
+        sent.add(message(message));
+      }
       send(members, message, message.length <= maxPacket());
     }
 

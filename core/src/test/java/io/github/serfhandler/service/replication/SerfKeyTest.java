@@ -57,7 +57,7 @@ class SerfKeyTest {
 
   private Optional<String> primary() throws IOException {
     now += Duration.ofSeconds(1).toNanos();
-    return key.primary(AGENT).map(Base64.getEncoder()::encodeToString);
+    return key.primary(AGENT, List.of()).map(Base64.getEncoder()::encodeToString);
   }
 
   private Path writeLegacyFile(String text) throws IOException {
@@ -95,7 +95,7 @@ class SerfKeyTest {
     assertThat(primary()).contains(OLD);
     isSilent = true;
     assertThatThrownBy(this::primary).isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> key.primary(AGENT)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> key.primary(AGENT, List.of())).isInstanceOf(IOException.class);
     isSilent = false;
     assertThat(primary()).contains(OLD);
   }
@@ -111,7 +111,7 @@ class SerfKeyTest {
   void aBurstOfMessagesSharesOnePing() throws IOException {
     key.offer(List.of(bytes(OLD)));
     for (int i = 0; i < 100; i++) {
-      assertThat(key.primary(AGENT)).isPresent();
+      assertThat(key.primary(AGENT, List.of())).isPresent();
     }
     assertThat(pings).isOne();
   }

@@ -9,9 +9,11 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
+import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -30,6 +32,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Clock;
 import java.util.Map;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,7 @@ class ApiTlsIT {
   private static final ClusterMonitor FLEET =
       new ClusterMonitor(
           () -> SerfClient.open(SerfClientOptions.defaults()),
+          new GossipBudget(() -> new AgentStats(Map.of()), System::nanoTime, new Random(1)),
           new ProblemList(Clock.systemUTC()),
           "",
           Clock.systemUTC(),

@@ -11,12 +11,14 @@ import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
+import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
@@ -32,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -45,6 +48,7 @@ class NetworkServicesTest {
   private static final ClusterMonitor FLEET =
       new ClusterMonitor(
           () -> SerfClient.open(SerfClientOptions.defaults()),
+          new GossipBudget(() -> new AgentStats(Map.of()), System::nanoTime, new Random(1)),
           new ProblemList(Clock.systemUTC()),
           "",
           Clock.systemUTC(),

@@ -1,0 +1,56 @@
+package io.github.serfhandler.membership;
+
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.client.TagChange;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.config.sync.PeerPortTag;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import java.lang.System.Logger.Level;
+
+/**
+ * Deletes, once, the Serf tags of an earlier process that no longer apply: the mark of an
+ * uninstalled package, and a peer port that nothing serves. Confined to the thread that polls the
+ * Serf agent.
+ */
+public final class LeftoverTags implements SnapshotListener {
+  private final SerfClient client;
+  private final boolean hasPeerPort;
+  private final System.Logger log;
+  private boolean isDone;
+
+  /**
+   * Creates a listener that acts on the first pass.
+   *
+   * @param hasPeerPort whether this process serves the peer port, and therefore maintains its tag
+   */
+  public LeftoverTags(SerfClient client, boolean hasPeerPort, System.Logger log) {
+    this.client = client;
+    this.hasPeerPort = hasPeerPort;
+    this.log = log;
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    Node self = isDone ? null : result.snapshot().node(result.agentName()).orElse(null);
+    if (self == null) {
+      return;
+    }
+    try {
+      if (KnownNodes.isRemoved(self)) {
+        client.setTags(TagChange.none().delete(KnownNodes.REMOVED_TAG));
+      }
+      if (!hasPeerPort
+          && self.tags().containsKey(Publisher.PEER_TAG)
+          && !PeerPortTag.isServed(self.member())) {
+        client.setTags(TagChange.none().delete(Publisher.PEER_TAG));
+      }
+      isDone = true;
+    } catch (SerfException e) {
+      log.log(Level.DEBUG, "cannot delete an outdated tag; retrying: " + e.getMessage());
+    }
+  }
+}
