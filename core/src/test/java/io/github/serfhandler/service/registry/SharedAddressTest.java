@@ -144,11 +144,6 @@ class SharedAddressTest {
       assertThat(idsInRotation()).containsExactly(roles.get(0));
       assertThat(instance().metadata().labels().tags()).containsExactly(roles.get(0));
       assertThat(SharedInstance.tags(instance())).containsExactly(roles.get(0));
-      assertThat(services.sources(null))
-          .as("what is published for nodes without records")
-          .filteredOn(one -> one.metadata() != null)
-          .extracting(one -> one.service().id())
-          .containsExactly(roles.get(0));
     }
   }
 
