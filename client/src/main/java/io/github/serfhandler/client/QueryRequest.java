@@ -31,6 +31,9 @@ public record QueryRequest(
    */
   private static final int RETRY_RELAY_FACTOR = 2;
 
+  /** Relays turn each response into five packets, which would add to an overload of many nodes. */
+  private static final int MAX_RELAYED_RESPONSES = 16;
+
   public QueryRequest {
     filterNodes = List.copyOf(filterNodes);
     filterTags = Map.copyOf(filterTags);
@@ -75,17 +78,18 @@ public record QueryRequest(
 
   /**
    * Returns the retry of this query for the nodes that have not responded, with responses relayed
-   * by other nodes.
+   * by other nodes if only a few respond.
    */
   QueryRequest retryFor(Set<String> silent, Duration rest) {
     boolean isFiltered = !filterNodes.isEmpty() || hasRoom(payload, silent);
+    int responses = (isFiltered ? silent : expected.orElse(silent)).size();
     return new QueryRequest(
         name,
         payload,
         isFiltered ? List.copyOf(silent) : List.of(),
         filterTags,
         rest,
-        Math.max(relayFactor, RETRY_RELAY_FACTOR),
+        responses > MAX_RELAYED_RESPONSES ? relayFactor : Math.max(relayFactor, RETRY_RELAY_FACTOR),
         requestAck,
         end,
         expected,

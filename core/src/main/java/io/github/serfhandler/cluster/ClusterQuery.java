@@ -89,8 +89,8 @@ public final class ClusterQuery {
 
   /** Creates a query helper that also passes each response to {@code listener} as it arrives. */
   public ClusterQuery(
-      SerfClient client, Collection<String> members, BiConsumer<String, Payload> listener) {
-    this(SerfReader.of(client), members, listener, Set.of());
+      SerfReader client, Collection<String> members, BiConsumer<String, Payload> listener) {
+    this(client, members, listener, Set.of());
   }
 
   private ClusterQuery(

@@ -41,6 +41,9 @@ public record ConfigStatus(
    */
   static final String MISSING = "missing";
 
+  /** The reason of a node that is fetching a newer version, a frozen wire format. */
+  static final String FETCHING = "a newer version is being fetched";
+
   private static final int MAX_PRODUCTS_BYTES = 850;
 
   /** Maximum length of a reason, which must fit into the response. */
@@ -176,6 +179,11 @@ public record ConfigStatus(
     /** Returns the number of the version that is staged on the node; -1 if there is none. */
     public long trying() {
       return drift.startsWith(TRYING) ? Version.parseNumber(drift.substring(TRYING.length())) : -1;
+    }
+
+    /** Returns whether the node is fetching a newer version. Older releases do not report this. */
+    public boolean isFetching() {
+      return reason.equals(FETCHING);
     }
 
     /** The status on a node that does not know the key. */

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -177,6 +178,7 @@ public final class Replica {
   private final Set<String> kept = ConcurrentHashMap.newKeySet();
   private volatile Set<String> shared = Set.of();
   private volatile @Nullable ConfigIndex index;
+  private volatile Collection<Announcement> fetches = List.of();
   private volatile Effects effects = (key, timeout) -> "";
   private volatile Turns turns = (payload, self) -> new byte[0];
 
@@ -264,6 +266,11 @@ public final class Replica {
    */
   public void useIndex(ConfigIndex refreshed) {
     index = refreshed;
+  }
+
+  /** Reports the versions in a live, thread-safe collection as being fetched. */
+  public void useFetches(Collection<Announcement> inProgress) {
+    fetches = inProgress;
   }
 
   /** Makes this node store a product even if it does not subscribe to it. */
@@ -734,11 +741,18 @@ public final class Replica {
     if (rejection == null && unsigned != null && unsigned.getKey().equals(key)) {
       rejection = unsigned.getValue();
     }
+    List<Announcement> fetched = fetches.stream().filter(one -> one.key().equals(key)).toList();
     KeyState state = store.state(key);
     // The version in a value file without a history file is reported too, because the next update
     // must exceed it.
     boolean isKnown = state.newest().isPresent() || state.drift().equals(UNREADABLE);
     Optional<Version> version = isKnown ? state.version() : store.newest(key);
+    for (Announcement one : fetched) {
+      long number = one.version().number();
+      if (rejection == null || !rejection.isFinal || rejection.number < number) {
+        rejection = new Rejection(number, ConfigStatus.FETCHING, false);
+      }
+    }
     if (!isKnown && version.isEmpty() && rejection == null) {
       return Optional.empty();
     }

@@ -1,8 +1,10 @@
 package io.github.serfhandler.membership;
 
 import io.github.serfhandler.client.KeyResponse;
+import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfKeyException;
+import io.github.serfhandler.cluster.ProgressWait;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +22,12 @@ import java.util.stream.Collectors;
  * each other's messages wherever the rotation stops. Another rotation then removes what is left.
  */
 public final class KeyRotation {
-  /** Each step is a gossip query, which a member can miss. */
+  /**
+   * How long a step, which is a gossip query, is repeated if no more members respond than before.
+   */
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /** How often a step is tried if a member reports an error. */
   private static final int ATTEMPTS = 3;
 
   private static final int MAX_MESSAGES = 3;
@@ -37,6 +44,7 @@ public final class KeyRotation {
   private final SerfClient client;
   private final Runnable requireAllNodes;
   private final Duration overlap;
+  private final ProgressWait wait;
   private final Consumer<String> progress;
 
   /**
@@ -48,7 +56,12 @@ public final class KeyRotation {
    * @param progress receives one line for each completed step
    */
   public KeyRotation(
-      SerfClient client, Runnable requireAllNodes, Duration overlap, Consumer<String> progress) {
+      SerfClient client,
+      Runnable requireAllNodes,
+      Duration overlap,
+      ProgressWait wait,
+      Consumer<String> progress) {
+    this.wait = wait;
     this.client = client;
     this.requireAllNodes = requireAllNodes;
     this.overlap = overlap;
@@ -86,18 +99,27 @@ public final class KeyRotation {
     return response.nodes() + (response.nodes() == 1 ? " node" : " nodes");
   }
 
-  private static KeyResponse onAllMembers(String operation, Supplier<KeyResponse> step)
-      throws IncompleteException {
+  private KeyResponse onAllMembers(String operation, Supplier<KeyResponse> step)
+      throws IncompleteException, InterruptedException {
+    wait.restart();
     for (int attempt = 1; ; attempt++) {
       KeyResponse response = attempt(step);
-      if (response.complete()) {
+      // Serf does not count a slow member that it considered failed during the step.
+      long alive =
+          client.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).count();
+      int nodes = Math.max(response.nodes(), (int) alive);
+      if (response.complete() && response.nodes() == nodes) {
         return response;
       }
-      if (attempt == ATTEMPTS) {
+      wait.queried(nodes, /* isComplete= */ false);
+      wait.done(response.responses());
+      if (attempt >= ATTEMPTS && (response.errors() > 0 || wait.isOver(TIMEOUT))) {
         throw new IncompleteException(
             "cannot %s on all nodes: %s; correct the problems that serf-handler status shows, then run: serf-handler rotate-keys"
-                .formatted(operation, failures(response)));
+                .formatted(operation, failures(response, nodes)));
       }
+      wait.show("trying again to %s: %s".formatted(operation, failures(response, nodes)));
+      wait.pause(Duration.ZERO);
     }
   }
 
@@ -109,9 +131,9 @@ public final class KeyRotation {
     }
   }
 
-  private static String failures(KeyResponse response) {
+  private static String failures(KeyResponse response, int nodes) {
     if (response.errors() == 0) {
-      return "%d of %d responded".formatted(response.responses(), response.nodes());
+      return "%d of %d responded".formatted(response.responses(), nodes);
     }
     return new TreeMap<>(response.messages())
         .entrySet().stream()

@@ -141,6 +141,19 @@ class ClusterQueryTest {
         .containsOnlyKeys("web1");
   }
 
+  @Test
+  void relaysResponsesOnlyIfFewNodesAreSilent() {
+    List<String> many = IntStream.range(0, 60).mapToObj(i -> "web" + i).toList();
+    for (List<String> silent : List.of(many, List.of("web1"))) {
+      answer(Map.of());
+      answer(Map.of());
+      Answers unused = new ClusterQuery(client, many).all(question(), silent);
+    }
+    assertThat(agent.requests("query"))
+        .extracting(query -> String.valueOf(query.field("RelayFactor")))
+        .containsExactly("0", "0", "0", "2");
+  }
+
   private static void assertComplete(Answers found) {
     assertThat(found.busy()).isEmpty();
     assertThat(found.silent()).isEmpty();

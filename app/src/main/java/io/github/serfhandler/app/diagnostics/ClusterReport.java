@@ -41,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -90,6 +91,16 @@ public record ClusterReport(
       AgentClient agent,
       boolean isDaemonRunning,
       Optional<Duration> maxCheckAge) {
+    return read(settings, agent, isDaemonRunning, maxCheckAge, UnaryOperator.identity());
+  }
+
+  /** Builds a report, sending the queries through the reader that {@code pacing} returns. */
+  public static ClusterReport read(
+      Settings settings,
+      AgentClient agent,
+      boolean isDaemonRunning,
+      Optional<Duration> maxCheckAge,
+      UnaryOperator<SerfReader> pacing) {
     Clock clock = Clock.systemUTC();
     ProblemList list = new ProblemList(clock);
     List<Problem> saved =
@@ -103,7 +114,7 @@ public record ClusterReport(
                   return ProblemList.parse(file);
                 });
     KnownNodes before = knownNodes(settings);
-    try (SerfReader client = RelayClient.reader(settings)) {
+    try (SerfReader client = pacing.apply(RelayClient.reader(settings))) {
       String self = client.agentName();
       Catalog members = Factories.records(settings).apply(Catalog.of(client.members()));
       Snapshot snapshot = new Snapshot(self, members, View.EMPTY, Map.of());

@@ -123,7 +123,7 @@ complete -c serf-handler -n '__serf_handler_typed "" "help"' -a etcd -d 'publish
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a status -d 'shows the problems in the cluster, with causes and remedies'
 complete -c serf-handler -n '__serf_handler_typed "status"' -l watch -d 'keep running, and print the status whenever it changes'
 complete -c serf-handler -n '__serf_handler_typed "status"' -l wait -d 'wait until the cluster has had no problems for 5 s'
-complete -c serf-handler -n '__serf_handler_typed "status" "drain" "undrain"' -l timeout -x -d 'maximum time for --wait (default 1m)'
+complete -c serf-handler -n '__serf_handler_typed "status" "drain" "undrain"' -l timeout -x -d 'maximum time for --wait (default: until 1m passes without progress)'
 complete -c serf-handler -n '__serf_handler_typed "status" "services" "nodes" "checks" "why" "tags list" "config publish" "config set" "config edit" "config list" "config status" "config history" "config rollback" "config delete" "doctor"' -l format -x -a 'table json' -d 'output format (default table)'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a services -d 'lists the service instances in the cluster and their states'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a nodes -d 'lists the nodes of the cluster'

@@ -235,7 +235,7 @@ _serf-handler() {
   [[ $command == ('status') ]] &&
     flags+=('*--wait[wait until the cluster has had no problems for 5 s]')
   [[ $command == ('status'|'drain'|'undrain') ]] &&
-    flags+=('*--timeout=[maximum time for --wait (default 1m)]:DURATION:()')
+    flags+=('*--timeout=[maximum time for --wait (default\: until 1m passes without progress)]:DURATION:()')
   [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'doctor') ]] &&
     flags+=('*--format=[output format (default table)]:table|json:(table json)')
   [[ $command == (''|'help') ]] &&

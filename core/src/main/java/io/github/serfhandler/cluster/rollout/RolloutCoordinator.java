@@ -11,6 +11,7 @@ import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.rollout.Rollout.Kind;
 import io.github.serfhandler.cluster.rollout.Rollout.Member;
 import io.github.serfhandler.cluster.rollout.Rollout.Step;
@@ -24,6 +25,7 @@ import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +59,11 @@ public final class RolloutCoordinator {
   private static final int MAX_GROWTH = 40;
 
   private static final int MAX_ATTEMPTS = 50;
+
+  /** How many incomplete queries in a row are attributed to packet loss. */
+  private static final int TOLERATED_QUERIES = 2;
+
+  private static final int MAX_JITTER_MILLIS = 500;
 
   /**
    * Upper bound for the query timeout. The nodes must receive the next query before they would let
@@ -150,7 +157,8 @@ public final class RolloutCoordinator {
             Set<String> members,
             Set<String> expected,
             BiConsumer<String, Payload> answers) {
-          var unused = new ClusterQuery(client, members, answers).all(question, expected);
+          var unused =
+              new ClusterQuery(SerfReader.of(client), members, answers).all(question, expected);
         }
 
         @Override
@@ -221,6 +229,9 @@ public final class RolloutCoordinator {
 
   /** When the Serf agent last responded. */
   private long reachedAt;
+
+  /** The number of consecutive queries to which an expected node did not respond. */
+  private int incompleteQueries;
 
   /** Whether nodes fetch the content from this node because it does not fit into a message. */
   private boolean isOffered;
@@ -329,7 +340,7 @@ public final class RolloutCoordinator {
       if (rollout.isAnswered()) {
         return Optional.of(Duration.ZERO);
       }
-      Duration rest = Rollout.ROUND.minusNanos(host.nanoTime() - begin);
+      Duration rest = interval().minusNanos(host.nanoTime() - begin);
       return Optional.of(rest.isNegative() ? Duration.ZERO : rest);
     }
     if (rollout.isNumberUsed() && attempts < MAX_ATTEMPTS) {
@@ -342,6 +353,19 @@ public final class RolloutCoordinator {
       publishEnd();
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns the time between two steps. Silence makes the client repeat each query, so lasting
+   * silence doubles the interval, with a jitter that differs between keys. The queries are also
+   * heartbeats: two intervals must stay below {@link RolloutParticipant#TAKEOVER_DELAY}.
+   */
+  private Duration interval() {
+    int jitter =
+        Math.floorMod(update.key().toString().hashCode() * incompleteQueries, MAX_JITTER_MILLIS);
+    return incompleteQueries <= TOLERATED_QUERIES
+        ? Rollout.ROUND
+        : Rollout.ROUND.multipliedBy(2).plusMillis(jitter);
   }
 
   /**
@@ -430,11 +454,16 @@ public final class RolloutCoordinator {
             .timeout(queryTimeout)
             .filterNodes(isForFew ? step.expected() : List.of());
     long begin = host.nanoTime();
+    Set<String> silent = new HashSet<>(step.expected());
     host.query(
         question,
         members.keySet(),
         step.expected(),
-        (node, text) -> handleResponse(node, text, begin));
+        (node, text) -> {
+          silent.remove(node);
+          handleResponse(node, text, begin);
+        });
+    incompleteQueries = silent.isEmpty() ? 0 : incompleteQueries + 1;
     if (!step.expected().isEmpty()) {
       queryTimeout = Collections.max(List.of(queryTimeout, Rollout.ROUND));
     }

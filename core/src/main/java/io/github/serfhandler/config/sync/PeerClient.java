@@ -13,9 +13,13 @@ import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.BlockingHttpClient;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -285,6 +289,9 @@ public final class PeerClient {
     try {
       reply = with.openReply(http.send(peer, text(peer), "POST", PATH, request), request);
     } catch (BlockingHttpClient.StatusException e) {
+      if ("".equals(e.getMessage())) { // A peer at its connection limit closes slow connections.
+        throw new EOFException("the connection was closed without a response");
+      }
       throw e.isForbidden || e.isRateLimited
           ? new ForbiddenException()
           : new ProtocolException("the address is not a serf-handler peer port");
@@ -293,6 +300,14 @@ public final class PeerClient {
       throw new IOException("response authentication failed");
     }
     return reply;
+  }
+
+  /** Returns whether a request failed as it does if the peer is overloaded. */
+  static boolean suggestsOverload(RuntimeException failure) {
+    Throwable cause = failure.getCause();
+    return cause instanceof SocketTimeoutException
+        || cause instanceof EOFException
+        || (cause instanceof SocketException && !(cause instanceof ConnectException));
   }
 
   /** Returns an address as {@code 10.0.0.1:7947} or {@code [::1]:7947}. */

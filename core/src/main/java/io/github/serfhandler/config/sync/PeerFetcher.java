@@ -1,5 +1,6 @@
 package io.github.serfhandler.config.sync;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
@@ -17,10 +18,12 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Backoff;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -44,6 +47,8 @@ import org.jspecify.annotations.Nullable;
  * Fetches configuration from other nodes over the peer port: announced versions that are too long
  * for gossip, and all newer keys of a product. Thread-safe; the work runs on one thread, {@code
  * config-fetch}. Work that fails or exceeds a limit is repeated after the next digest that differs.
+ * Digests need gossip and can take long, so a fetch from an overloaded publisher is first retried
+ * with backoff.
  */
 public final class PeerFetcher implements AutoCloseable {
   /**
@@ -66,6 +71,7 @@ public final class PeerFetcher implements AutoCloseable {
   private static final long JITTER_MILLIS = 10;
 
   private static final long MAX_JITTER_MILLIS = 5_000;
+  private static final int FETCH_ATTEMPTS = 4;
 
   private static final int MAX_KEYS = 100_000;
   private static final int BATCH_KEYS = 256;
@@ -92,6 +98,9 @@ public final class PeerFetcher implements AutoCloseable {
    * The names of the pending tasks, such as {@code shop from node1} or {@code shop/db version 12}.
    */
   private final Set<String> pending = ConcurrentHashMap.newKeySet();
+
+  /** The announced versions whose fetch is scheduled or running, by task name. */
+  private final Map<String, Announcement> fetches = new ConcurrentHashMap<>();
 
   /** The last version of each key that this node rejected. Used by the thread config-fetch. */
   private final Map<String, Version> rejected = new HashMap<>();
@@ -125,6 +134,7 @@ public final class PeerFetcher implements AutoCloseable {
             },
             new ThreadPoolExecutor.DiscardPolicy()); // Tasks are only discarded after close().
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    replica.useFetches(fetches.values());
   }
 
   /**
@@ -182,7 +192,32 @@ public final class PeerFetcher implements AutoCloseable {
 
   /** Fetches an announced version after a random delay. */
   void fetch(Announcement version) {
-    schedule(version.toString(), delayMillis(), () -> fetchNow(version));
+    String name = version + " " + version.version().sha256();
+    // A repeated announcement only replaces the holder for the next attempt.
+    if (fetches.put(name, version) == null) {
+      scheduleFetch(name, 1, new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(8)));
+    }
+  }
+
+  private void scheduleFetch(String name, int attempt, Backoff backoff) {
+    Task task =
+        () -> {
+          boolean retries = false;
+          try {
+            Announcement version = fetches.get(name);
+            retries = version != null && fetchNow(version, attempt < FETCH_ATTEMPTS);
+          } finally {
+            if (retries) {
+              scheduleFetch(name, attempt + 1, backoff);
+            } else {
+              fetches.remove(name);
+            }
+          }
+        };
+    long pause = attempt == 1 ? 0 : backoff.nextWithJitter().toMillis();
+    if (!schedule(name, pause + delayMillis(), task)) {
+      fetches.remove(name);
+    }
   }
 
   private long delayMillis() {
@@ -220,10 +255,11 @@ public final class PeerFetcher implements AutoCloseable {
     void run() throws InterruptedException;
   }
 
-  /** Schedules a task, unless a task with the same name is pending. */
-  private void schedule(String name, long delayMillis, Task task) {
+  /** Schedules a task, unless a task with the same name is pending. Returns whether it did. */
+  @CanIgnoreReturnValue
+  private boolean schedule(String name, long delayMillis, Task task) {
     if (pending.size() >= MAX_PENDING || !pending.add(name)) {
-      return;
+      return false;
     }
     var unused =
         thread.schedule(
@@ -239,30 +275,39 @@ public final class PeerFetcher implements AutoCloseable {
             },
             delayMillis,
             TimeUnit.MILLISECONDS);
+    return true;
   }
 
-  private void fetchNow(Announcement version) throws InterruptedException {
+  /** Returns whether to try again. */
+  private boolean fetchNow(Announcement version, boolean mayRetry) throws InterruptedException {
     Key key = version.key();
     RemoteKey missing =
         new RemoteKey(key.name(), version.version(), version.size(), version.signature());
     String problem = "no node serves this product";
+    boolean isOverloaded = false;
     for (Member peer : peersWith(version)) {
       if (!isMissing(version)) {
-        return;
+        return false;
       }
       try {
         fetch(key.product(), List.of(missing), peer);
         problem = "not received from " + peer.name();
       } catch (PeerException | StoreException | RejectedException e) {
         problem = String.valueOf(e.getMessage());
+        isOverloaded |= PeerClient.suggestsOverload(e);
       }
     }
     if (isMissing(version)) {
+      if (isOverloaded && mayRetry) {
+        log.log(Level.DEBUG, problem + "; retrying");
+        return true;
+      }
       replica.missed(key, version.version(), "cannot fetch it from other nodes: " + problem);
       log.log(
           Level.WARNING,
           "cannot fetch " + version + ": " + problem + "; retrying when a node announces it again");
     }
+    return false;
   }
 
   private boolean isMissing(Announcement version) throws InterruptedException {
@@ -395,6 +440,7 @@ public final class PeerFetcher implements AutoCloseable {
   @Override
   public void close() {
     thread.shutdown();
+    fetches.clear();
     try {
       // Do not interrupt immediately, because that would close a file that is being written.
       if (!thread.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS)) {

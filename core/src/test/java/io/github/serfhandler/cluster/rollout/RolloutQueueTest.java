@@ -488,4 +488,16 @@ class RolloutQueueTest {
     assertThat(web1.results).containsExactly("published 13");
     assertThat(web1.host.queries).isEqualTo(1);
   }
+
+  @Test
+  void queriesLessOftenWhileANodeIsSilent() throws InterruptedException {
+    Follower follower = new Follower("node0");
+    follower.finds("new");
+    runFor(4);
+    fleet.tried.forEach(SimulatedNode::stop); // Serf still lists the node as alive.
+    runFor(6);
+    int before = follower.host.queries;
+    runFor(40);
+    assertThat(follower.host.queries - before).isBetween(8, 11);
+  }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.config.Announcement;
 import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
@@ -14,10 +15,13 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -209,6 +213,40 @@ class PeerFetcherTest {
     for (String tag : new String[] {"7947", "127.0.0.1:7947"}) {
       assertThat(PeerFetcher.address(PeerNode.member("a", tag)))
           .isEqualTo(new InetSocketAddress("127.0.0.1", 7947));
+    }
+  }
+
+  private static boolean isFetching(PeerNode node) throws InterruptedException {
+    return node.replica
+        .status("shop/db", Set.of("shop"))
+        .map(status -> ConfigStatus.parse(status.payload()))
+        .flatMap(ConfigStatus::key)
+        .filter(ConfigStatus.KeyStatus::isFetching)
+        .isPresent();
+  }
+
+  @Test
+  void reportsAFetchAndRepeatsItIfThePublisherDropsTheConnection() throws Exception {
+    Update large = update("db", 3, 100_000);
+    PeerNode a = node("a", UpdateValidator.ACCEPT_ALL);
+    PeerNode b = node("b", UpdateValidator.ACCEPT_ALL);
+    a.store(large);
+    try (ServerSocket overloaded = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        PeerServer server = a.serve();
+        PeerFetcher fetcher = b.fetcher()) {
+      fetcher.members(
+          List.of(PeerNode.member("node0", "" + overloaded.getLocalPort())), "self", "");
+      fetcher.fetch(announcement(large));
+      try (var connection = overloaded.accept()) {
+        assertThat(isFetching(b)).isTrue();
+        assertThat(b.replica.rejections()).as("a fetch is not a problem").isEmpty();
+        fetcher.members(
+            List.of(PeerNode.member("node0", "" + server.address().getPort())), "self", "");
+        connection.shutdownOutput();
+        await().until(() -> !isFetching(b));
+      }
+      assertThat(b.versions()).containsExactly("db version 3");
+      assertThat(b.log.visibleLines()).isEmpty();
     }
   }
 }

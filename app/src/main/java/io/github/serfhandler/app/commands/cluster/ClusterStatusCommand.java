@@ -8,6 +8,7 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.app.cli.StopSignal;
+import io.github.serfhandler.app.commands.config.ProgressThrottle;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.RelayException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
@@ -19,6 +20,7 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.json.JsonArray;
@@ -45,8 +47,13 @@ public final class ClusterStatusCommand {
       Setting.ofSwitch("--wait", "wait until the cluster has had no problems for 5 s");
 
   private static final Setting<Duration> TIMEOUT =
-      Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "maximum time for --wait");
+      Setting.option(
+          "--timeout",
+          ValueTypes.duration("1s", "1h"),
+          null,
+          "maximum time for --wait (default: until 1m passes without progress)");
 
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration WATCH_INTERVAL = Duration.ofSeconds(5);
 
   private static final Duration WAIT_POLL_INTERVAL = Duration.ofSeconds(1);
@@ -67,12 +74,17 @@ public final class ClusterStatusCommand {
   private final Invocation invocation;
   private final AgentClient agent;
   private final boolean isJson;
+  private final ProgressWait progress;
   private final boolean isColoured = StandardStreams.outWantsColour(System.getenv());
 
   private ClusterStatusCommand(Invocation invocation) {
     this.invocation = invocation;
     this.agent = new AgentClient(invocation.settings());
     this.isJson = invocation.value(Rows.FORMAT);
+    this.progress =
+        invocation.value(WATCH)
+            ? new ProgressWait(Optional.empty(), line -> {})
+            : new ProgressWait(invocation.given(TIMEOUT), ProgressThrottle.display(invocation));
   }
 
   public static Command command() {
@@ -112,7 +124,7 @@ public final class ClusterStatusCommand {
         print(report.with(problems));
         invocation.out().flush();
       }
-    } while (!stop.await(WATCH_INTERVAL));
+    } while (!stop.await(progress.nextPause(WATCH_INTERVAL)));
     return ExitStatus.DONE;
   }
 
@@ -122,23 +134,32 @@ public final class ClusterStatusCommand {
    */
   private ClusterReport awaitHealthy() throws InterruptedException {
     StopSignal stop = invocation.stopSignal();
-    long begin = System.nanoTime();
-    HealthyWait wait = new HealthyWait(begin);
+    progress.restart();
+    HealthyWait wait = new HealthyWait(System.nanoTime());
     while (true) {
       ClusterReport report = read(wait.maxCheckAge(System.nanoTime()));
-      long now = System.nanoTime();
-      if (wait.isOver(report, now)
-          || now - begin >= invocation.value(TIMEOUT).toNanos()
-          || stop.await(WAIT_POLL_INTERVAL)) {
+      int open = HealthyWait.openProblems(report);
+      if (report.nodes() > 0) { // Otherwise the Serf agent is unavailable.
+        progress.done(report.nodes() - open);
+      }
+      if (wait.isOver(report, System.nanoTime()) || progress.isOver(DEFAULT_TIMEOUT)) {
         return HealthyWait.result(report);
       }
+      if (open > 0) {
+        progress.show(count(open, "problem") + " left; " + report.problems().get(0).text());
+      }
+      if (stop.await(progress.nextPause(WAIT_POLL_INTERVAL))) {
+        return HealthyWait.result(report);
+      }
+      wait.resumed(System.nanoTime());
     }
   }
 
   private ClusterReport read(Optional<Duration> proof) {
     try {
       ClusterReport report =
-          ClusterReport.read(invocation.settings(), agent, agent.isRunning(), proof);
+          ClusterReport.read(
+              invocation.settings(), agent, agent.isRunning(), proof, progress::reader);
       List<Problem> problems = new ArrayList<>(settingsProblems(report.problems()));
       problems.addAll(report.problems());
       if (report.handlers() == 0) {

@@ -43,6 +43,21 @@ final class HealthyWait {
     return isProved && now - healthySince >= HEALTHY_PERIOD.toNanos();
   }
 
+  /**
+   * Records the end of a pause, which is no part of the healthy period if it followed a problem.
+   */
+  void resumed(long now) {
+    healthySince = wasHealthy ? healthySince : now;
+  }
+
+  /** Counts the problems that prolong the wait, once for each affected node. */
+  static int openProblems(ClusterReport report) {
+    return report.problems().stream()
+        .filter(one -> !one.isNote())
+        .mapToInt(one -> Math.max(1, one.nodes().size()))
+        .sum();
+  }
+
   /** Returns the final report for printing, in which failing reachability checks are problems. */
   static ClusterReport result(ClusterReport last) {
     List<Problem> problems = new ArrayList<>(last.isHealthy() ? last.uses().doubts() : List.of());

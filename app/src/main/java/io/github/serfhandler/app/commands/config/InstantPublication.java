@@ -53,7 +53,7 @@ final class InstantPublication {
 
   /** Reports an update that the nodes already have, without sending it. Returns the exit status. */
   int confirm() throws InterruptedException {
-    results.await(System.nanoTime());
+    results.await(results.start(Set.of()));
     return report(/* isUnchanged= */ true, "none", 0, 0);
   }
 
@@ -75,14 +75,14 @@ final class InstantPublication {
     int room =
         Factories.limits(invocation.settings()).roomInQuery(Publisher.nameOf(update), fleet.self());
     if (waits && payload.size() <= room) {
-      long start = System.nanoTime();
+      long start = results.start(answering);
       results.query(payload, start);
       results.await(start);
       checkNoConflict(base, start);
       return report(false, "query", payload.size(), room);
     }
     Publisher.Message message = fleet.send(update);
-    long sent = System.nanoTime();
+    long sent = results.start(answering);
     if (waits) {
       results.await(sent);
       // An announced update needs no check, because this node has already stored it.
@@ -107,8 +107,9 @@ final class InstantPublication {
     String reason = isHere ? missing(Set.of(fleet.self())) : "";
     if (!others.isEmpty() && (!isHere || !reason.isEmpty())) {
       reason = missing(others);
-      while (!reason.isEmpty() && System.nanoTime() - sent < GOSSIP_TIME.toNanos()) {
-        TimeUnit.MILLISECONDS.sleep(100); // The responses may predate the arrival of the message.
+      long rest = sent + GOSSIP_TIME.toNanos() - System.nanoTime();
+      if (!reason.isEmpty() && rest > 0) {
+        TimeUnit.NANOSECONDS.sleep(rest); // The responses may predate the arrival of the message.
         reason = missing(others);
       }
     }

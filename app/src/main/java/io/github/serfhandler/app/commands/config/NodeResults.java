@@ -13,6 +13,7 @@ import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Update;
@@ -21,10 +22,12 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.problem.legacy.ResponseToken;
+import io.github.serfhandler.util.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,14 +37,13 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
  * Collects each node's result for an update, for {@code --wait}. It polls the nodes until each has
- * applied the update, rejected it or timed out. Without {@code --wait} it tracks no nodes. Not
- * thread-safe.
+ * applied the update, rejected it or timed out; the default timeouts run from the last progress of
+ * any node (see {@link ProgressWait}). Without {@code --wait} it tracks no nodes. Not thread-safe.
  */
 final class NodeResults {
   static final Setting<Boolean> WAIT =
@@ -80,36 +82,48 @@ final class NodeResults {
   private static final Duration SILENT_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * Default timeout for a node that is restarting a program or waiting for its slot to do so. The
-   * node itself ends that wait or reports a failure.
+   * Default timeout for a node that is fetching the update, restarting a program or waiting for its
+   * slot to do so. The node itself ends that wait or reports a failure.
    */
   private static final Duration IN_PROGRESS_TIMEOUT = Duration.ofDays(1);
 
-  /** Default maximum time until all nodes have fetched an update. */
+  /** Default timeout for a node that responds but does not say that it is making progress. */
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  private static final Duration MAX_POLL_INTERVAL = Duration.ofSeconds(2);
+
+  /** After this many polls without a response, a node's last response no longer applies. */
+  private static final int MAX_MISSED_POLLS = 4;
 
   private final Invocation invocation;
   private final ProductNodes fleet;
   private final Update update;
+  private final ProgressWait wait;
+  private final Map<String, Integer> missedPolls = new HashMap<>();
 
   /** The result of each awaited node, by node name. */
   private final SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
+
+  /** The nodes that responded just before the update, and are thus slow rather than stopped. */
+  private Set<String> running = Set.of();
 
   /** Whether the reason for the long wait has been printed. */
   private boolean isExplained;
 
   /**
    * A node's result for the update: {@code applied}, {@code stored} if its files or programs do not
-   * reflect it yet, {@code rejected}, {@code silent}, or {@code absent} if the node runs only the
-   * Serf agent.
+   * reflect it yet, {@code fetching}, {@code rejected}, {@code silent}, or {@code absent} if the
+   * node runs only the Serf agent.
    *
    * @param defaultTimeout how long the command waits by default for this result to change
    */
   private record Result(String word, String reason, Duration defaultTimeout) {
     static final Result NO_ANSWER =
         new Result("silent", "no response before the timeout", SILENT_TIMEOUT);
+    static final Result FETCHING =
+        new Result(
+            "fetching", "the node is fetching the value from other nodes", IN_PROGRESS_TIMEOUT);
     static final Result APPLIED = new Result("applied", "", Duration.ZERO);
     static final Result ABSENT = new Result("absent", ProductNodes.NEVER_RAN, Duration.ZERO);
     static final Result CONFLICT =
@@ -122,6 +136,11 @@ final class NodeResults {
     /** Returns the result for a node whose handler is busy and will process the update later. */
     static Result busy(String reason) {
       return new Result("silent", "busy: " + reason, FETCH_TIMEOUT);
+    }
+
+    /** Returns the result for a node that lacks the update. An older release may be fetching it. */
+    static Result behind(String reason) {
+      return new Result("silent", reason, FETCH_TIMEOUT);
     }
 
     static Result rejected(String reason) {
@@ -144,7 +163,12 @@ final class NodeResults {
 
     /** Returns whether this result can still change. */
     boolean isPending() {
-      return word.equals("silent") || word.equals("stored");
+      return !defaultTimeout.isZero();
+    }
+
+    /** Returns how many steps the node has completed. */
+    int steps() {
+      return !isPending() ? 3 : word.equals("stored") ? 2 : equals(NO_ANSWER) ? 0 : 1;
     }
   }
 
@@ -157,6 +181,7 @@ final class NodeResults {
     this.invocation = invocation;
     this.fleet = fleet;
     this.update = update;
+    this.wait = fleet.progress();
     if (!invocation.value(WAIT)) {
       return;
     }
@@ -204,6 +229,13 @@ final class NodeResults {
     return expected;
   }
 
+  /** Starts the timeouts, and returns the time as {@link System#nanoTime}. */
+  long start(Set<String> responding) {
+    running = responding;
+    wait.restart();
+    return System.nanoTime();
+  }
+
   /** Sends the update as a query, to which each node responds with its result. */
   void query(Payload payload, long start) {
     ClusterQuery.Answers found =
@@ -241,35 +273,43 @@ final class NodeResults {
 
   /** Polls the nodes until each has a final result or has timed out. */
   void await(long start) throws InterruptedException {
-    Set<String> missing = missing(start);
+    Backoff intervals = new Backoff(POLL_INTERVAL, MAX_POLL_INTERVAL);
+    Set<String> missing = missing();
     while (!missing.isEmpty()) {
       ask(missing, start);
-      missing = missing(start);
+      missing = missing();
       if (!missing.isEmpty()) {
         String node = missing.iterator().next();
         Result result = Objects.requireNonNull(results.get(node));
-        int done = results.size() - missing.size();
+        long done = results.values().stream().filter(one -> !one.isPending()).count();
         String text = "%d of %d; %s: %s".formatted(done, results.size(), node, result.reason());
         fleet.showProgress(text);
-        if (!isExplained
-            && result.defaultTimeout().equals(IN_PROGRESS_TIMEOUT)
-            && !StandardStreams.errIsTerminal()) {
-          isExplained = true; // Without a terminal, print the progress once for the pipeline's log.
-          invocation.note(SafeText.escape(text));
+        if (!StandardStreams.errIsTerminal()) {
+          if (!isExplained
+              && result.word().equals("stored")
+              && result.defaultTimeout().equals(IN_PROGRESS_TIMEOUT)) {
+            isExplained = true; // A planned delay is long, so the pipeline's log shows it at once.
+            invocation.note(SafeText.escape(text));
+          } else {
+            wait.show(text);
+          }
         }
-        TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
+        wait.pause(intervals.next());
       }
     }
   }
 
-  /** Returns the nodes that have no final result and have not timed out. */
-  private Set<String> missing(long start) {
-    Duration passed = Duration.ofNanos(System.nanoTime() - start);
+  /**
+   * Records the progress, and returns the nodes that have no final result and have not timed out.
+   */
+  private Set<String> missing() {
+    wait.done(results.values().stream().mapToInt(Result::steps).sum());
     Set<String> missing = ProductNodes.names();
     results.forEach(
         (node, result) -> {
-          Duration defaultTimeout = invocation.given(TIMEOUT).orElse(result.defaultTimeout());
-          if (result.isPending() && defaultTimeout.compareTo(passed) > 0) {
+          boolean isSlow = result.equals(Result.NO_ANSWER) && running.contains(node);
+          if (result.isPending()
+              && !wait.isOver(isSlow ? FETCH_TIMEOUT : result.defaultTimeout())) {
             missing.add(node);
           }
         });
@@ -279,43 +319,49 @@ final class NodeResults {
   /** Returns the timeout for the next query; 0 means the Serf agent's default. */
   private Duration limit(long start) {
     Duration passed = Duration.ofNanos(System.nanoTime() - start);
-    return invocation.given(TIMEOUT).map(timeout -> limit(timeout, passed)).orElse(Duration.ZERO);
+    return invocation
+        .given(TIMEOUT)
+        .map(timeout -> limit(timeout, passed, fleet.alive().size()))
+        .orElse(Duration.ZERO);
   }
 
   /**
    * Returns the timeout for a query, given the total timeout and the elapsed time. Even the last
    * query allows time for a response, because each node logs a warning about a late one.
    */
-  static Duration limit(Duration timeout, Duration passed) {
+  static Duration limit(Duration timeout, Duration passed, int members) {
     Duration left = timeout.minus(passed);
     Duration least = Collections.min(List.of(timeout, POLL_INTERVAL));
-    return left.compareTo(SILENT_TIMEOUT) > 0
+    // Serf's default timeout grows with the logarithm of the number of members.
+    return left.compareTo(SILENT_TIMEOUT.multipliedBy(String.valueOf(members).length())) > 0
         ? Duration.ZERO
         : Collections.max(List.of(left, least));
   }
 
   private void ask(Set<String> nodes, long start) {
     ProductNodes.Answers answers =
-        fleet
-            .ask(update.key().toString(), nodes, limit(start))
-            .knowing(Optional.of(update.version()));
+        fleet.ask(update.key(), nodes, limit(start)).knowing(Optional.of(update.version()));
     for (String node : nodes) { // Other nodes already have their results.
       ConfigStatus status = answers.statuses().get(node);
       String error = answers.errors().getOrDefault(node, "");
       String work = answers.busy().get(node);
+      int missed = answers.silent().contains(node) ? missedPolls.getOrDefault(node, 0) + 1 : 0;
+      missedPolls.put(node, missed);
       if (status != null) {
         results.put(node, result(status.key()));
       } else if (work != null) {
         results.put(node, Result.busy(work));
       } else if (!error.isEmpty()) {
         results.put(node, Result.silent(error));
+      } else if (missed >= MAX_MISSED_POLLS) {
+        results.put(node, Result.NO_ANSWER);
       }
     }
   }
 
   private Result result(Optional<KeyStatus> key) {
     if (key.isEmpty()) {
-      return Result.silent("the node does not have the key yet");
+      return Result.behind("the node does not have the key yet");
     }
     Optional<Version> version = key.get().version();
     if (version.isPresent() && update.version().losesConflictWith(version.get())) {
@@ -327,12 +373,15 @@ final class NodeResults {
           ? Result.APPLIED
           : key.get().isPlanned() ? Result.planned(reason) : Result.stored(reason);
     }
-    return key.get().rejected().orElse(-1L) == update.version().number()
-        ? Result.rejected(reason.isEmpty() ? "see the node's log" : reason)
-        : Result.silent(
-            reason.isEmpty()
-                ? "the node has " + version.map(Version::toString).orElse("no version")
-                : reason);
+    if (key.get().isFetching()) {
+      return Result.FETCHING;
+    }
+    if (key.get().rejected().orElse(-1L) == update.version().number()) {
+      return Result.rejected(reason.isEmpty() ? "see the node's log" : reason);
+    }
+    return reason.isEmpty()
+        ? Result.behind("the node has " + version.map(Version::toString).orElse("no version"))
+        : Result.silent(reason);
   }
 
   /**

@@ -19,9 +19,11 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ClusterQuery;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.QueryType;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
@@ -71,12 +73,13 @@ public final class ProductNodes {
   /** The reason shown for a node that is not waited for, see {@link #isSerfOnly}. */
   static final String NEVER_RAN = "serf-handler has never run on that node";
 
-  private static final String CLEAR_LINE = "\r\u001b[K";
+  static final String CLEAR_LINE = "\r\u001b[K";
 
   private final SerfClient client;
   private final Invocation invocation;
   private final AgentStats agent;
   private final Catalog catalog;
+  private final ProgressWait wait;
   private boolean warned;
 
   /** The nodes that run only the Serf agent, see {@link #isSerfOnly}; null until first needed. */
@@ -96,6 +99,16 @@ public final class ProductNodes {
 
   /** Reads the member list from the Serf agent. Query progress is shown on standard error. */
   public ProductNodes(SerfClient client, Invocation invocation) {
+    this(
+        client,
+        invocation,
+        new ProgressWait(
+            invocation.given(NodeResults.TIMEOUT), ProgressThrottle.display(invocation)));
+  }
+
+  /** Reads the member list for one poll of a longer wait. */
+  public ProductNodes(SerfClient client, Invocation invocation, ProgressWait wait) {
+    this.wait = wait;
     this.client = client;
     this.invocation = invocation;
     this.agent = client.stats();
@@ -161,6 +174,11 @@ public final class ProductNodes {
       }
       return votes.entrySet().stream().max(Map.Entry.comparingByValue()).map(Map.Entry::getKey);
     }
+  }
+
+  /** Returns the wait that paces the queries of this object. */
+  public ProgressWait progress() {
+    return wait;
   }
 
   public String self() {
@@ -419,7 +437,7 @@ public final class ProductNodes {
     Set<String> open = new HashSet<>(expected);
     ClusterQuery nodes =
         new ClusterQuery(
-                client,
+                wait.reader(SerfReader.of(client)),
                 catalog.nodes().stream().map(Node::name).toList(),
                 (node, answer) -> {
                   open.remove(node);

@@ -1,24 +1,56 @@
 package io.github.serfhandler.app.commands.config;
 
+import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.cli.Rows;
+import io.github.serfhandler.app.cli.StandardStreams;
 import io.github.serfhandler.cluster.rollout.Rollout.Wait;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a rolling update prints a progress line. Not thread-safe.
+ * Decides when a command prints a progress line. Not thread-safe.
  *
  * <p>A new stage, such as the next batch, is printed at once. A new detail within a stage is
  * printed at most every 4 seconds, because the output of a failing check may differ on every run.
  * An unchanged state is repeated every 10 seconds.
  */
-final class ProgressThrottle {
+public final class ProgressThrottle {
   private static final long CHANGE_NANOS = Duration.ofSeconds(4).toNanos();
   private static final long REPEAT_NANOS = Duration.ofSeconds(10).toNanos();
 
   private @Nullable Wait printed;
   private long printedAt;
   private long stageStartedAt;
+
+  /** Returns a display on standard error. With JSON output, only a terminal shows the progress. */
+  public static Consumer<String> display(Invocation invocation) {
+    return display(
+        line -> {
+          if (StandardStreams.errIsTerminal()) {
+            invocation.err().print(ProductNodes.CLEAR_LINE);
+            invocation.note(line);
+          } else if (!invocation.value(Rows.FORMAT)) {
+            invocation.note(line);
+          }
+        },
+        System::nanoTime);
+  }
+
+  /** Returns a display that prints nothing for the first 10 seconds. */
+  static Consumer<String> display(Consumer<String> out, LongSupplier nanoTime) {
+    ProgressThrottle throttle = new ProgressThrottle();
+    long start = nanoTime.getAsLong();
+    Optional<String> unused = throttle.line(new Wait("waiting", ""), start);
+    return detail -> {
+      long now = nanoTime.getAsLong();
+      if (now - start >= REPEAT_NANOS) {
+        throttle.line(new Wait("waiting", detail), now).ifPresent(out);
+      }
+    };
+  }
 
   /**
    * Returns the line to print; empty if none is due.

@@ -44,7 +44,11 @@ public final class DrainCommands {
   private static final Setting<Boolean> WAIT =
       Setting.ofSwitch("--wait", "wait until all nodes have applied the change");
   private static final Setting<Duration> TIMEOUT =
-      Setting.option("--timeout", ValueTypes.duration("1s", "1h"), "1m", "maximum time for --wait");
+      Setting.option(
+          "--timeout",
+          ValueTypes.duration("1s", "1h"),
+          null,
+          "maximum time for --wait (default: until 1m passes without progress)");
 
   private final Invocation invocation;
   private final SerfClient client;
@@ -61,7 +65,7 @@ public final class DrainCommands {
     this.inUse = inUse;
     this.confDir = invocation.settings().value(SettingsTable.CONF_DIR);
     this.agent = new AgentClient(invocation.settings());
-    this.wait = new DrainWait(invocation, client, agent, inUse, invocation.value(TIMEOUT));
+    this.wait = new DrainWait(invocation, client, agent, inUse, invocation.given(TIMEOUT));
     this.isWaiting = invocation.value(WAIT) && !(inUse && UnitCommand.isStartedBySystemd());
   }
 

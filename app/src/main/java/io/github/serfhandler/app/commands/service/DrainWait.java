@@ -4,6 +4,7 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.commands.config.ProductNodes;
+import io.github.serfhandler.app.commands.config.ProgressThrottle;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.text.NodeReasons;
@@ -16,6 +17,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ClusterQuery;
+import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.ConsumerVerdict;
@@ -36,6 +38,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -46,7 +49,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
@@ -55,6 +57,7 @@ import java.util.regex.Pattern;
  * thread.
  */
 public final class DrainWait {
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
   private static final Duration MAX_PAUSE = Duration.ofSeconds(1);
 
@@ -81,7 +84,7 @@ public final class DrainWait {
   private final SerfClient client;
   private final AgentClient agent;
   private final boolean inUse;
-  private final Duration timeout;
+  private final ProgressWait wait;
 
   private final Instant start = Instant.now();
   private final long begin = System.nanoTime();
@@ -110,16 +113,26 @@ public final class DrainWait {
       SerfClient client,
       AgentClient agent,
       boolean inUse,
-      Duration timeout) {
+      Optional<Duration> timeout) {
     this.invocation = invocation;
     this.client = client;
     this.agent = agent;
     this.inUse = inUse;
-    this.timeout = timeout;
+    this.wait =
+        new ProgressWait(limit(timeout, System.getenv()), ProgressThrottle.display(invocation));
+  }
+
+  /**
+   * In a unit, progress does not extend the wait: after 90 s, systemd would stop the application.
+   */
+  static Optional<Duration> limit(Optional<Duration> timeout, Map<String, String> environment) {
+    return timeout.isEmpty() && UnitCommand.isInUnit(environment)
+        ? Optional.of(DEFAULT_TIMEOUT)
+        : timeout;
   }
 
   boolean isOverdue() {
-    return hasPassed(timeout);
+    return wait.isOver(DEFAULT_TIMEOUT);
   }
 
   /** Returns whether the Serf agent or the daemon has had enough time to start. */
@@ -133,7 +146,15 @@ public final class DrainWait {
 
   /** Sleeps until the next attempt, with backoff. */
   void pause() throws InterruptedException {
-    TimeUnit.NANOSECONDS.sleep(pauses.next().toNanos());
+    wait.pause(pauses.next());
+  }
+
+  private void showProgress(Map<String, Reason> open) {
+    wait.show("%d of %d; %s".formatted(confirmed(), confirmed() + open.size(), text(open)));
+  }
+
+  private int confirmed() {
+    return Collections.frequency(answers.values(), ResponseToken.OK);
   }
 
   /**
@@ -153,6 +174,7 @@ public final class DrainWait {
         throw new FailedException(
             "%s is still in rotation on some nodes: %s".formatted(name, text(open)));
       }
+      showProgress(open);
       pause();
       open = ask(awaited, hasDaemon);
     }
@@ -208,6 +230,9 @@ public final class DrainWait {
         }
         warnNotInRotation(name, fault.isEmpty() ? text(open) : fault);
         return ExitStatus.DONE;
+      }
+      if (fault.isEmpty()) {
+        showProgress(open);
       }
       pause();
     }
@@ -323,7 +348,7 @@ public final class DrainWait {
   private SortedMap<String, Reason> ask(List<String> awaited, boolean hasDaemon) {
     SortedMap<String, Reason> open = new TreeMap<>(NaturalOrder.INSTANCE);
     ServiceTags tags = new ServiceTags(client.stats().tags());
-    ProductNodes fleet = new ProductNodes(client, invocation);
+    ProductNodes fleet = new ProductNodes(client, invocation, wait);
     self = fleet.self();
     boolean isAll = awaited.contains(LocalServices.ALL);
     List<ServiceRegistration> services = new ArrayList<>();
@@ -399,6 +424,7 @@ public final class DrainWait {
       reasonOf(node).ifPresent(reason -> open.put(node, reason));
       answers.putIfAbsent(node, "");
     }
+    wait.done(confirmed());
     if (!silence.isEmpty()) {
       invocation.warn(
           NodeReasons.text(silence)
@@ -414,7 +440,7 @@ public final class DrainWait {
 
   private void ask(ProductNodes fleet, DrainAckQuery query, Set<String> expected) {
     fleet
-        .query(Queries.DRAIN_ACK.request(query), expected, /* isForAll= */ true)
+        .query(Queries.DRAIN_ACK.request(query), expected, /* isForAll= */ answers.isEmpty())
         .answers()
         .forEach(
             (node, answer) -> {

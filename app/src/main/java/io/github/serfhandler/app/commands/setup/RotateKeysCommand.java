@@ -4,6 +4,7 @@ import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
+import io.github.serfhandler.app.commands.config.ProgressThrottle;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
@@ -11,12 +12,14 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.ProgressWait;
 import io.github.serfhandler.cluster.status.AbsentNodes;
 import io.github.serfhandler.membership.KeyRotation;
 import io.github.serfhandler.util.Names;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -43,6 +46,7 @@ public final class RotateKeysCommand {
               client,
               () -> requireAllNodes(client, invocation.settings()),
               OVERLAP,
+              new ProgressWait(Optional.empty(), ProgressThrottle.display(invocation)),
               line -> {
                 invocation.print(line);
                 invocation.out().flush();

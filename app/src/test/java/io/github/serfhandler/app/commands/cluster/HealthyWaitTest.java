@@ -51,4 +51,17 @@ class HealthyWaitTest {
     assertThat(HealthyWait.result(WELL).isHealthy()).isTrue();
     assertThat(HealthyWait.result(report(true)).isHealthy()).isFalse();
   }
+
+  @Test
+  void aLongPauseAfterAProblemIsNoEvidenceOfHealth() {
+    ClusterReport unwell =
+        WELL.with(List.of(Problem.warning(Kind.NODE, "x").on(List.of("a", "b"))));
+    assertThat(HealthyWait.openProblems(unwell)).isEqualTo(2);
+    assertThat(wait.isOver(unwell, 0)).isFalse();
+    wait.resumed(9 * SECOND);
+    assertThat(wait.isOver(WELL, 9 * SECOND)).isFalse();
+    wait.resumed(10 * SECOND);
+    assertThat(wait.isOver(WELL, 10 * SECOND)).isFalse();
+    assertThat(wait.isOver(WELL, 14 * SECOND)).isTrue();
+  }
 }

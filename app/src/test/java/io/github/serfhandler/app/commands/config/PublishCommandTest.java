@@ -532,11 +532,14 @@ class PublishCommandTest {
   @Test
   void theLastQueryBeforeTheTimeoutCanGetAResponse() {
     Duration timeout = Duration.ofSeconds(9);
-    assertThat(NodeResults.limit(timeout, Duration.ZERO)).as("as long as Serf waits").isZero();
-    assertThat(NodeResults.limit(timeout, Duration.ofSeconds(7))).hasSeconds(2);
-    assertThat(NodeResults.limit(timeout, Duration.ofMillis(8990))).hasMillis(500);
-    assertThat(NodeResults.limit(timeout, Duration.ofMillis(9400))).hasMillis(500);
-    assertThat(NodeResults.limit(Duration.ofMillis(100), timeout)).hasMillis(100);
+    assertThat(NodeResults.limit(timeout, Duration.ZERO, 150))
+        .as("Serf would wait longer")
+        .hasSeconds(9);
+    assertThat(NodeResults.limit(timeout, Duration.ZERO, 3)).as("as long as Serf waits").isZero();
+    assertThat(NodeResults.limit(timeout, Duration.ofSeconds(7), 3)).hasSeconds(2);
+    assertThat(NodeResults.limit(timeout, Duration.ofMillis(8990), 3)).hasMillis(500);
+    assertThat(NodeResults.limit(timeout, Duration.ofMillis(9400), 3)).hasMillis(500);
+    assertThat(NodeResults.limit(Duration.ofMillis(100), timeout, 3)).hasMillis(100);
   }
 
   /** Records that node10 runs only Serf, and returns the file with that entry. */
@@ -938,5 +941,24 @@ class PublishCommandTest {
   void suggestsASimilarProduct() {
     Run run = Run.of("config", "delete", "shpo", "db", "--version=1", fleet.option(), conf());
     assertThat(run.err()).contains("no alive node has the product shpo", "did you mean shop?");
+  }
+
+  @Test
+  @Tag("slow")
+  void doesNotCallAFetchingNodeSilentAndPollsOnlyThatNode() throws IOException {
+    for (String node : List.of("node1", "node10")) {
+      fleet.holds(node, 12).answer("config_updated", node, "ok");
+    }
+    fleet.answer(
+        "config_status",
+        "node2",
+        "{\"products\":[],\"n\":1,\"key\":{\"drift\":\"missing\",\"why\":\"a newer version is being fetched\"}}");
+    Run run = publish("--wait", "--timeout=3s");
+    assertThat(run.status()).isEqualTo(1);
+    assertThat(run.out()).containsPattern("node2 +fetching ").doesNotContain("silent");
+    assertThat(run.err()).contains("1 of 3 nodes are still applying the change");
+    assertThat(fleet.queries("config_status").stream().skip(1))
+        .isNotEmpty()
+        .allMatch(query -> List.of("node2").equals(query.field("FilterNodes")));
   }
 }
