@@ -1,6 +1,8 @@
 package io.github.serfhandler.app;
 
 import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.Keyring;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -23,7 +25,8 @@ final class TrainingRun {
 
   /**
    * Runs the training named by the first argument: {@code event} (includes {@code members}), {@code
-   * agent} (includes {@code etcd}), or {@code ports} (the daemon with the API and DNS enabled).
+   * agent} (includes {@code etcd}), or {@code ports} (the daemon with the API, DNS, the peer port
+   * and a service).
    */
   public static void main(String[] args) throws IOException {
     String command = args[0];
@@ -70,10 +73,25 @@ final class TrainingRun {
       int dns = freePort();
       String ports = "api.listen: 127.0.0.1:%d%ndns.listen: 127.0.0.1:%d%n";
       Files.writeString(settings, ports.formatted(api, dns), StandardOpenOption.APPEND);
+      addNodeSettings(settings);
       new CannedClient(api, dns).start();
     }
     // Cover the normal entry and exit path. This call does not return.
     Main.main(new String[] {command.equals("event") ? command : "agent"});
+  }
+
+  /**
+   * Adds what a node has that was set up with {@code init}: a keyring, the peer port and a service.
+   */
+  private static void addNodeSettings(Path settings) throws IOException {
+    Path keyring = Files.createTempFile(settings.toAbsolutePath().getParent(), "keyring", ".json");
+    Files.writeString(keyring, Keyring.generate().json());
+    String node =
+        "keyring_file: %s%npeer.listen: 127.0.0.1:%d%nservices: [{name: p/job, tags: [a], meta: {b: c}}]%n";
+    Files.writeString(
+        settings,
+        node.formatted(JsonValue.of(keyring.toString()).compact(), freePort()),
+        StandardOpenOption.APPEND);
   }
 
   private static int freePort() throws IOException {

@@ -217,13 +217,14 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       if (failedAt > 0) {
         json.put("failed_at", failedAt);
       }
+      if (release != Release.UNKNOWN) {
+        json.put("answered", true).put("release", release.word());
+      }
       return json.put("address", address)
           .put("status", status.word())
           .put("listed", isListed)
           .put("since", since)
           .put("handler", hasHandler)
-          .put("answered", release != Release.UNKNOWN)
-          .put("release", release.word())
           .put("silent_until", silentUntil)
           .build();
     }

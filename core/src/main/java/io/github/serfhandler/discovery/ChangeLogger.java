@@ -6,6 +6,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
@@ -30,6 +31,8 @@ import java.util.stream.Stream;
 public final class ChangeLogger implements SnapshotListener {
   /** The name of the status file in {@link Discovery#OWN_FOLDER}. */
   public static final String STATUS_FILE = "status.json";
+
+  private static final String STOPPED = "stopped";
 
   private static final int MAX_SHOWN = 3;
 
@@ -122,7 +125,12 @@ public final class ChangeLogger implements SnapshotListener {
   /** Logs that the program stops. */
   public void stopped() {
     log.log(Level.INFO, "stopped; files are kept");
-    enter("stopped");
+    enter(STOPPED);
+  }
+
+  /** Returns whether the content of the status file shows that the program was stopped. */
+  public static boolean isStopped(JsonValue status) {
+    return status.required("state").asText().equals(STOPPED);
   }
 
   private void enter(String next) {

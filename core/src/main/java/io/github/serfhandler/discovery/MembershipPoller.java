@@ -119,9 +119,12 @@ public final class MembershipPoller {
     isStale = true;
   }
 
-  /** Returns whether nothing has changed for a few seconds. */
-  public boolean isQuiet() {
-    return nanoTime.getAsLong() - fastUntil >= 0;
+  /**
+   * Returns whether a small cluster has changed in the last few seconds. In a larger one, something
+   * changes most of the time, and gossip itself takes longer.
+   */
+  public boolean isFast() {
+    return nanoTime.getAsLong() - fastUntil < 0 && catalog.nodes().size() <= MAX_FAST_MEMBERS;
   }
 
   /**
@@ -153,9 +156,7 @@ public final class MembershipPoller {
         }
       }
       lastChanged = changed;
-      // In a larger cluster something changes most of the time, and gossip itself takes longer.
-      boolean isFast = begin - fastUntil < 0 && catalog.nodes().size() <= MAX_FAST_MEMBERS;
-      return isFast ? fastProbe : settings.probe();
+      return isFast() ? fastProbe : settings.probe();
     } catch (SerfClosedException e) {
       return settings.probe(); // This process closed the connection because it is stopping.
     } catch (SerfException e) {

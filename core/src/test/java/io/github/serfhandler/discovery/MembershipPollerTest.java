@@ -222,12 +222,12 @@ class MembershipPollerTest {
     follower.step();
     clock.advance(Duration.ofSeconds(4));
     follower.step();
-    assertThat(follower.isQuiet()).isFalse();
+    assertThat(follower.isFast()).isTrue();
     clock.advance(Duration.ofSeconds(1));
-    assertThat(follower.isQuiet()).isTrue();
+    assertThat(follower.isFast()).isFalse();
     follower.refresh();
     follower.step();
-    assertThat(follower.isQuiet()).isFalse();
+    assertThat(follower.isFast()).isTrue();
   }
 
   @Test

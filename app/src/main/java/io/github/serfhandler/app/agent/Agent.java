@@ -101,7 +101,7 @@ final class Agent implements AutoCloseable {
     try {
       Duration next = poller.step();
       long now = System.nanoTime();
-      if (!poller.isQuiet() || now - nextHousekeeping >= 0) {
+      if (poller.isFast() || now - nextHousekeeping >= 0) {
         nextHousekeeping = now + context.timing().housekeeping().toNanos();
         registry.housekeeping.forEach(Runnable::run);
         heap.trim();

@@ -18,6 +18,8 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.handler.ConfigHandler;
 import io.github.serfhandler.handler.SerfHandlerProxy;
+import io.github.serfhandler.service.registry.LocalServices;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -62,6 +64,7 @@ final class ConfigModule implements AgentModule {
         context.client(),
         context.state().budget(),
         peers,
+        () -> !context.state().services().isIdle(),
         context.store(),
         context.confDir(),
         System::nanoTime,
@@ -81,6 +84,9 @@ final class ConfigModule implements AgentModule {
   public void register(Registry registry) {
     sync.ifPresent(
         running -> {
+          LocalServices services = context.state().services();
+          services.setOtherTags(running.tags());
+          registry.lifecycle.add(Part.CONFIG_SYNC, () -> services.setOtherTags(Map.of()));
           registry.lifecycle.add(Part.CONFIG_SYNC, running::close);
           registry.listen(Stage.CONFIG_SYNC, running);
           registry.report(context.timing().retryGrace(), running::problems);

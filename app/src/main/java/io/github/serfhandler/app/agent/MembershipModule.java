@@ -34,7 +34,7 @@ record MembershipModule(Context context, Optional<ConfigSync> sync) implements A
         new NodeRemovals(this::newClient, context.state().budget(), cluster::forget, log());
     registry.lifecycle.add(Part.CLUSTER, removals::close);
     registry.userEvents.add(removals::received);
-    boolean hasPeerPort = sync.filter(ConfigSync::hasPeerPort).isPresent();
+    boolean hasPeerPort = sync.filter(running -> !running.tags().isEmpty()).isPresent();
     registry.listen(Stage.CLUSTER, new LeftoverTags(context.client(), hasPeerPort, log()));
     Factories.keyringFile(context.settings())
         .ifPresent(

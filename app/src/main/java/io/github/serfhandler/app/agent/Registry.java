@@ -49,7 +49,7 @@ final class Registry {
   /** The receivers of user events, which run on the event thread and must not block. */
   final List<Consumer<UserEvent>> userEvents = new ArrayList<>();
 
-  /** The tasks that run every {@link Timing#housekeeping}, and while the members change. */
+  /** The tasks that run every {@link Timing#housekeeping}, and while a small cluster changes. */
   final List<Runnable> housekeeping = new ArrayList<>();
 
   /** The tasks that run after each step, even if the step failed with an internal error. */

@@ -349,11 +349,12 @@ public final class ClusterMonitor
   }
 
   /**
-   * Saves the known nodes if they have changed, at most once every two seconds. Must be called by
-   * the thread that polls the Serf agent.
+   * Saves the known nodes if they have changed, at most once every two to ten seconds, depending on
+   * their number. Must be called by the thread that polls the Serf agent.
    */
   public void writeStatus() {
-    if (nanoTime.getAsLong() - writtenAt > WRITE_NANOS) {
+    if (nanoTime.getAsLong() - writtenAt
+        > WRITE_NANOS * Math.min(5, 1 + written.nodes().size() / 20)) {
       write();
     }
   }

@@ -58,6 +58,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -139,6 +140,7 @@ public final class ConfigSync
    * @param replica this node's configuration
    * @param index the index of its keys; closed with this object
    * @param client the Serf client; must be closed after this object
+   * @param isTagSetWithServices returns whether {@link #tags} are set along with those of services
    * @param confDir the configuration directory
    * @param nanoTime a time source like {@link System#nanoTime}
    * @throws PeerException if the peer port cannot be opened
@@ -150,6 +152,7 @@ public final class ConfigSync
       SerfClient client,
       GossipBudget budget,
       PeerMessages peers,
+      BooleanSupplier isTagSetWithServices,
       FileStore files,
       Path confDir,
       LongSupplier nanoTime,
@@ -162,7 +165,7 @@ public final class ConfigSync
     this.log = log;
     this.index = index;
     PeerSecret secret = settings.secret().orElse(null);
-    this.tag = new PeerPortTag(client, nanoTime.getAsLong(), log);
+    this.tag = new PeerPortTag(client, isTagSetWithServices, nanoTime.getAsLong(), log);
     this.faults = new ConfigProblems(replica, index, tag::problem, nanoTime);
     this.fetcher =
         secret == null
@@ -203,9 +206,11 @@ public final class ConfigSync
     }
   }
 
-  /** Returns whether this process serves the peer port. */
-  public boolean hasPeerPort() {
-    return server != null;
+  /** Returns the Serf tag that announces the peer port; empty if this process serves none. */
+  public Map<String, String> tags() {
+    return server == null
+        ? Map.of()
+        : Map.of(PeerFetcher.TAG, Integer.toString(server.address().getPort()));
   }
 
   // Called by the thread that polls the Serf agent.

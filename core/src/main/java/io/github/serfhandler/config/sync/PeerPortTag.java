@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 /**
  * Maintains this node's {@link PeerFetcher#TAG} tag, which tells other nodes where to fetch.
@@ -25,13 +26,17 @@ public final class PeerPortTag {
   private static final Duration RETRY = Duration.ofSeconds(10);
 
   private final SerfClient client;
+  private final BooleanSupplier isSetWithServices;
   private final Logger log;
   private long nextTry;
   private boolean isOwn;
+  private boolean hasWaited;
+  private boolean hasCheckedAddress;
   private volatile String problem = "";
 
-  PeerPortTag(SerfClient client, long now, Logger log) {
+  PeerPortTag(SerfClient client, BooleanSupplier isSetWithServices, long now, Logger log) {
     this.client = client;
+    this.isSetWithServices = isSetWithServices;
     this.nextTry = now;
     this.log = log;
   }
@@ -46,11 +51,25 @@ public final class PeerPortTag {
     return problem;
   }
 
-  /** Sets the tag if Serf does not show it on this node. */
+  /**
+   * Sets the tag if Serf does not show it on this node, unless it arrives with the services' tags.
+   */
   void announce(InetSocketAddress port, Member self, long now) {
     String tag = self.tag(PeerFetcher.TAG);
     String value = Integer.toString(port.getPort());
+    InetAddress address = self.addr();
+    InetAddress listening = port.getAddress();
+    if (!hasCheckedAddress
+        && address != null
+        && !listening.isAnyLocalAddress()
+        && !listening.equals(address)) {
+      report(
+          "other nodes cannot reach the peer port: it listens on %1$s, but Serf advertises this node at %2$s; set peer.listen to %2$s or 0.0.0.0"
+              .formatted(listening.getHostAddress(), address.getHostAddress()));
+    }
+    hasCheckedAddress = true;
     if (tag.equals(value)) {
+      hasWaited = false;
       isOwn = true;
       problem = "";
       return;
@@ -59,7 +78,10 @@ public final class PeerPortTag {
       return;
     }
     nextTry = now + RETRY.toNanos();
-    InetAddress address = self.addr();
+    if (tag.isEmpty() && !hasWaited && isSetWithServices.getAsBoolean()) {
+      hasWaited = true;
+      return;
+    }
     InetSocketAddress other = PeerFetcher.address(self);
     isOwn = false;
     // Compare the ports, because a tag in the legacy format may also refer to this port.
@@ -69,12 +91,7 @@ public final class PeerPortTag {
               .formatted(tag));
       return;
     }
-    InetAddress listening = port.getAddress();
-    if (address != null && !listening.isAnyLocalAddress() && !listening.equals(address)) {
-      report(
-          "other nodes cannot reach the peer port: it listens on %1$s, but Serf advertises this node at %2$s; set peer.listen to %2$s or 0.0.0.0"
-              .formatted(listening.getHostAddress(), address.getHostAddress()));
-    }
+
     try {
       client.setTags(TagChange.none().set(PeerFetcher.TAG, value));
       isOwn = true;

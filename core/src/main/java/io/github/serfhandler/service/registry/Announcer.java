@@ -15,6 +15,7 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,6 +89,12 @@ final class Announcer {
 
   /** The address of this node; null while it is unknown. */
   @Nullable InetAddress address;
+
+  /**
+   * Tags of other subsystems that are added if they are missing; see {@link
+   * LocalServices#setOtherTags}.
+   */
+  Map<String, String> otherTags = Map.of();
 
   Announcer(Registrations registrations, Drains drains, AnnouncedTags tags, LongSupplier nanoTime) {
 
@@ -308,7 +315,8 @@ final class Announcer {
   /**
    * Computes the tags that the node should have, and updates the service record with all services.
    */
-  TagPlan plan(ServiceTags present, @Nullable LocalRecord record, boolean hasLegacyNodes) {
+  TagPlan plan(ServiceTags actual, @Nullable LocalRecord record, boolean hasLegacyNodes) {
+    ServiceTags present = withOtherTags(actual);
     StateReport report = report();
     Map<Registration, TagPlan.State> states = states(report);
     List<TagPlan.Candidate> services = new ArrayList<>();
@@ -366,6 +374,14 @@ final class Announcer {
     // If the tags are unchanged, no product had to be removed.
     hasNewSettings &= !next.tags().equals(present);
     return next;
+  }
+
+  private ServiceTags withOtherTags(ServiceTags actual) {
+    Map<String, String> all = new HashMap<>(otherTags);
+    all.putAll(actual.all());
+    return all.size() == actual.all().size() || Node.encodedSize(all) > Node.MAX_TAG_BYTES
+        ? actual
+        : new ServiceTags(all);
   }
 
   /** Builds and stores the service record, and returns its hash. */

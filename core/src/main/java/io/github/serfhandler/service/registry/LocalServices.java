@@ -239,6 +239,14 @@ public final class LocalServices {
   }
 
   /**
+   * Sets tags that are added along with those of the services, so that a booting node updates its
+   * tags only once. This has no effect while the registry {@linkplain #isIdle is idle}.
+   */
+  public synchronized void setOtherTags(Map<String, String> others) {
+    announcer.otherTags = others;
+  }
+
+  /**
    * Adds to a catalog the services that are in the nodes' service records but not in their tags.
    */
   public Catalog complete(Catalog members) {
@@ -320,7 +328,7 @@ public final class LocalServices {
    * status file lists no service. The registry is not idle while a service record exists, because
    * the record may still list a deregistered service.
    */
-  synchronized boolean isIdle() {
+  public synchronized boolean isIdle() {
     LocalRecord own = ownRecord();
     return registrations.checked().isEmpty()
         && !(own == null ? announcer.withdrawsRecord : own.exists())

@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * {"node": "web1", "hash": …, "from": …, "secret": …, "next": …, "set": {…}, "remove": […]}
  * {"node": "web1", "hash": …}                  after a change that is too large, and at startup
+ * {"node": "web1", "hash": …, "record": {…}}   a first record, valid once the tags confirm it
  * {"ask": "web1", "to": "web1", "by": "lb1", "id": …, "have": …}    a request
  * {"id": …, "node": "web1", "record": {…}}     its response; no record if the requester has it
  * }</pre>
@@ -184,6 +185,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private volatile Catalog catalog = Catalog.EMPTY;
   private volatile String self = "";
 
+  /** The first record of each member, until its tags confirm it. Each arrived in one packet. */
+  private final Map<String, byte[]> offered = new ConcurrentHashMap<>();
+
   /** Whether the last message of each member had the current format. */
   private final Map<String, Boolean> formats = new ConcurrentHashMap<>();
 
@@ -194,7 +198,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Whether a file has to be written. */
   private volatile boolean isUnsaved;
 
-  /** Whether the readers of a saved record have been told that serf-handler runs again. */
+  /** Whether this process has sent its record, or at least its hash, to the readers. */
   private volatile boolean hasAnnounced;
 
   /** Confined to the thread that receives messages. */
@@ -242,7 +246,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_BURST, now);
     this.sending = RateLimiter.perSecond(SENT_BYTES_PER_SECOND, SEND_BURST, now);
     this.own = files.own(random);
-    this.hasAnnounced = !own.exists();
+
     this.requests = new RecordRequests(records, this::sendsUnasked, random, now);
     this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
     files.read(records);
@@ -317,11 +321,32 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       if (one.tags().containsKey(Node.RECORD)
           && !one.name().equals(node)
           && !legacy.contains(one.name())) {
-        addReader(one.name());
+        boolean unused = own.addReader(one.name()); // The next process finds these readers again.
+        acceptOffer(one);
       }
     }
-    if (requests.update(node, members, legacy, nanoTime.getAsLong()) || !hasAnnounced) {
+    if (requests.update(node, members, legacy, nanoTime.getAsLong())
+        || (!hasAnnounced && own.exists())) {
       worker.signal();
+    }
+  }
+
+  /** Stores the record that a member has sent in advance, if its tags name that record. */
+  private void acceptOffer(Node node) {
+    byte[] payload = offered.remove(node.name());
+    if (payload == null || !records.isMissing(node)) {
+      return;
+    }
+    try {
+      NodeRecord record =
+          NodeRecord.parse(
+              RecordMessage.read(RecordMessage.text(payload)).required("record").asObject());
+      if (record.node().equals(node.name()) && record.hash().equals(tag(node.name()))) {
+        records.put(record);
+        requests.cancel(node.name());
+      }
+    } catch (JsonException | IllegalArgumentException e) {
+      LOG.log(Level.DEBUG, "ignoring the record of " + node.name() + ": " + e.getMessage());
     }
   }
 
@@ -352,7 +377,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
       } else if (message.member("id").isPresent()) {
         onResponse(message, /* overTcp= */ payload.length > sender.maxPacket());
       } else if (message.member("hash").isPresent()) {
-        changed(message);
+        changed(message, payload);
       }
     } catch (JsonException | IllegalArgumentException e) {
       LOG.log(Level.DEBUG, "ignoring a direct message: " + e.getMessage());
@@ -452,7 +477,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
         && record.hash().equals(tag(node))
         && catalog.node(node).filter(records::isMissing).isPresent()) {
       records.put(record);
-      requests.receivedInBatch(node);
+      requests.cancel(node);
     }
   }
 
@@ -470,7 +495,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     return catalog.node(node).map(one -> one.tags().getOrDefault(Node.RECORD, "")).orElse("");
   }
 
-  private void changed(JsonObject change) {
+  private void changed(JsonObject change, byte[] payload) {
     String node = change.required("node").asText();
     String hash = change.required("hash").asText();
     NodeRecord copy = records.get(node).orElse(null);
@@ -486,6 +511,11 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (copy != null && copy.isFollowedBy(change)) {
       reading.add(copy.size(), nanoTime.getAsLong());
       records.put(copy.after(change));
+    } else if (change.member("record").isPresent()
+        && payload.length <= sender.maxPacket()
+        && (tag(node).isEmpty() || tag(node).equals(hash))) {
+      offered.put(node, payload);
+      catalog.node(node).filter(records::isMissing).ifPresent(this::acceptOffer);
     } else {
       requests.ask(node, /* hash= */ "", nanoTime.getAsLong());
       worker.signal();
@@ -506,8 +536,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (sending.waitAt(now) == 0) {
       sendChange(now);
       if (!hasAnnounced && !self.isEmpty()) {
-        hasAnnounced = true;
-        sendHash(now);
+        own.record().ifPresent(record -> announce(record, now));
       }
       next = Math.min(repeat(now), sendRequests(now));
       sendResponses(now);
@@ -539,6 +568,17 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   private void sendHash(long now) {
     own.record().ifPresent(record -> sendToReaders(RecordMessage.write(hash(record.hash())), now));
+  }
+
+  /** Tells the readers that serf-handler has started, and saves them a request if possible. */
+  private void announce(NodeRecord record, long now) {
+    hasAnnounced = true;
+    byte[] whole = RecordMessage.write(hash(record.hash()).with("record", record.json()));
+    if (whole.length <= sender.maxPacket()) {
+      sendToReaders(whole, now);
+    } else {
+      sendHash(now);
+    }
   }
 
   private long sendProbes(long now) {
@@ -722,6 +762,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (!isUnsaved) {
       return WorkerThread.NEVER;
     }
+
     long pause = Math.max(FIRST_SAVE_NANOS, savedAt + SAVE_NANOS - now);
     Long due = saveAt == null ? (Long) (now + pause) : saveAt;
     saveAt = due;
@@ -741,6 +782,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     own.pruneReaders(present);
     tcp.retain(present);
     formats.keySet().retainAll(present);
+    offered.keySet().retainAll(present);
     files.keep(own, /* isUrgent= */ false);
     files.write(records, present);
   }

@@ -25,6 +25,7 @@ import java.util.random.RandomGenerator;
  *
  * <ul>
  *   <li>A missing record is requested from its owner, which subscribes this node to its changes.
+ *       The request for a first record waits briefly, because a starting owner sends it unasked.
  *   <li>If several records are missing, as on a new node, one request asks for them all. Up to
  *       three nodes are asked in this way before each owner is.
  *   <li>An owner sends its changes to all members with a record tag. If this node has none, or the
@@ -54,7 +55,7 @@ final class RecordRequests {
   private static final long PAUSE_NANOS_PER_NODE = Duration.ofMillis(40).toNanos();
 
   private static final long MAX_FIRST_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
-  private static final long MAX_PAUSE_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long MAX_PAUSE_NANOS = Duration.ofSeconds(15).toNanos();
   private static final long MAX_SUBSCRIBE_PAUSE_NANOS = Duration.ofMinutes(5).toNanos();
   private static final int MAX_DOUBLINGS = 10;
   private static final int REQUESTS_PER_SECOND = 50;
@@ -187,7 +188,8 @@ final class RecordRequests {
     }
     next.isUrgent = true;
     next.attempts = 0;
-    next.due = now + jitter(JITTER_NANOS_PER_NODE);
+    boolean isExpected = !hash.isEmpty() && records.get(node).isEmpty() && sendsUnasked.test(node);
+    next.due = now + jitter(JITTER_NANOS_PER_NODE) + (isExpected ? firstPause() - PAUSE_NANOS : 0);
     if (last != null && last.isAnswered && last.due - next.due > 0) {
       next.due = last.due;
     }
@@ -199,8 +201,14 @@ final class RecordRequests {
     return random.nextLong(members.nodes().size() * nanosPerNode + 1);
   }
 
-  /** Ends the request for a record that another node has sent along with its own. */
-  synchronized void receivedInBatch(String node) {
+  @GuardedBy("this")
+  private long firstPause() {
+    return Math.min(
+        MAX_FIRST_PAUSE_NANOS, PAUSE_NANOS + members.nodes().size() * PAUSE_NANOS_PER_NODE);
+  }
+
+  /** Ends the request for a record that has arrived in another way. */
+  synchronized void cancel(String node) {
     pending.remove(node);
     subscribed.remove(node); // If there was a subscription, it has not delivered the last change.
   }
@@ -278,12 +286,10 @@ final class RecordRequests {
     boolean isWanted = isAvailableElsewhere(node);
     boolean isForOther =
         isWanted && request.attempts > REQUESTS_TO_OWNER && request.attempts % 2 == 0;
-    long first =
-        Math.min(
-            MAX_FIRST_PAUSE_NANOS, PAUSE_NANOS + members.nodes().size() * PAUSE_NANOS_PER_NODE);
+
     int doublings = Math.min(MAX_DOUBLINGS, request.attempts + (isOverloaded ? 2 : 0));
     long pause =
-        Math.min(first << doublings, isWanted ? MAX_PAUSE_NANOS : MAX_SUBSCRIBE_PAUSE_NANOS);
+        Math.min(firstPause() << doublings, isWanted ? MAX_PAUSE_NANOS : MAX_SUBSCRIBE_PAUSE_NANOS);
     request.due = now + pause - random.nextLong(pause / 4);
     request.isDisclosed |= isForOther;
     request.seen = tag(node);

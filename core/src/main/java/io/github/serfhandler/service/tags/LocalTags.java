@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -107,11 +108,13 @@ public final class LocalTags {
             ServiceTags.DOWN,
             ServiceTags.STARTING,
             Node.RECORD)) {
-      String value = after.all().get(tag);
-      if (value == null) {
+      if (!after.all().containsKey(tag)) {
         change = change.delete(tag);
-      } else if (!value.equals(before.all().get(tag))) {
-        change = change.set(tag, value);
+      }
+    }
+    for (Map.Entry<String, String> tag : after.all().entrySet()) {
+      if (!tag.getValue().equals(before.all().get(tag.getKey()))) {
+        change = change.set(tag.getKey(), tag.getValue());
       }
     }
     client.setTags(change);

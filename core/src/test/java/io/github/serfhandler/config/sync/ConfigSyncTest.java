@@ -86,6 +86,7 @@ class ConfigSyncTest {
             client,
             Budgets.unlimited(),
             PeerMessages.none(),
+            () -> false,
             files,
             confDir,
             now::get,

@@ -9,7 +9,6 @@ import static io.github.serfhandler.service.check.Services.web;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
@@ -112,12 +111,10 @@ class LocalServicesTest {
       services.registrar().register(web(80));
       assertThat(plan(EMPTY)).containsKey("record");
       services.registrar().register(web(81));
-      await()
-          .untilAsserted(
-              () ->
-                  assertThat(told.all())
-                      .extracting(ServiceRegistration::toString)
-                      .containsExactly("shop/web:80", "shop/web:81"));
+      assertThat(services.record()).isZero();
+      assertThat(told.all())
+          .extracting(ServiceRegistration::toString)
+          .containsExactly("shop/web:80", "shop/web:81");
     }
   }
 

@@ -172,12 +172,11 @@ class RecordExchangeTest {
 
   @Test
   void keepsTheRecordOfASilentNodeAndAsksItLessAndLessOften() {
-    first.stop();
-    first.start();
+    third.set(Node.RECORD, List.of("unknown"));
     fleet.pass(Duration.ofMinutes(10));
     first.sent.clear();
-    fleet.pass(Duration.ofMinutes(10));
-    assertThat(first.sent).hasSizeBetween(1, 3);
+    fleet.pass(Duration.ofMinutes(1));
+    assertThat(first.sent).filteredOn(one -> one.member("ask").isPresent()).hasSizeBetween(4, 6);
     assertThat(shown(first, third)).isEqualTo(SERVICES);
   }
 

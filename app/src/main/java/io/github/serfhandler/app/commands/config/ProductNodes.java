@@ -2,6 +2,7 @@ package io.github.serfhandler.app.commands.config;
 
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StandardStreams;
+import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
@@ -36,6 +37,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.legacy.LegacyStatusFormat;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
+import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -187,7 +189,10 @@ public final class ProductNodes {
 
   /** Returns whether other nodes can fetch contents from this one. */
   boolean servesPeers() {
-    return agent.tags().containsKey(Publisher.PEER_TAG);
+    // The tag stays while the daemon is stopped.
+    return agent.tags().containsKey(Publisher.PEER_TAG)
+        && !new AgentClient(invocation.settings())
+            .saved(ChangeLogger.STATUS_FILE, false, ChangeLogger::isStopped);
   }
 
   /** Returns the alive nodes of each product by their tags. */
