@@ -1,4 +1,4 @@
-"""Records the messages of serf-handler nodes on the loopback interface; see make-messages.
+"""Records the messages of serf-handler nodes in a private network namespace; see make-messages.
 
 capture.py FOLDER runs until SIGTERM, then writes a file for each message name to FOLDER. Of the messages
 that differ only in numbers, hashes and node names, it keeps the first.
@@ -15,6 +15,7 @@ import sys
 
 RPC_PORT, SERF_PORT, PEER_PORT = 7373, 7946, 7947
 ETHERNET_HEADER = 14
+ALL_PROTOCOLS, IPV4 = 0x0003, 0x0800
 MAX_PER_KIND = 40
 
 
@@ -66,14 +67,16 @@ def rpc_bodies(data):
 def capture():
     """Returns the bytes of each TCP connection by direction, and the direct UDP packets."""
     streams, next_byte, packets = collections.defaultdict(bytearray), {}, []
-    sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0800))
+    sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ALL_PROTOCOLS))
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 26)
-    sock.bind(("lo", 0))
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     print("ready", flush=True)
     try:
         while True:
-            ip = sock.recv(1 << 17)[ETHERNET_HEADER:]
+            frame, (device, protocol, direction, *_) = sock.recvfrom(1 << 17)
+            if protocol != IPV4 or (device, direction) == ("lo", socket.PACKET_OUTGOING):
+                continue
+            ip = frame[ETHERNET_HEADER:]
             segment = ip[(ip[0] & 15) * 4:]
             source, target, sequence = struct.unpack("!HHI", segment[:8])
             if ip[9] == socket.IPPROTO_UDP and target == SERF_PORT and source != SERF_PORT:
@@ -93,8 +96,9 @@ def messages(streams, packets):
     for (client, server), sent in list(streams.items()):
         received, node = streams.get((server, client), b""), "m" + server[0].rsplit(".")[-1]
         if server[1] == PEER_PORT:
-            yield "peer_port", "request", node, bytes(sent)
-            yield "peer_port", "response", node, bytes(received)
+            name = "join" if sent.startswith(b"POST /join ") else "peer_port"
+            yield name, "request", node, bytes(sent)
+            yield name, "response", node, bytes(received)
         elif server[1] == SERF_PORT and not received:  # Serf's own connections get a response.
             yield "serf_port", "stream", node, bytes(sent)
         elif server[1] == RPC_PORT:
@@ -114,7 +118,7 @@ def messages(streams, packets):
 
 def shape(name, payload):
     """Returns what remains of a payload without numbers, hashes and node names."""
-    if name in ("node_record", "peer_port"):  # Each one is needed to understand the next.
+    if name in ("node_record", "peer_port", "join"):  # Each one is needed to understand the next.
         return payload if not payload.startswith(b"node_test") else b"node_test"
     if name == "serf_port":
         return len(payload) // 32
@@ -122,7 +126,7 @@ def shape(name, payload):
 
 
 def field(name, payload):
-    if name not in ("node_record", "peer_port", "serf_port"):
+    if name not in ("node_record", "peer_port", "join", "serf_port"):
         text = payload.decode()
         if re.fullmatch(r"[^\n]*\S", text):
             return "text " + text

@@ -19,6 +19,7 @@ import io.github.serfhandler.handler.HandlerCall;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.ResponseToken;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testing.ShopNode;
 import java.nio.file.Path;
@@ -29,27 +30,37 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests reading and writing of the configuration messages that were captured from released nodes.
  */
+@ParameterizedClass
+@EnumSource(FrozenMessages.class)
 class FrozenConfigMessagesTest {
   private static final Key DB = new Key("shop", "db");
 
   @TempDir Path temp;
 
-  private static ConfigMessage event(String name, String part) {
-    return ConfigMessage.parse(FOURTH.find(name, "event", part).bytes());
+  private final FrozenMessages release;
+
+  FrozenConfigMessagesTest(FrozenMessages release) {
+    this.release = release;
   }
 
-  private static KeyStatus key(String part) {
-    return ConfigStatus.parse(FOURTH.find("config_status", "response", part).bytes())
+  private ConfigMessage event(String name, String part) {
+    return ConfigMessage.parse(release.find(name, "event", part).bytes());
+  }
+
+  private KeyStatus key(String part) {
+    return ConfigStatus.parse(release.find("config_status", "response", part).bytes())
         .key()
         .orElseThrow();
   }
 
-  private static String response(String part) {
-    return FOURTH.find("config_updated", "response", part).text();
+  private String response(String part) {
+    return release.find("config_updated", "response", part).text();
   }
 
   @Test
@@ -71,13 +82,14 @@ class FrozenConfigMessagesTest {
     assertThat(announcement.version())
         .isEqualTo(Update.of(announcement.key(), 1, content).version());
     assertThat(announcement.size()).isEqualTo(1511);
-    assertThat(announcement.holder()).isEqualTo("m1");
+    assertThat(announcement.holder())
+        .isEqualTo(release.find("config_announced", "event", "long").node());
   }
 
   @Test
   void writesTheSameUpdatesDeletionsAndAnnouncements() {
     for (String name : List.of("config_updated", "config_deleted")) {
-      for (Message frozen : FOURTH.all(name, "event", "query")) {
+      for (Message frozen : release.all(name, "event", "query")) {
         ConfigMessage message = ConfigMessage.parse(frozen.bytes());
         Update update = name.equals("config_updated") ? message.update() : message.deletion();
         byte[] written =
@@ -87,7 +99,7 @@ class FrozenConfigMessagesTest {
         assertThat(written).asString(UTF_8).isEqualTo(frozen.text());
       }
     }
-    for (Message frozen : FOURTH.all("config_announced", "event")) {
+    for (Message frozen : release.all("config_announced", "event")) {
       assertThat(ConfigMessage.of(ConfigMessage.parse(frozen.bytes()).announcement()))
           .isEqualTo(frozen.bytes());
     }
@@ -95,7 +107,7 @@ class FrozenConfigMessagesTest {
 
   @Test
   void verifiesTheSignature() {
-    Trust trust = Trust.of(List.of(PublicKey.parse(FOURTH.read("public-key.txt").strip())));
+    Trust trust = Trust.of(List.of(PublicKey.parse(release.read("public-key.txt").strip())));
     Update update = event("config_updated", "signed").update();
     assertThat(trust.check(update.key(), update.version(), update.signature())).contains("ops");
   }
@@ -122,10 +134,10 @@ class FrozenConfigMessagesTest {
     assertThat(response("another content")).isEqualTo(ResponseToken.CONFLICT);
     assertThat(response("pending")).startsWith(ResponseToken.PENDING.write(""));
     assertThat(
-            FOURTH.all("config_status", "response").stream()
+            release.all("config_status", "response").stream()
                 .map(Message::text)
                 .filter(text -> text.contains("busy")))
-        .hasSizeGreaterThan(1)
+        .hasSize(release == FOURTH ? 2 : 1)
         .allMatch(text -> text.startsWith(ResponseToken.BUSY.write("")));
   }
 
@@ -140,7 +152,7 @@ class FrozenConfigMessagesTest {
             new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL),
             (level, text) -> {});
     List<String> responses = new ArrayList<>();
-    Payload tie = FOURTH.find("config_updated", "query", "tie").payload();
+    Payload tie = release.find("config_updated", "query", "tie").payload();
     // The content {"x":2} has the greater hash, so it wins against the same version with {"x":1}.
     for (Payload payload : List.of(Payload.ofText(tie.text().replace("\"x\":1", "\"x\":2")), tie)) {
       responses.add(
@@ -162,7 +174,7 @@ class FrozenConfigMessagesTest {
     assertThat(key("\"h\":\"\"").version()).contains(Version.ofDeletion(2));
     assertThat(key("shop/slow").isPlanned()).isTrue();
     assertThat(
-            ConfigStatus.parse(FOURTH.find("config_status", "response", ": waiting for ").bytes())
+            ConfigStatus.parse(release.find("config_status", "response", ": waiting for ").bytes())
                 .products())
         .singleElement()
         .extracting(ProductStatus::product, ProductStatus::drifted, ProductStatus::unreadable)
@@ -171,7 +183,7 @@ class FrozenConfigMessagesTest {
 
   @Test
   void writesTheSameStatus() {
-    for (Message frozen : FOURTH.all("config_status", "response")) {
+    for (Message frozen : release.all("config_status", "response")) {
       if (!frozen.text().startsWith("error: ")) {
         assertThat(ConfigStatus.parse(frozen.bytes()).payload())
             .asString(UTF_8)
@@ -182,12 +194,12 @@ class FrozenConfigMessagesTest {
 
   @Test
   void readsAndWritesPreviews() {
-    for (Message frozen : FOURTH.all("config_preview", "query")) {
+    for (Message frozen : release.all("config_preview", "query")) {
       Update update = ConfigMessage.parse(frozen.bytes()).update();
       assertThat(ConfigMessage.ofPreview(update, Optional.empty(), true)).isEqualTo(frozen.bytes());
     }
     List<Preview> previews = new ArrayList<>();
-    for (Message frozen : FOURTH.all("config_preview", "response")) {
+    for (Message frozen : release.all("config_preview", "response")) {
       Preview preview = Preview.parse(frozen.bytes());
       assertThat(JsonValue.parse(preview.payload())).isEqualTo(JsonValue.parse(frozen.bytes()));
       previews.add(preview);
@@ -207,7 +219,7 @@ class FrozenConfigMessagesTest {
             ConfigEvent.STATUS,
             ConfigEvent.BATCH,
             ConfigEvent.PREVIEW)) {
-      assertThat(FOURTH.all(event.wireName(), "event", "query")).isNotEmpty();
+      assertThat(release.all(event.wireName(), "event", "query")).isNotEmpty();
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.testing;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.client.Member;
@@ -12,8 +13,10 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -22,11 +25,11 @@ import java.util.stream.Stream;
  * The messages that were captured between nodes of one release, read from {@code compat/messages}.
  * Immutable.
  */
-public final class FrozenMessages {
+public enum FrozenMessages {
   /** The messages of commit 5fef9e2d. */
-  public static final FrozenMessages FOURTH = new FrozenMessages("fourth");
-
-  private final Path folder;
+  FOURTH,
+  /** The messages of commit 9a996c1f. */
+  FIFTH;
 
   /**
    * One captured message.
@@ -52,14 +55,24 @@ public final class FrozenMessages {
       return payload.bytes();
     }
 
+    /** Returns the body of an HTTP request or response. */
+    public byte[] httpBody() {
+      byte[] http = bytes();
+      return Arrays.copyOfRange(
+          http, new String(http, ISO_8859_1).indexOf("\r\n\r\n") + 4, http.length);
+    }
+
     /** Returns the payload as text. */
     public String text() {
       return payload.text();
     }
   }
 
-  private FrozenMessages(String release) {
-    this.folder = Path.of("..", "compat", "messages", release);
+  /**
+   * Returns all messages with this name from {@code compat/setup}, in the order of their capture.
+   */
+  public List<Message> duringSetup(String name) {
+    return readSetup(name + ".txt").lines().map(Message::parse).toList();
   }
 
   /** Returns the messages with this name and one of these kinds; fails if there are none. */
@@ -115,8 +128,18 @@ public final class FrozenMessages {
 
   /** Returns the content of a file of the release. */
   public String read(String file) {
+    return readFrom("messages", file);
+  }
+
+  /** Returns the content of a file in {@code compat/setup}, which begins with the fifth release. */
+  public String readSetup(String file) {
+    return readFrom("setup", file);
+  }
+
+  private String readFrom(String folder, String file) {
     try {
-      return Files.readString(folder.resolve(file));
+      return Files.readString(
+          Path.of("..", "compat", folder, name().toLowerCase(Locale.ROOT), file));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

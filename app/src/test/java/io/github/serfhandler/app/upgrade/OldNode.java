@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +44,8 @@ final class OldNode implements AutoCloseable {
    *
    * @param version the name of an archive, without its extension
    * @param name the node: {@code n1}; {@code s1}, where configuration is signed; or, since {@code
-   *     fourth}, {@code r1} or {@code r3}, which have the service records of other nodes
+   *     fourth}, {@code r1} or {@code r3}, which have the service records of other nodes; or, since
+   *     {@code fifth}, {@code r4}, which has containers and whose daemon was killed
    */
   OldNode(Programs programs, Path temp, String version, String name) throws IOException {
     this.programs = programs;
@@ -69,6 +72,10 @@ final class OldNode implements AutoCloseable {
         // Use the current boot ID, because announced states are discarded after a reboot.
       } else if (file.endsWith("checks.json")) {
         text = text.replaceAll("(?<=\"boot\": \")[^\"]*", boot);
+      } else if (file.startsWith(file(".serf-handler/ttl-checks"))) {
+        text = text.replaceAll("(?<=\"boot\":\")[^\"]*", boot);
+        // The modification time is the time of the last report, which must be within the TTL.
+        Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
       }
       if (!text.equals(old)) {
         Path unused = Files.writeString(file, text, StandardCharsets.ISO_8859_1);
@@ -142,6 +149,14 @@ final class OldNode implements AutoCloseable {
   private List<Path> allPutAside() {
     return LiveFiles.below(
         folder, file -> file.endsWith(".broken") || file.contains("before-serf-handler"));
+  }
+
+  /** Returns the body of a response of the daemon's HTTP API. */
+  String get(String path) {
+    String url = "http://" + serf.address().getHostString() + ":8500" + path;
+    PackagedProgram curl = programs.shell(folder, "curl -sSf --noproxy '*' " + url);
+    assertThat(curl.status()).as(curl.toString()).isZero();
+    return curl.out();
   }
 
   /** Returns a file beside the settings. */

@@ -155,4 +155,14 @@ class SurfaceTest {
         .forEach(field -> today.add("problem JSON field " + field));
     SurfaceList.assertKept(Set.of("problem"), today);
   }
+
+  @Test
+  void keepsContainerLabels() throws IOException {
+    // FrozenLabelsTest checks what the labels mean.
+    addMatches(
+        Path.of("..", "docs/reference/docker.md"),
+        "`(SERVICE_[\\w<>]+|traefik\\.[a-z.*]+|loadbalancer\\.[a-z.]+)[`=]",
+        "label ");
+    SurfaceList.assertKept(Set.of("label"), today);
+  }
 }

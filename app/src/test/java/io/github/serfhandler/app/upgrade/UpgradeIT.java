@@ -31,13 +31,13 @@ class UpgradeIT {
    * has exited and, because the data was moved, about addresses and services that are not running.
    */
   private static final String EXPECTED =
-      ".*(shop/(edited|broken|missing|unmanaged).json|rolled back shop/limits version 2|etcd http|other nodes cannot reach the peer port|reaches 0 of).*";
+      ".*(shop/(edited|broken|missing|unmanaged).json|rolled back shop/limits version 2|etcd http|logs/docker.sock|other nodes cannot reach the peer port|reaches 0 of).*";
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third", "fourth"})
+  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth"})
   void readsWhatIsStoredWithoutAnAgent(String version) throws IOException {
     for (String name : List.of("n1", "s1")) {
       try (OldNode node = new OldNode(programs, temp.resolve(name), version, name)) {
@@ -57,7 +57,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"first", "second", "third", "fourth"})
+  @ValueSource(strings = {"first", "second", "third", "fourth", "fifth"})
   void continuesWhatTheOldAgentsDid(String version) throws IOException {
     try (OldNode signed = new OldNode(programs, temp.resolve("s1"), version, "s1");
         OldNode node = new OldNode(programs, temp.resolve("n1"), version, "n1")) {
@@ -106,7 +106,7 @@ class UpgradeIT {
    * records.
    */
   @ParameterizedTest
-  @ValueSource(strings = "fourth")
+  @ValueSource(strings = {"fourth", "fifth"})
   void keepsRecordsAndCheckStates(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       Path expected = node.beside("expected/r1-services.json");
@@ -135,7 +135,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "fourth")
+  @ValueSource(strings = {"fourth", "fifth"})
   void keepsAFailedNodeCheckAndNodeMaintenance(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r3")) {
       PackagedProgram agent = restart(node);
@@ -147,7 +147,7 @@ class UpgradeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "fourth")
+  @ValueSource(strings = {"fourth", "fifth"})
   void keepsAuthorsMessagesAndArchivedDeletions(String version) throws IOException {
     try (OldNode node = new OldNode(programs, temp, version, "r1")) {
       String history = node.run("config", "history", "shop", "db", "--format=json");
@@ -157,6 +157,66 @@ class UpgradeIT {
       assertThat(parsed(node.run("config", "history", "shop", "old", "--format=json")))
           .singleElement()
           .satisfies(row -> assertThat(row.required("version").asLong()).isEqualTo(2));
+    }
+  }
+
+  /** Docker is not running, so the containers are known only from the saved registrations. */
+  @ParameterizedTest
+  @ValueSource(strings = "fifth")
+  void keepsTheJournalTtlReportsAndContainersAfterACrash(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r4")) {
+      Path registrations = node.file(".serf-handler/registrations.json");
+      assertThat(registrations).content().contains("bulk10").doesNotContain("moved", "\"late\"");
+      Files.delete(node.file("services.json"));
+      PackagedProgram agent = node.startAgent();
+      awaitText(node.file("services.json"), "\"late\"");
+
+      JsonObject before =
+          JsonValue.parse(Files.readString(node.beside("expected/r4-registered.json"))).asObject();
+      JsonObject now = JsonValue.parse(node.get("/v1/agent/services")).asObject();
+      assertThat(now.members())
+          .containsOnlyKeys(before.members().keySet())
+          .containsKey("r4:front:80");
+      before
+          .members()
+          .forEach(
+              (id, service) ->
+                  assertThat(now.required(id).asObject().members())
+                      .containsAllEntriesOf(service.asObject().members()));
+      assertThat(node.get("/v1/agent/checks"))
+          .contains("reported before the crash", "_service_maintenance:r4:front:80");
+      assertThat(node.file("services.json")).content().contains("syslog", "moved");
+      assertNothingWasReported(agent, node);
+      assertThat(registrations).content().contains("moved", "\"late\"").doesNotContain("bulk10");
+    }
+  }
+
+  /** Scripts read tables by position, so a new column must be the last. */
+  @ParameterizedTest
+  @ValueSource(strings = "fifth")
+  void keepsTheOrderOfColumns(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r1")) {
+      PackagedProgram agent = restart(node);
+      for (String command :
+          List.of("services", "checks", "nodes", "config-list", "config-history-shop-db")) {
+        String before = Files.readString(node.beside("expected/r1-" + command + ".txt"));
+        assertThat(header(node.runWithAnyStatus(command.split("-", -1)).out()))
+            .as(command)
+            .startsWith(header(before));
+      }
+      assertNothingWasReported(agent, node);
+    }
+  }
+
+  private static String[] header(String table) {
+    return table.lines().findFirst().orElseThrow().strip().split(" +", -1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "fifth")
+  void writesTheSameBackup(String version) throws IOException {
+    try (OldNode node = new OldNode(programs, temp, version, "r4")) {
+      assertContains(node.run("config", "export"), node.beside("expected/r4-backup.json"));
     }
   }
 

@@ -10,33 +10,44 @@ import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads and writes the messages about rolling updates of released nodes. */
+@ParameterizedClass
+@EnumSource(FrozenMessages.class)
 class FrozenRolloutMessagesTest {
   private static final Key LIMITS = new Key("shop", "limits");
 
-  private static BatchQuery query(String part) {
-    return BatchQuery.parse(FOURTH.find(BatchQuery.NAME, "query", part).bytes()).query();
+  private final FrozenMessages release;
+
+  FrozenRolloutMessagesTest(FrozenMessages release) {
+    this.release = release;
   }
 
-  private static BatchResponse response(String part) {
-    return BatchResponse.parse(FOURTH.find(BatchQuery.NAME, "response", part).bytes());
+  private BatchQuery query(String part) {
+    return BatchQuery.parse(release.find(BatchQuery.NAME, "query", part).bytes()).query();
+  }
+
+  private BatchResponse response(String part) {
+    return BatchResponse.parse(release.find(BatchQuery.NAME, "response", part).bytes());
   }
 
   @Test
   void writesTheSameMessages() {
-    for (Message frozen : FOURTH.all(BatchQuery.NAME, "query")) {
+    for (Message frozen : release.all(BatchQuery.NAME, "query")) {
       BatchQuery.Signed signed = BatchQuery.parse(frozen.bytes());
       assertThat(signed.query().payload(signed.signature()))
           .asString(UTF_8)
           .isEqualTo(frozen.text());
     }
-    for (Message frozen : FOURTH.all(BatchQuery.NAME, "response")) {
+    for (Message frozen : release.all(BatchQuery.NAME, "response")) {
       assertThat(BatchResponse.parse(frozen.bytes()).payload())
           .asString(UTF_8)
           .isEqualTo(frozen.text());
@@ -67,9 +78,9 @@ class FrozenRolloutMessagesTest {
 
   @Test
   void verifiesTheSignature() {
-    Trust trust = Trust.of(List.of(PublicKey.parse(FOURTH.read("public-key.txt").strip())));
+    Trust trust = Trust.of(List.of(PublicKey.parse(release.read("public-key.txt").strip())));
     BatchQuery.Signed signed =
-        BatchQuery.parse(FOURTH.find(BatchQuery.NAME, "query", "\"n\":1").bytes());
+        BatchQuery.parse(release.find(BatchQuery.NAME, "query", "\"n\":1").bytes());
     BatchQuery query = signed.query();
     trust.checkTurn(query.key(), query.version(), query.signedText(), signed.signature());
   }
@@ -77,7 +88,7 @@ class FrozenRolloutMessagesTest {
   @Test
   void readsTheResponses() {
     assertThat(
-            FOURTH.all(BatchQuery.NAME, "response").stream()
+            release.all(BatchQuery.NAME, "response").stream()
                 .map(frozen -> BatchResponse.parse(frozen.bytes()).state()))
         .contains(
             BatchResponse.State.READY,
@@ -92,7 +103,8 @@ class FrozenRolloutMessagesTest {
                 true,
                 0,
                 -1,
-                "the command for changes of shop/limits failed: sh status 1",
+                "the command for changes of shop/limits failed: "
+                    + (release == FOURTH ? "sh status 1" : "sh -c '...' exited with status 1"),
                 true,
                 false));
     assertThat(response("rejected"))
@@ -106,7 +118,7 @@ class FrozenRolloutMessagesTest {
                 false,
                 true));
     assertThat(
-            BatchResponse.parse(FOURTH.find("config_updated", "response", "error: check").bytes()))
+            BatchResponse.parse(release.find("config_updated", "response", "error: check").bytes()))
         .isEqualTo(
             new BatchResponse(
                 BatchResponse.State.REJECTED, false, 0, -1, "check failed (status 1)"));

@@ -24,12 +24,14 @@ import io.github.serfhandler.cluster.reachability.ReachabilityTrackerTest;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.FailedMembers;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,35 +41,44 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Reads and writes the tags of released nodes and their messages about status, drains and
  * reachability. Several decisions depend on the sentences in these messages.
  */
+@ParameterizedClass
+@EnumSource(FrozenMessages.class)
 class FrozenStatusMessagesTest {
-  private final Snapshot snapshot =
-      ReachabilityTrackerTest.snapshot(FOURTH.members().toArray(Member[]::new));
+  private final Snapshot snapshot;
+  private final FrozenMessages release;
 
-  private static ConsumerReports uses(String part) {
-    return ConsumerReports.parse(
-        Map.of("m1", FOURTH.find(ConsumerReports.QUERY, "response", part).payload()));
+  FrozenStatusMessagesTest(FrozenMessages release) {
+    this.release = release;
+    this.snapshot = ReachabilityTrackerTest.snapshot(release.members().toArray(Member[]::new));
   }
 
-  private static Reason notYet(String part) {
+  private ConsumerReports uses(String part) {
+    return ConsumerReports.parse(
+        Map.of("m1", release.find(ConsumerReports.QUERY, "response", part).payload()));
+  }
+
+  private Reason notYet(String part) {
     return ResponseToken.NOT_YET
-        .read(FOURTH.find(DrainAckQuery.NAME, "response", part).text())
+        .read(release.find(DrainAckQuery.NAME, "response", part).text())
         .map(LegacyReasons::readDrainAck)
         .orElseThrow();
   }
 
-  private static DownReasons reasons(String node, String part) {
+  private DownReasons reasons(String node, String part) {
     return new DownReasons(
-        Map.of(node, DownReasons.parse(FOURTH.find(DownReasons.QUERY, "response", part).bytes())));
+        Map.of(node, DownReasons.parse(release.find(DownReasons.QUERY, "response", part).bytes())));
   }
 
-  private static Reason reason(String part) {
+  private Reason reason(String part) {
     return reasons("any", part).byNode().values().stream()
         .flatMap(byService -> byService.values().stream())
         .filter(reason -> LegacyReasons.write(reason).contains(part))
@@ -98,7 +109,7 @@ class FrozenStatusMessagesTest {
   @Test
   void readsAndWritesTheStatusOfNodes() {
     List<NodeStatus> all = new ArrayList<>();
-    for (Message frozen : FOURTH.all(NodeStatus.QUERY, "response")) {
+    for (Message frozen : release.all(NodeStatus.QUERY, "response")) {
       NodeStatus status = NodeStatus.parse(frozen.bytes());
       // An unknown severity, kind or command of a remedy would be replaced.
       assertThat(status.payload()).asString(UTF_8).isEqualTo(frozen.text());
@@ -108,8 +119,13 @@ class FrozenStatusMessagesTest {
         .anyMatch(NodeStatus::isConsumer)
         .anyMatch(one -> one.failed().names().equals(List.of("m5")));
     assertThat(all.stream().flatMap(one -> one.problems().stream()))
-        .extracting(Problem::severity, Problem::kind, Problem::about)
-        .contains(tuple(Problem.Severity.CRITICAL, Problem.Kind.REACH, "shop/closed"));
+        .extracting(Problem::severity, Problem::kind, Problem::about, Problem::code)
+        .contains(
+            tuple(
+                Problem.Severity.CRITICAL,
+                Problem.Kind.REACH,
+                "shop/closed",
+                release == FOURTH ? ProblemCode.OTHER : ProblemCode.INSTANCE_UNREACHABLE));
     assertThat(all.stream().flatMap(one -> one.rollouts().stream()))
         .extracting(one -> one.key().toString(), RolloutProgress::version, RolloutProgress::from)
         .contains(tuple("shop/limits", 2L, "m1"));
@@ -118,20 +134,20 @@ class FrozenStatusMessagesTest {
   @Test
   void writesTheSameListsOfMembers() {
     assertThat(FailedMembers.of(snapshot.catalog()).payload())
-        .isEqualTo(FOURTH.find(FailedMembers.QUERY, "response", "m5").bytes());
+        .isEqualTo(release.find(FailedMembers.QUERY, "response", "m5").bytes());
     assertThat(SerfOnlyNodes.answer(snapshot.catalog(), KnownNodes.NONE, 0))
-        .isEqualTo(FOURTH.find(SerfOnlyNodes.QUERY, "response", "").bytes());
+        .isEqualTo(release.find(SerfOnlyNodes.QUERY, "response", "").bytes());
   }
 
   @Test
   void readsAndWritesWhichServicesNodesUse() {
-    for (Message frozen : FOURTH.all(ConsumerReports.QUERY, "query")) {
+    for (Message frozen : release.all(ConsumerReports.QUERY, "query")) {
       // The parser raises a {@code proof} age of zero to one second.
       assertThat(DependencyQuery.parse(frozen.bytes()).payload())
           .asString(UTF_8)
           .isEqualTo(frozen.text().replace("\"proof\":0", "\"proof\":1000"));
     }
-    for (Message frozen : FOURTH.all(ConsumerReports.QUERY, "response")) {
+    for (Message frozen : release.all(ConsumerReports.QUERY, "response")) {
       ConsumerReports uses = ConsumerReports.parse(Map.of("m1", frozen.payload()));
       assertThat(
               ConsumerReports.answer(
@@ -166,11 +182,11 @@ class FrozenStatusMessagesTest {
 
   @Test
   void readsAndWritesReachabilityChecks() {
-    for (Message frozen : FOURTH.all(ReachabilityQuery.NAME, "query")) {
+    for (Message frozen : release.all(ReachabilityQuery.NAME, "query")) {
       assertThat(ReachabilityQuery.parse(frozen.bytes()).payload()).isEqualTo(frozen.bytes());
     }
     List<UnconfirmedTarget> all = new ArrayList<>();
-    for (Message frozen : FOURTH.all(ReachabilityQuery.NAME, "response")) {
+    for (Message frozen : release.all(ReachabilityQuery.NAME, "response")) {
       List<UnconfirmedTarget> doubts = ReachabilityQuery.doubts(frozen.bytes());
       assertThat(ReachabilityQuery.answer(doubts)).asString(UTF_8).isEqualTo(frozen.text());
       all.addAll(doubts);
@@ -185,10 +201,10 @@ class FrozenStatusMessagesTest {
 
   @Test
   void readsAndWritesTheQueriesOfADrain() {
-    for (Message frozen : FOURTH.all(DrainAckQuery.NAME, "query")) {
+    for (Message frozen : release.all(DrainAckQuery.NAME, "query")) {
       assertThat(DrainAckQuery.parse(frozen.bytes()).payload()).isEqualTo(frozen.bytes());
     }
-    assertThat(FOURTH.all(DrainAckQuery.NAME, "response"))
+    assertThat(release.all(DrainAckQuery.NAME, "response"))
         .anyMatch(frozen -> frozen.text().equals(ResponseToken.OK))
         .allMatch(
             frozen ->
@@ -196,11 +212,11 @@ class FrozenStatusMessagesTest {
                     || ResponseToken.NOT_YET.read(frozen.text()).isPresent());
 
     DrainAckQuery drain =
-        DrainAckQuery.parse(FOURTH.find(DrainAckQuery.NAME, "query", "shop/pair").bytes());
+        DrainAckQuery.parse(release.find(DrainAckQuery.NAME, "query", "shop/pair").bytes());
     assertThat(drain).isEqualTo(new DrainAckQuery("m2", List.of("shop/pair:8080"), false));
     assertThat(notYet("stays in use")).isEqualTo(Reason.of(Code.FAIL_OPEN, "shop/pair:8080", ""));
     assertThat(drain.answer(snapshot, () -> ""))
-        .isEqualTo(FOURTH.find(DrainAckQuery.NAME, "response", "stays in use").text());
+        .isEqualTo(release.find(DrainAckQuery.NAME, "response", "stays in use").text());
   }
 
   @Test
@@ -210,8 +226,10 @@ class FrozenStatusMessagesTest {
             ConsumerVerdict.failure(
                 instance("closed"), uses, Map.of("m1", notYet("shop/closed at"))))
         .contains("connection refused");
-    assertThat(ConsumerVerdict.failure(instance("web"), uses, Map.of("m1", notYet("shop/web: "))))
-        .contains("status 404");
+    if (release == FOURTH) { // Only its messages have this sentence.
+      assertThat(ConsumerVerdict.failure(instance("web"), uses, Map.of("m1", notYet("shop/web: "))))
+          .contains("status 404");
+    }
     assertThat(ConsumerVerdict.failure(instance("web"), uses, Map.of("m1", notYet(": connecting"))))
         .isEmpty();
     assertThat(ConsumerVerdict.isUnreached(notYet("stays in use"))).isFalse();
@@ -222,7 +240,6 @@ class FrozenStatusMessagesTest {
     "by root, true",
     "new disks, true",
     "set by hand, true",
-    "returns after, true",
     "works again, true",
     "check failed, false"
   })
@@ -231,8 +248,16 @@ class FrozenStatusMessagesTest {
   }
 
   @Test
+  void treatsAnInstanceThatAwaitsItsCheckAsAPlannedOutage() {
+    byte[] response = FOURTH.find(DownReasons.QUERY, "response", "returns after").bytes();
+    assertThat(DownReasons.parse(response).values())
+        .anyMatch(reason -> reason.code() == Code.AWAITING_CHECK && reason.isPlanned());
+  }
+
+  @Test
   void readsTheStartOfADrainFromItsReason() {
-    Instant since = Instant.parse("2026-12-26T13:48:28Z");
+    Instant since =
+        Instant.parse(release == FOURTH ? "2026-12-26T13:48:28Z" : "2026-12-28T05:47:03Z");
     DownReasons reasons = reasons("m1", "by root");
     assertThat(
             ForgottenDrains.of(

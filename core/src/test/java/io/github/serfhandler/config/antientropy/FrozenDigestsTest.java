@@ -7,21 +7,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests reading and writing of the anti-entropy digests that were captured from released nodes. */
+@ParameterizedClass
+@EnumSource(FrozenMessages.class)
 class FrozenDigestsTest {
-  private static List<Digest> digests() {
-    return FOURTH.all("config_digest", "event").stream()
+  private final FrozenMessages release;
+
+  FrozenDigestsTest(FrozenMessages release) {
+    this.release = release;
+  }
+
+  private List<Digest> digests() {
+    return release.all("config_digest", "event").stream()
         .map(frozen -> Digest.parse(frozen.bytes()))
         .toList();
   }
 
   @Test
   void writesTheSameDigests() {
-    for (Message frozen : FOURTH.all("config_digest", "event")) {
+    for (Message frozen : release.all("config_digest", "event")) {
       assertThat(Digest.parse(frozen.bytes()).payload()).asString(UTF_8).isEqualTo(frozen.text());
     }
   }
@@ -31,9 +42,10 @@ class FrozenDigestsTest {
     assertThat(digests())
         .allMatch(digest -> digest.product().equals("shop"))
         .anyMatch(digest -> digest.node().equals("m2") && digest.hasStarted())
-        .anyMatch(digest -> digest.orders().isPresent())
-        .anyMatch(Digest::ofOrders)
-        .anyMatch(Digest::archives);
+        .anyMatch(digest -> digest.orders().isPresent());
+    if (release == FOURTH) { // Only its messages have these flags.
+      assertThat(digests()).anyMatch(Digest::ofOrders).anyMatch(Digest::archives);
+    }
   }
 
   /** Nodes that compute different hashes would never detect that they are in sync. */

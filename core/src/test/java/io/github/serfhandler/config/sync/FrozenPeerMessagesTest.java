@@ -1,6 +1,5 @@
 package io.github.serfhandler.config.sync;
 
-import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
@@ -15,6 +14,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateValidator;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,12 +28,16 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Replays peer port exchanges that were captured from released nodes, against both the server and
  * the client.
  */
 @Timeout(60)
+@ParameterizedClass
+@EnumSource(FrozenMessages.class)
 class FrozenPeerMessagesTest {
   private static final PeerSecret SECRET = PeerSecret.of("a-test-secret-of-16");
   private static final InetSocketAddress ANY_PORT =
@@ -43,6 +47,12 @@ class FrozenPeerMessagesTest {
   private final MessageCipher cipher = new MessageCipher(SECRET);
 
   @TempDir Path temp;
+
+  private final FrozenMessages release;
+
+  FrozenPeerMessagesTest(FrozenMessages release) {
+    this.release = release;
+  }
 
   /** A captured exchange: the raw HTTP request, and the decrypted request and response. */
   private record Captured(Payload http, String request, String response) {}
@@ -58,7 +68,7 @@ class FrozenPeerMessagesTest {
 
   /** Returns the first exchange whose request contains a text. */
   private Captured captured(String part) {
-    List<Message> all = FOURTH.all("peer_port", "request", "response");
+    List<Message> all = release.all("peer_port", "request", "response");
     for (int i = 0; i < all.size(); i += 2) {
       byte[] request = all.get(i).bytes();
       byte[] echo = requireNonNull(cipher.answer(body(request), content -> content));

@@ -1,13 +1,14 @@
 package io.github.serfhandler.problem.legacy;
 
-import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -25,7 +26,11 @@ class FrozenReasonsTest {
       Function<String, Reason> reader,
       Function<Reason, String> writer) {
     List<Reason> reasons = new ArrayList<>();
-    for (Message frozen : FOURTH.all(query, "response")) {
+    List<Message> responses =
+        Arrays.stream(FrozenMessages.values())
+            .flatMap(release -> release.all(query, "response").stream())
+            .toList();
+    for (Message frozen : responses) {
       for (String text :
           Pattern.compile(regex)
               .matcher(frozen.text())

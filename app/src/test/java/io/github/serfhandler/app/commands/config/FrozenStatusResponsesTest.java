@@ -7,19 +7,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs {@code config status} against the responses of released nodes, from {@code compat/messages}.
  */
 class FrozenStatusResponsesTest {
-  private static final Path RESPONSES =
-      Path.of("..", "compat", "messages", "fourth", "config_status.txt");
+  private static final Path MESSAGES = Path.of("..", "compat", "messages");
 
   /** Returns the summary that the command prints when all nodes give the same response. */
-  private static String summary(String part, String... subject) throws IOException {
+  private static String summary(String release, String part, String... subject) throws IOException {
     String response =
-        Files.readAllLines(RESPONSES).stream()
+        Files.readAllLines(MESSAGES.resolve(release).resolve("config_status.txt")).stream()
             .filter(line -> line.startsWith("response ") && line.contains(part))
             .map(line -> line.split(" ", 4)[3])
             .findFirst()
@@ -34,10 +34,11 @@ class FrozenStatusResponsesTest {
     }
   }
 
-  @Test
-  void decidesByTheReasonWhetherTheNodesOnlyNeedTime() throws IOException {
-    assertThat(summary("\"why\":\"waiting for ", "shop", "slow")).contains("; wait");
-    assertThat(summary(": waiting for ", "shop")).contains("; wait");
-    assertThat(summary("version 1: check failed", "shop")).contains("; fix");
+  @ParameterizedTest
+  @ValueSource(strings = {"fourth", "fifth"})
+  void decidesByTheReasonWhetherTheNodesOnlyNeedTime(String release) throws IOException {
+    assertThat(summary(release, "\"why\":\"waiting for ", "shop", "slow")).contains("; wait");
+    assertThat(summary(release, ": waiting for ", "shop")).contains("; wait");
+    assertThat(summary(release, "version 1: check failed", "shop")).contains("; fix");
   }
 }

@@ -1,0 +1,240 @@
+package io.github.serfhandler.membership;
+
+import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.config.sync.MessageCipher;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.FrozenMessages.Message;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.http.HttpServer;
+import io.github.serfhandler.util.http.ServerResponse;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import javax.crypto.KeyAgreement;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Reads the join token in {@code compat/setup}, and replays both sides of the join exchange. */
+@Timeout(60)
+class FrozenJoinTest {
+  private static final System.Logger LOG = System.getLogger("test");
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+  private static final Member INVITER = member("m1", "192.0.2.1");
+  private static final Member JOINER = member("second", "192.0.2.12");
+
+  private final JoinToken token = JoinToken.parse(FIFTH.readSetup("invitation.txt"));
+  private final Keyring keyring =
+      Keyring.parse(FIFTH.readSetup("init/etc/serf-handler/keyring.json"));
+  private final HttpServer released =
+      new HttpServer(
+          new HttpServer.Options(new InetSocketAddress(LOOPBACK, 0), Optional.empty(), 2048), LOG);
+  private volatile JsonObject lastRequest = JsonObject.EMPTY;
+
+  /** A captured HTTP request, with its decrypted content and that of the response. */
+  private record Exchange(Message http, JsonObject request, JsonObject response) {}
+
+  @AfterEach
+  void stop() {
+    released.close();
+  }
+
+  @Test
+  void readsAndWritesTheToken() {
+    assertThat(token.members()).containsExactly(new InetSocketAddress("192.0.2.1", 7947));
+    assertThat(token.products()).containsExactly("shop", "blog");
+    assertThat(token.expiry()).isEqualTo(Instant.parse("2026-12-29T05:44:49Z"));
+    assertThat(FIFTH.readSetup("init/etc/serf-handler/cluster.json"))
+        .contains("%016x".formatted(token.clusterId()));
+    assertThat(token.isIssuedBy(keyring)).isTrue();
+    assertThat(FIFTH.readSetup("invitation.txt").strip())
+        .endsWith(tokenFor(token.members()).text());
+  }
+
+  @Test
+  void handsTheKeysToAReleasedMachine() {
+    Exchange join = exchange("keyring");
+    assertThat(join.http().text()).startsWith("POST " + JoinEndpoint.PATH + " ");
+    assertThat(withoutKeys(respond(join, keyring, INVITER)))
+        .isEqualTo(withoutKeys(join.response()));
+
+    Exchange known = exchange("namesake");
+    JsonObject response = respond(known, keyring, INVITER, JOINER);
+    assertThat(withoutKeys(response)).isEqualTo(withoutKeys(known.response()));
+    assertThat(keyringIn(response)).isEqualTo(keyringIn(known.response()));
+  }
+
+  @Test
+  void obtainsTheKeysFromAReleasedMember() throws Exception {
+    Exchange join = exchange("keyring");
+    Exchange known = exchange("namesake");
+    // Each request has a new public key, for which the keyring must be encrypted again.
+    JoinClient client =
+        clientOf(
+            join,
+            request -> {
+              byte[] sealed = sharedWith(request).request(keyringIn(known.response()));
+              return known
+                  .response()
+                  .with("public_key", known.request().required("public_key"))
+                  .with("keyring", JsonValue.of(Base64.getEncoder().encodeToString(sealed)));
+            });
+    assertThat(client.requestKeys("second"))
+        .isEqualTo(
+            new JoinClient.Handover(keyring, INVITER, released.address(), Optional.of(JOINER)));
+    assertThat(withoutKeys(lastRequest)).isEqualTo(withoutKeys(join.request()));
+  }
+
+  @Test
+  void asksAReleasedMemberToProbeItsPorts() throws Exception {
+    Exchange probe = exchange("blocked");
+    JoinClient client = clientOf(probe, request -> probe.response());
+    assertThat(
+            client.blockedFrom(released.address(), new InetSocketAddress("192.0.2.12", 7946), 7947))
+        .isEmpty();
+    assertThat(lastRequest).isEqualTo(probe.request());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CLOCK, init/etc/serf-handler/keyring.json, synchronise the clocks",
+    "INVALID, init/etc/serf-handler/keyring.json, did not understand",
+    "ROTATING, rotating-keyring.json, rotate-keys"
+  })
+  void writesAndReadsRefusals(String refusal, String keys, String message) throws IOException {
+    Exchange refused = exchange(refusal);
+    assertThat(respond(refused, Keyring.parse(FIFTH.readSetup(keys)), INVITER))
+        .isEqualTo(refused.response());
+    JoinClient client = clientOf(refused, request -> refused.response());
+    assertThatExceptionOfType(JoinException.class)
+        .isThrownBy(() -> client.requestKeys("second"))
+        .withMessageContaining(message);
+  }
+
+  @Test
+  void sendsOnlyRefusalsThatReleasedMachinesKnow() {
+    assertThat(JoinEndpoint.Refusal.values())
+        .extracting(JoinEndpoint.Refusal::name)
+        .containsExactlyInAnyOrder("CLOCK", "EXPIRED", "ROTATING", "NOT_READY", "INVALID");
+  }
+
+  private static Member member(String name, String address) {
+    return new Member(name, Addresses.parse(address), 7946, Map.of(), MemberStatus.ALIVE);
+  }
+
+  private JoinToken tokenFor(List<InetSocketAddress> members) {
+    return JoinToken.issue(keyring, token.clusterId(), token.expiry(), members, token.products());
+  }
+
+  /** Returns the first exchange whose response contains a text. */
+  private Exchange exchange(String part) {
+    List<Message> all = FIFTH.duringSetup("join");
+    for (int i = 0; i < all.size(); i += 2) {
+      byte[] sealed = withoutHeader(all.get(i).httpBody());
+      JsonObject response =
+          json(requireNonNull(token.cipher().openReply(all.get(i + 1).httpBody(), sealed)));
+      if (response.compact().contains(part)) {
+        return new Exchange(
+            all.get(i), json(requireNonNull(token.cipher().openRequest(sealed))), response);
+      }
+    }
+    throw new AssertionError("no response with " + part);
+  }
+
+  /** Returns the response of the current code to a captured request. */
+  private JsonObject respond(Exchange exchange, Keyring keys, Member... members) {
+    JoinEndpoint endpoint = new JoinEndpoint(() -> keys, clockOf(exchange.response()), LOG);
+    endpoint.members(INVITER.name(), List.of(members));
+    byte[] request = exchange.http().httpBody();
+    byte[] response = requireNonNull(endpoint.respond(request, LOOPBACK));
+    return json(requireNonNull(token.cipher().openReply(response, withoutHeader(request))));
+  }
+
+  /** Starts the server that stands in for a released member, and returns a client for it. */
+  private JoinClient clientOf(Exchange exchange, UnaryOperator<JsonObject> responder)
+      throws IOException {
+    released.route(
+        "POST",
+        "/join",
+        request -> {
+          byte[] response =
+              token
+                  .cipher()
+                  .answer(
+                      withoutHeader(request.body()),
+                      content -> {
+                        lastRequest = json(content);
+                        return responder.apply(lastRequest).line();
+                      });
+          return new ServerResponse(200, "a/b", Map.of(), requireNonNull(response)).now();
+        });
+    released.start();
+    return new JoinClient(tokenFor(List.of(released.address())), clockOf(exchange.request()));
+  }
+
+  private static byte[] keyringIn(JsonObject response) {
+    return requireNonNull(
+        sharedWith(response).openRequest(decode(response.required("keyring").asText())));
+  }
+
+  /** Returns the cipher between the frozen private key and the sender of a message. */
+  private static MessageCipher sharedWith(JsonObject message) {
+    try {
+      KeyFactory keys = KeyFactory.getInstance("X25519");
+      KeyAgreement agreement = KeyAgreement.getInstance("X25519");
+      agreement.init(
+          keys.generatePrivate(
+              new PKCS8EncodedKeySpec(decode(FIFTH.readSetup("exchange-key.txt")))));
+      byte[] other = decode(message.required("public_key").asText());
+      var unused =
+          agreement.doPhase(
+              keys.generatePublic(new X509EncodedKeySpec(other)), /* lastPhase= */ true);
+      return MessageCipher.derivedFrom(List.of(agreement.generateSecret()));
+    } catch (GeneralSecurityException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static Clock clockOf(JsonObject message) {
+    return Clock.fixed(Instant.ofEpochSecond(message.required("time").asLong()), ZoneOffset.UTC);
+  }
+
+  private byte[] withoutHeader(byte[] request) {
+    assertThat(request).startsWith(token.header());
+    return Arrays.copyOfRange(request, JoinToken.HEADER_BYTES, request.length);
+  }
+
+  private static JsonObject withoutKeys(JsonObject message) {
+    return message.without("public_key").without("keyring");
+  }
+
+  private static JsonObject json(byte[] content) {
+    return JsonValue.parse(content).asObject();
+  }
+
+  private static byte[] decode(String base64) {
+    return Base64.getDecoder().decode(base64.strip());
+  }
+}

@@ -1,0 +1,46 @@
+package io.github.serfhandler.membership;
+
+import static io.github.serfhandler.testing.FrozenMessages.FIFTH;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.testing.FrozenMessages.Message;
+import io.github.serfhandler.testkit.FakeAgent;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Sends and receives the user event with which released nodes remove a node. */
+@Timeout(60)
+class FrozenRemovalTest {
+  private final Message frozen = FIFTH.find("node_remove", "event", "m5");
+
+  private static SerfClient client(FakeAgent serf) {
+    return SerfClient.open(SerfClientOptions.builder().address(serf.address()).build());
+  }
+
+  @Test
+  void sendsTheSameEvent() {
+    try (FakeAgent serf = FakeAgent.start();
+        SerfClient client = client(serf)) {
+      NodeRemovals.announce(client, "m5");
+      assertThat(serf.requests("event"))
+          .singleElement()
+          .extracting(event -> event.field("Name"), event -> event.field("Payload"))
+          .containsExactly("node_remove", frozen.bytes());
+    }
+  }
+
+  @Test
+  void forgetsTheNode() throws Exception {
+    CompletableFuture<String> forgotten = new CompletableFuture<>();
+    try (FakeAgent serf = FakeAgent.start();
+        NodeRemovals removals =
+            new NodeRemovals(() -> client(serf), forgotten::complete, System.getLogger("test"))) {
+      removals.received(new UserEvent(1, "node_remove", frozen.payload(), false));
+      assertThat(forgotten.get()).isEqualTo("m5");
+    }
+  }
+}
