@@ -1,6 +1,5 @@
 package io.github.serfhandler.service.replication;
 
-import static io.github.serfhandler.testing.FrozenMessages.FOURTH;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +15,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testing.HeardReleases;
 import java.nio.ByteBuffer;
@@ -34,10 +34,14 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests reading and writing of the service record messages that were captured from released nodes.
  */
+@ParameterizedClass
+@EnumSource(FrozenMessages.class)
 class FrozenRecordMessagesTest {
   private static final byte[] SERF_KEY = "a-key-for-tests!".getBytes(UTF_8);
 
@@ -45,6 +49,12 @@ class FrozenRecordMessagesTest {
   private final NodeRecords records = new NodeRecords();
   private final List<JsonObject> sent = new ArrayList<>();
   private final AtomicLong now = new AtomicLong();
+
+  private final FrozenMessages release;
+
+  FrozenRecordMessagesTest(FrozenMessages release) {
+    this.release = release;
+  }
 
   private static JsonObject read(byte[] payload) {
     return RecordMessage.read(RecordMessage.text(payload));
@@ -54,8 +64,8 @@ class FrozenRecordMessagesTest {
    * Returns the messages that m1 received about the given node and that contain the given JSON
    * field.
    */
-  private static List<JsonObject> received(String node, String field) {
-    return FOURTH.all(DirectMessages.NAME, "direct").stream()
+  private List<JsonObject> received(String node, String field) {
+    return release.all(DirectMessages.NAME, "direct").stream()
         .filter(frozen -> frozen.node().equals("m1") && !frozen.text().startsWith("node_test "))
         .map(frozen -> read(frozen.bytes()))
         .filter(json -> json.member(field).isPresent())
@@ -65,7 +75,7 @@ class FrozenRecordMessagesTest {
         .toList();
   }
 
-  private static NodeRecord firstRecord(String node) {
+  private NodeRecord firstRecord(String node) {
     return NodeRecord.parse(received(node, "record").get(0).required("record").asObject());
   }
 
@@ -98,7 +108,7 @@ class FrozenRecordMessagesTest {
             new FileStore(Clock.systemUTC(), notice -> {}), temp, System.getLogger("test"));
     RecordExchange exchange =
         new RecordExchange(sender, new HeardReleases(), records, files, now::get, new Random(1));
-    exchange.updateMembers(self, Catalog.of(FOURTH.members()));
+    exchange.updateMembers(self, Catalog.of(release.members()));
     return exchange;
   }
 
@@ -124,7 +134,7 @@ class FrozenRecordMessagesTest {
       record = next;
     }
     assertThat(hashes)
-        .contains(Catalog.of(FOURTH.members()).node("m2").orElseThrow().tags().get(Node.RECORD));
+        .contains(Catalog.of(release.members()).node("m2").orElseThrow().tags().get(Node.RECORD));
     assertThat(record.services())
         .as("the last change removes it")
         .doesNotContainKey("shop/app:8080");
@@ -173,7 +183,7 @@ class FrozenRecordMessagesTest {
               .required("id");
       exchange.received(RecordMessage.write(received("m3", "record").get(0).with("id", id)));
 
-      Catalog tags = Catalog.of(FOURTH.members());
+      Catalog tags = Catalog.of(release.members());
       assertThat(tags.node("m3").orElseThrow().services()).hasSizeLessThan(10);
       assertThat(records.apply(tags).node("m3").orElseThrow().services()).hasSize(60);
     }
@@ -184,7 +194,7 @@ class FrozenRecordMessagesTest {
     records.put(firstRecord("m2"));
     JsonObject response = received("m2", "record").get(0);
     try (RecordExchange exchange = exchange("m2")) {
-      FOURTH.all(DirectMessages.NAME, "direct").stream()
+      release.all(DirectMessages.NAME, "direct").stream()
           .filter(frozen -> frozen.node().equals("m2") && !frozen.text().startsWith("node_test "))
           .filter(frozen -> read(frozen.bytes()).member("id").equals(response.member("id")))
           .forEach(frozen -> exchange.received(frozen.bytes()));
@@ -196,7 +206,7 @@ class FrozenRecordMessagesTest {
   @Test
   void writesTheSamePacketsForTheSerfPort() throws GeneralSecurityException {
     List<String> names = new ArrayList<>();
-    for (Message frozen : FOURTH.all("serf_port", "packet")) {
+    for (Message frozen : release.all("serf_port", "packet")) {
       String plain = decrypt(frozen.bytes(), 0);
       assertThat(withoutId(decrypt(SerfMessage.packet(rewrite(plain), SERF_KEY), 0)))
           .isEqualTo(withoutId(plain));
@@ -207,7 +217,7 @@ class FrozenRecordMessagesTest {
 
   @Test
   void writesTheSameStreamsForTheSerfPort() throws GeneralSecurityException {
-    for (Message frozen : FOURTH.all("serf_port", "stream")) {
+    for (Message frozen : release.all("serf_port", "stream")) {
       String plain = decrypt(frozen.bytes(), 5);
       assertThat(withoutId(decrypt(SerfMessage.stream(rewrite(plain), SERF_KEY), 5)))
           .isEqualTo(withoutId(plain));

@@ -1,0 +1,144 @@
+"""Clusters of real processes on loopback addresses, each node with five services."""
+
+import base64
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import urllib.request
+from collections.abc import Iterable
+
+LAUNCHER = pathlib.Path(__file__).resolve().parents[2] / "serf-handler"
+SERVICES_PER_NODE = 5
+SERVICE_NAMES = 20
+
+
+def address(node: int) -> str:
+    return f"127.1.{node // 200}.{node % 200 + 1}"
+
+
+def services(node: int, prefix: str) -> list[dict]:
+    return [
+        {"name": f"{prefix}s{(node + i) % SERVICE_NAMES}", "port": 9000 + i, "tags": ["v1"], "meta": {"team": "a"}}
+        for i in range(SERVICES_PER_NODE)
+    ]
+
+
+class Cluster:
+    """The processes and files of all nodes."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self.folder = folder
+        self.key = base64.b64encode(os.urandom(32)).decode()
+        self.processes: dict[tuple[int, str], subprocess.Popen] = {}
+
+    def boot(self, node: int) -> None:
+        raise NotImplementedError
+
+    def shows(self, observer: int, nodes: int) -> bool:
+        """Returns whether a node has the instances of exactly this many nodes in rotation."""
+        raise NotImplementedError
+
+    def broadcasts(self) -> int | None:
+        """Returns the number of events and queries so far, if it is known."""
+        return None
+
+    def file(self, node: int, name: str) -> pathlib.Path:
+        return self.folder / f"n{node}" / name
+
+    def write(self, node: int, name: str, content: object) -> str:
+        path = self.file(node, name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.touch(0o600)
+        path.write_text(json.dumps(content))
+        return str(path)
+
+    def start(self, node: int, name: str, *command: str) -> None:
+        with self.file(node, name + ".log").open("a") as log:
+            self.processes[node, name] = subprocess.Popen(command, stdout=log, stderr=log)
+
+    def of(self, nodes: Iterable[int]) -> list[subprocess.Popen]:
+        wanted = set(nodes)
+        return [process for (node, _), process in self.processes.items() if node in wanted]
+
+    def kill(self, nodes: Iterable[int]) -> None:
+        for process in self.of(nodes):
+            process.kill()
+            process.wait()
+
+
+class SerfHandler(Cluster):
+    """Serf agents and daemons with the settings that init and join write."""
+
+    def start_serf(self, node: int) -> None:
+        settings = {
+            "node_name": f"n{node}",
+            "bind": address(node),
+            "rpc_addr": f"{address(node)}:7373",
+            "keyring_file": self.write(node, "keyring.json", [self.key]),
+            "retry_join": [address(0)] if node else [],
+            "retry_interval": "1s",
+            "tags": {"products": "shop"},
+        }
+        self.start(node, "serf", "serf", "agent", "-config-file", self.write(node, "serf.json", settings))
+
+    def start_daemon(self, node: int) -> None:
+        settings = {
+            "conf_dir": str(self.file(node, "conf")),
+            "keyring_file": str(self.file(node, "keyring.json")),
+            "rpc.addr": f"{address(node)}:7373",
+            "peer.listen": f"{address(node)}:7947",
+            "api.listen": f"{address(node)}:8500",
+            "services": services(node, "shop/"),
+        }
+        self.start(node, "daemon", str(LAUNCHER), "agent", "--config", self.write(node, "settings.yml", settings))
+
+    def boot(self, node: int) -> None:
+        self.start_serf(node)
+        self.start_daemon(node)
+
+    def shows(self, observer: int, nodes: int) -> bool:
+        found = json.loads(self.file(observer, "conf/services.json").read_text()).get("shop", {})
+        return sum(map(len, found.values())) == nodes * SERVICES_PER_NODE
+
+    def broadcasts(self) -> int:
+        if not self.processes:
+            return 0
+        info = subprocess.check_output(["serf", "info", "-format=json", f"-rpc-addr={address(0)}:7373"], timeout=60)
+        clocks = json.loads(info)["serf"]
+        return int(clocks["event_time"]) + int(clocks["query_time"]) - 2  # Both start at 1.
+
+    def run(self, *arguments: str, stdin: str = "") -> None:
+        """Runs a command on the first node, and exits if it fails."""
+        command = [str(LAUNCHER), *arguments, "--config", str(self.file(0, "settings.yml"))]
+        result = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=600, check=False)
+        if result.returncode:
+            sys.exit(f"serf-handler {' '.join(arguments)} failed:\n{result.stdout}{result.stderr}")
+
+
+class Consul(Cluster):
+    """Consul agents, of which three are servers."""
+
+    def boot(self, node: int) -> None:
+        settings = {
+            "node_name": f"n{node}",
+            "bind_addr": address(node),
+            "client_addr": address(node),
+            "data_dir": str(self.file(node, "data")),
+            "encrypt": self.key,
+            "retry_join": [address(0)],
+            "retry_interval": "1s",
+            "disable_update_check": True,
+            "disable_host_node_id": True,
+            "log_level": "err",
+            "services": services(node, ""),
+        } | ({"server": True, "bootstrap_expect": 3} if node < 3 else {})
+        self.start(node, "consul", "consul", "agent", "-config-file", self.write(node, "consul.json", settings))
+
+    def shows(self, observer: int, nodes: int) -> bool:
+        if observer:  # All nodes read the servers' catalog.
+            return True
+        url = f"http://{address(0)}:8500/v1/health/service/s%d?passing"
+        found = sum(len(json.load(urllib.request.urlopen(url % i, timeout=20))) for i in range(SERVICE_NAMES))
+        return found == nodes * SERVICES_PER_NODE

@@ -1,0 +1,169 @@
+"""Measures a cluster of real nodes, and prints one JSON object per figure for ./bench nodes.
+
+  measure.py FOLDER NODES SECONDS_BETWEEN_STARTS SECONDS_OF_EACH_FAULT
+
+It runs itself in private network and PID namespaces, and therefore needs root. Consul is measured
+too if it is in the PATH.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+
+from clusters import Cluster, Consul, SerfHandler
+
+CONVERGENCE_SECONDS = 300
+IDLE_SECONDS = 30
+TIME_SLICES = 20
+
+
+def udp_packets() -> int:
+    lines = pathlib.Path("/proc/net/snmp").read_text().splitlines()
+    names, values = (line.split() for line in lines if line.startswith("Udp:"))
+    return int(values[names.index("OutDatagrams")])
+
+
+def cpu_millis(cluster: Cluster) -> dict[int, int]:
+    times = {}
+    for process in cluster.processes.values():
+        if process.poll() is None:
+            fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
+            times[process.pid] = (int(fields[11]) + int(fields[12])) * 1000 // os.sysconf("SC_CLK_TCK")
+    return times
+
+
+class Run:
+    """The steps that both systems can take."""
+
+    def __init__(self, cluster: Cluster, prefix: str, size: int, spacing: float) -> None:
+        self.cluster, self.prefix, self.size, self.spacing = cluster, prefix, size, spacing
+
+    @contextlib.contextmanager
+    def step(self, name: str) -> Iterator[None]:
+        broadcasts, cpu = self.cluster.broadcasts(), cpu_millis(self.cluster)
+        packets, begin = udp_packets(), time.monotonic()
+        yield
+        self.report(name, "time", time.monotonic() - begin, "s")
+        self.report(name, "UDP packets per node", (udp_packets() - packets) / self.size, "")
+        used = sum(millis - cpu.get(pid, 0) for pid, millis in cpu_millis(self.cluster).items())
+        self.report(name, "CPU time per node", used / self.size, "ms")
+        after = self.cluster.broadcasts()
+        if broadcasts is not None and after is not None:
+            self.report(name, "broadcasts", after - broadcasts, "")
+
+    def report(self, step: str, figure: str, value: float, unit: str) -> None:
+        row = {"group": "", "what": f"{self.prefix}{step}: {figure}, {self.size} real nodes", "unit": unit, "n": 1}
+        print(json.dumps(row | dict.fromkeys(["median", "p95", "max"], round(value, 1))), flush=True)
+
+    def converge(self, nodes: int) -> None:
+        """Waits until each of the first nodes shows the instances of exactly those nodes."""
+        deadline = time.monotonic() + CONVERGENCE_SECONDS
+        waiting = list(range(nodes))
+        while waiting:
+            with contextlib.suppress(OSError):  # The node has not started yet.
+                if self.cluster.shows(waiting[-1], nodes):
+                    waiting.pop()
+                    continue
+            if time.monotonic() > deadline:
+                sys.exit(f"n{waiting[-1]} does not show the instances of {nodes} nodes after {CONVERGENCE_SECONDS} s")
+            time.sleep(0.2)
+
+    def boot(self, name: str, nodes: range) -> None:
+        with self.step(name):
+            for node in nodes:
+                self.cluster.boot(node)
+                time.sleep(self.spacing)
+            self.converge(self.size)
+
+    def idle(self, name: str) -> None:
+        with self.step(name):
+            time.sleep(IDLE_SECONDS)
+
+    def common_steps(self) -> None:
+        self.boot("All nodes boot", range(self.size))
+        time.sleep(10)
+        self.idle("Idle")
+        fifth = range(self.size - self.size // 5, self.size)
+        with self.step("A fifth loses power"):
+            self.cluster.kill(fifth)
+            self.converge(fifth.start)
+        self.boot("They return", fifth)
+
+
+def starve(cluster: Cluster, size: int, seconds: float) -> None:
+    """Lets each node run for a twentieth of the time, in slices of 0.1 s."""
+    end = time.monotonic() + seconds
+    for process in cluster.of(range(size)):
+        process.send_signal(signal.SIGSTOP)
+    while time.monotonic() < end:
+        for first in range(TIME_SLICES):
+            running = cluster.of(range(first, size, TIME_SLICES))
+            for process in running:
+                process.send_signal(signal.SIGCONT)
+            time.sleep(0.1)
+            for process in running:
+                process.send_signal(signal.SIGSTOP)
+    for process in cluster.of(range(size)):
+        process.send_signal(signal.SIGCONT)
+
+
+def lose_packets(seconds: float) -> None:
+    """Drops 30 % of the UDP and TCP packets between nodes."""
+    rules = "".join(f"th {port} {{ 7946, 7947 }} jump lossy\n" for port in ("dport", "dport != { 7946, 7947 } th sport"))
+    table = f"""table ip loss {{
+        chain lossy {{ numgen random mod 100 < 30 drop; }}
+        chain input {{ type filter hook input priority 0\n{rules}}}
+    }}"""
+    subprocess.run(["nft", "-f", "-"], input=table, text=True, check=True)
+    time.sleep(seconds)
+    subprocess.run(["nft", "delete", "table", "ip", "loss"], check=True)
+
+
+def further_steps(run: Run, cluster: SerfHandler, fault_seconds: float) -> None:
+    cluster.run("status", "--wait")
+    with run.step("One daemon restarts"):
+        cluster.processes[2, "daemon"].terminate()
+        cluster.processes[2, "daemon"].wait()
+        cluster.start_daemon(2)
+        time.sleep(IDLE_SECONDS)
+    with run.step("A member without serf-handler joins"):
+        cluster.start_serf(run.size)
+        time.sleep(2 * IDLE_SECONDS)
+    faults = {"CPU starvation": lambda: starve(cluster, run.size, fault_seconds), "packet loss": lambda: lose_packets(fault_seconds)}
+    for name, fault in faults.items():
+        with run.step(f"During {name}"):
+            fault()
+        with run.step(f"Recovery from {name}"):
+            cluster.run("status", "--wait")
+            run.converge(run.size)
+        run.idle(f"Idle after {name}")
+    with run.step("Publish 100 kB"):
+        cluster.run("config", "publish", "shop", "large", "-", "--wait", stdin=json.dumps({"text": "x" * 100_000}))
+    with run.step("Rotate the keys"):
+        cluster.run("rotate-keys")
+
+
+def main() -> None:
+    if os.getpid() != 1:
+        isolated = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        os.execvp("unshare", [*isolated, sys.executable, "-B", *sys.argv])
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    folder, size, spacing = pathlib.Path(sys.argv[1]), int(sys.argv[2]), float(sys.argv[3])
+    cluster = SerfHandler(folder / "serf-handler")
+    run = Run(cluster, "", size, spacing)
+    run.common_steps()
+    further_steps(run, cluster, float(sys.argv[4]))
+    cluster.kill(range(size + 1))
+    if shutil.which("consul"):
+        Run(Consul(folder / "consul"), "Consul: ", size, spacing).common_steps()
+
+
+if __name__ == "__main__":
+    main()
