@@ -5,6 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A broadcast in a {@link Simulation}: a digest or an update of a key. Immutable. */
 final class Message {
+  private static final int EVENT_OVERHEAD_BYTES = 50;
+  private static final int UPDATE_BYTES = 350;
+
   final byte @Nullable [] payload;
   final @Nullable Digest digest;
   final String product;
@@ -37,6 +40,11 @@ final class Message {
 
   static Message update(String product, String key, Version revision) {
     return new Message(null, null, product, key, revision);
+  }
+
+  /** Returns the size of the message in a gossip packet. */
+  int bytes() {
+    return EVENT_OVERHEAD_BYTES + (payload == null ? UPDATE_BYTES : payload.length);
   }
 
   boolean isDigest() {

@@ -1,6 +1,9 @@
 package io.github.serfhandler.config.antientropy;
 
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
+import io.github.serfhandler.testing.Budgets;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -8,14 +11,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node in a {@link Simulation}. It consists of a disk, which survives restarts, and an {@code
- * AntiEntropy} instance.
+ * A node in a {@link Simulation}. It consists of a disk, which survives restarts, a Serf agent, and
+ * the production {@link AntiEntropy} and {@link GossipBudget}.
  */
 final class SimNode implements GossipNetwork {
+  /** The number of nodes that are asked directly for a digest, as in {@code ConfigSync}. */
+  private static final int COMPARED_NODES = 3;
+
   final int number;
+  final SimSerfAgent serf;
   final boolean servesPulls;
 
   /** The stored version of each key, by product and key. */
@@ -36,6 +44,18 @@ final class SimNode implements GossipNetwork {
   /** Archived tombstones by product and key. They survive restarts. */
   private final Map<String, Version> archived = new HashMap<>(2);
 
+  /** Whether the node behaves like a release without the budget and without direct digests. */
+  boolean isOlder;
+
+  /**
+   * The longest time for which a slow node waits for the CPU, in nanoseconds; 0 if it is not slow.
+   */
+  long maxPause;
+
+  /** Until this time, neither the daemon nor the Serf agent runs. */
+  long suspendedUntil;
+
+  long broadcasts;
   boolean up = true;
   long wakesAt = Long.MAX_VALUE;
 
@@ -44,12 +64,30 @@ final class SimNode implements GossipNetwork {
 
   private final Simulation simulation;
   private AntiEntropy convergence;
+  private GossipBudget budget;
 
   SimNode(Simulation simulation, int number, boolean servesPulls) {
     this.simulation = simulation;
     this.number = number;
     this.servesPulls = servesPulls;
+    this.serf = new SimSerfAgent(simulation, this);
     this.convergence = fresh();
+    this.budget = freshBudget();
+  }
+
+  private GossipBudget freshBudget() {
+    return new GossipBudget(
+        () -> Budgets.stats(simulation.nodes.size(), serf.queued, serf.healthScore),
+        () -> simulation.now,
+        simulation.random.split());
+  }
+
+  /** Returns when the node next gets the CPU. It then does all the work that is due. */
+  long runsAt() {
+    if (maxPause > 0 && suspendedUntil < simulation.now) {
+      suspendedUntil = simulation.now + simulation.random.nextLong(maxPause);
+    }
+    return Math.max(simulation.now, suspendedUntil);
   }
 
   private AntiEntropy fresh() {
@@ -64,6 +102,7 @@ final class SimNode implements GossipNetwork {
   /** Starts the node: discards all in-memory state and loads the keys from its disk. */
   void start(Set<String> products, int fleet, long now) {
     convergence = fresh();
+    budget = freshBudget();
     convergence.clusterSize(fleet);
     convergence.subscribe(products, now);
     disk.forEach(
@@ -140,6 +179,7 @@ final class SimNode implements GossipNetwork {
   }
 
   private void sends() {
+    broadcasts++;
     sentAt.add(simulation.now);
     while (simulation.now - sentAt.element() >= Simulation.SECOND) {
       long ignored = sentAt.remove();
@@ -159,6 +199,28 @@ final class SimNode implements GossipNetwork {
     if (held != null) {
       sends();
       simulation.broadcast(this, Message.update(product, key, held));
+    }
+  }
+
+  @Override
+  public long tryAcquire(Priority priority) {
+    return isOlder ? 0 : budget.tryAcquire(priority, 1);
+  }
+
+  @Override
+  public boolean requestDigests(String product) {
+    int peers = isOlder ? 0 : Math.min(COMPARED_NODES, simulation.nodes.size() - 1);
+    Stream.generate(() -> simulation.otherThan(this))
+        .distinct()
+        .limit(peers)
+        .forEach(peer -> simulation.send(this, peer, () -> peer.sendDigest(this, product)));
+    return peers > 0;
+  }
+
+  private void sendDigest(SimNode to, String product) {
+    byte[] digest = convergence.directDigest(product).orElse(null);
+    if (digest != null && !isOlder) {
+      simulation.send(this, to, () -> to.convergence.directDigestReceived(digest, simulation.now));
     }
   }
 

@@ -11,12 +11,18 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Simulates a cluster in virtual time on one thread. The same seed gives the same run. */
+/**
+ * Simulates a cluster in virtual time on one thread. The same seed gives the same run.
+ *
+ * <p>By default, gossip has unlimited capacity, and {@link #gossip} decides whether a node misses a
+ * broadcast altogether. After {@link #limitCapacity}, it decides whether a single packet is lost.
+ */
 final class Simulation {
   static final long SECOND = 1_000_000_000L;
   static final String PRODUCT = "product1";
 
   private static final long TO_ITSELF = 400_000;
+  private static final long DIRECT_DELAY = 4_000_000;
 
   /** A scheduled event for one node, or for the whole cluster if {@code node} is null. */
   private record SimulatedEvent(
@@ -43,12 +49,17 @@ final class Simulation {
   long digests;
   long repairs;
   long pulls;
+  long directMessages;
+
+  /** All events that the Serf agents have broadcast. */
+  final List<SimSerfAgent.UserEvent> userEvents = new ArrayList<>();
 
   /** Whether every pull fails. */
   boolean pullsFail;
 
   private final PriorityQueue<SimulatedEvent> events = new PriorityQueue<>();
   private long order;
+  private boolean isCapacityLimited;
 
   Simulation(long seed, Set<String> products) {
     this(seed, products, AntiEntropySettings.DEFAULT);
@@ -73,6 +84,23 @@ final class Simulation {
     SimNode node = new SimNode(this, nodes.size(), servesPulls);
     nodes.add(node);
     return node;
+  }
+
+  /** Sends all further broadcasts through {@link SimSerfAgent}. No node may be added afterwards. */
+  void limitCapacity() {
+    isCapacityLimited = true;
+    nodes.forEach(node -> node.serf.start());
+    probe();
+  }
+
+  private void probe() {
+    nodes.forEach(node -> node.serf.probe());
+    at(now + SECOND, this::probe);
+  }
+
+  /** Returns a random other node. */
+  SimNode otherThan(SimNode node) {
+    return nodes.get((node.number + 1 + random.nextInt(nodes.size() - 1)) % nodes.size());
   }
 
   /** Writes a revision to a node's disk before its start. */
@@ -103,6 +131,26 @@ final class Simulation {
     events.add(new SimulatedEvent(time, order++, null, what));
   }
 
+  /** Schedules an action of a node, which is delayed while the node is slow or suspended. */
+  void at(long time, SimNode node, Runnable what) {
+    events.add(new SimulatedEvent(time, order++, node, what));
+  }
+
+  /** Sends a direct message, which is lost like any other. */
+  void send(SimNode from, SimNode to, Runnable onArrival) {
+    directMessages++;
+    if (from.part == to.part && gossip.arrivals(random) > 0) {
+      at(
+          now + DIRECT_DELAY,
+          to,
+          () -> {
+            if (to.up) {
+              onArrival.run();
+            }
+          });
+    }
+  }
+
   /** Publishes a revision: the sender and each receiver store it. */
   void publish(SimNode node, String product, String key, Version revision) {
     expect(product, key, revision);
@@ -115,6 +163,10 @@ final class Simulation {
     } else {
       repairs++;
     }
+    if (isCapacityLimited) {
+      sender.serf.broadcast(message);
+      return;
+    }
     deliver(sender, message, now + TO_ITSELF);
     for (SimNode node : nodes) {
       if (node != sender && node.part == sender.part) {
@@ -125,7 +177,7 @@ final class Simulation {
     }
   }
 
-  private void deliver(SimNode node, Message message, long at) {
+  void deliver(SimNode node, Message message, long at) {
     events.add(
         new SimulatedEvent(
             at,
@@ -141,7 +193,8 @@ final class Simulation {
   void pull(SimNode node, String product, SimNode from) {
     pulls++;
     at(
-        now + SECOND / 5,
+        from.runsAt() + SECOND / 5,
+        node,
         () -> {
           if (node.up && from.up && node.part == from.part && !pullsFail) {
             Map.copyOf(from.disk.getOrDefault(product, Map.of()))
@@ -169,9 +222,13 @@ final class Simulation {
       SimulatedEvent one = events.remove();
       now = one.at();
       SimNode node = one.node();
+      if (node != null && node.runsAt() > now) {
+        events.add(new SimulatedEvent(node.runsAt(), order++, node, one.what()));
+        continue;
+      }
       if (one.what() != null) {
         one.what().run();
-      } else if (node != null && node.wakesAt == now) {
+      } else if (node != null && node.wakesAt <= now) {
         node.wakesAt = Long.MAX_VALUE;
         if (node.up && node.convergence().nextDeadline() <= now) {
           node.convergence().run(now);

@@ -251,6 +251,18 @@ final class RecordFleet {
     /** Whether the node behaves like the release that sends short messages only over UDP. */
     boolean lacksTcpFallback;
 
+    /**
+     * The longest time for which a slow node waits for the CPU, in nanoseconds; 0 if it is not
+     * slow.
+     */
+    long maxPause;
+
+    /** Until this time, serf-handler neither reads messages nor sends any. */
+    long suspendedUntil;
+
+    /** Whether the node's gossip budget reports overload. */
+    boolean isOverloaded;
+
     private long startedAt;
 
     Peer(int number) {
@@ -429,18 +441,35 @@ final class RecordFleet {
       wake(0);
     }
 
+    /** Runs an action as soon as the node gets the CPU. */
+    private void whenRunning(Runnable action) {
+      if (maxPause > 0 && suspendedUntil < now) {
+        suspendedUntil = now + random.nextLong(maxPause);
+      }
+      if (suspendedUntil > now) {
+        later(suspendedUntil - now, action);
+      } else {
+        action.run();
+      }
+    }
+
     private void wake(long nanos) {
       long at = now + Math.max(nanos, MILLIS / 20);
-      if (nanos < Duration.ofDays(1).toNanos() && (workAt <= now || at < workAt)) {
+      boolean isWaitingForCpu = workAt != 0 && workAt < now && now <= suspendedUntil;
+      if (nanos < Duration.ofDays(1).toNanos()
+          && (workAt <= now || at < workAt)
+          && !isWaitingForCpu) {
         workAt = at;
-        later(
-            at - now,
-            () -> {
-              if (workAt == at && exchange != null) {
-                workAt = 0;
-                wake(exchange.work());
-              }
-            });
+        later(at - now, () -> whenRunning(() -> work(at)));
+      }
+    }
+
+    private void work(long scheduledAt) {
+      if (workAt == scheduledAt) {
+        workAt = 0;
+        if (exchange != null) {
+          wake(exchange.work());
+        }
       }
     }
 
@@ -470,7 +499,9 @@ final class RecordFleet {
                 ? random.nextDouble() >= loss && message.length <= pathMtu.applyAsInt(this, to)
                 : !isTcpBlocked;
         if (arrives && !isFar(number, to.number)) {
-          later(random.nextLong(maxDelay) + MILLIS / 5, () -> to.receive(message));
+          later(
+              random.nextLong(maxDelay) + MILLIS / 5,
+              () -> to.whenRunning(() -> to.receive(message)));
         }
       }
     }
@@ -497,6 +528,11 @@ final class RecordFleet {
     @Override
     public boolean isAvailable() {
       return status == MemberStatus.ALIVE;
+    }
+
+    @Override
+    public boolean isOverloaded() {
+      return isOverloaded;
     }
 
     @Override
