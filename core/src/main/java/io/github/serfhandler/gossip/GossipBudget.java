@@ -40,6 +40,8 @@ public final class GossipBudget {
   /** Gossip needs two to seven seconds for this many messages, depending on the cluster size. */
   private static final int MAX_QUEUED = 20;
 
+  private static final long RECENT_NANOS = Duration.ofMinutes(1).toNanos();
+
   /** One late probe raises the score to 1, which happens in healthy clusters too. */
   private static final int MAX_HEALTH_SCORE = 1;
 
@@ -80,6 +82,15 @@ public final class GossipBudget {
   @GuardedBy("this")
   private long slotEnd;
 
+  /** The sum of Serf's Lamport clocks, and the length of its queues, at one time. */
+  private record Sample(long time, long clock, long queued) {}
+
+  @GuardedBy("this")
+  private @Nullable Sample earlier;
+
+  @GuardedBy("this")
+  private @Nullable Sample last;
+
   private volatile boolean isOverloaded;
 
   /** When the statistics were last read; null if never. */
@@ -104,17 +115,43 @@ public final class GossipBudget {
    */
   @CanIgnoreReturnValue
   public AgentStats readStats() {
-    AgentStats stats = agent.get();
-    long listed = Math.max(1, stats.members() - Math.max(0, stats.left()));
-    long queued = stats.eventQueue() + stats.queryQueue() + stats.intentQueue();
-    // Without another member, the queues are never sent and the score never falls.
-    boolean isAlone = listed - Math.max(0, stats.failed()) <= 1;
-    isOverloaded = !isAlone && (queued > MAX_QUEUED || stats.healthScore() > MAX_HEALTH_SCORE);
-    synchronized (this) {
-      members = listed;
+    try {
+      AgentStats stats = agent.get();
+      observe(stats, nanoTime.getAsLong());
+      return stats;
+    } catch (SerfException e) {
+      isOverloaded = false; // The load is unknown, and the failure is reported instead.
+      throw e;
     }
-    readAt = nanoTime.getAsLong();
-    return stats;
+  }
+
+  private synchronized void observe(AgentStats stats, long now) {
+    members = Math.max(1, stats.members() - Math.max(0, stats.left()));
+    long queued = recentlyQueued(stats, now);
+    // Without another member, the queues are never sent and the score never falls.
+    boolean isAlone = members - Math.max(0, stats.failed()) <= 1;
+    isOverloaded = !isAlone && (queued > MAX_QUEUED || stats.healthScore() > MAX_HEALTH_SCORE);
+    readAt = now;
+  }
+
+  /**
+   * Estimates how many of the queued messages are from the last minute. Older ones show no
+   * overload: they are from a time when this node was alone, or too large for a packet.
+   */
+  @GuardedBy("this")
+  private long recentlyQueued(AgentStats stats, long now) {
+    long queued = stats.eventQueue() + stats.queryQueue() + stats.intentQueue();
+    Sample current =
+        new Sample(now, stats.eventTime() + stats.queryTime() + stats.memberTime(), queued);
+    if (last == null || now - last.time > RECENT_NANOS / 2) {
+      earlier = last == null ? current : last;
+      last = current;
+    }
+    if (earlier == null || stats.eventTime() < 0) {
+      return queued;
+    }
+    // Messages that nodes send at the same moment share a clock tick, but lengthen the queue.
+    return Math.min(queued, Math.max(current.clock - earlier.clock, queued - earlier.queued));
   }
 
   /** Calls {@link #readStats} if its last result is older than {@code maxAge}. */

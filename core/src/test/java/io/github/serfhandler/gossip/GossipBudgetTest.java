@@ -11,9 +11,12 @@ import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.testing.Budgets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -155,5 +158,25 @@ class GossipBudgetTest {
       sent += wait == 0 ? messages : 0;
       now += wait;
     }
+  }
+
+  /** For example, the first node of a cluster has been alone for a day. */
+  @Test
+  void oldMessagesInTheQueueAreNoOverload() {
+    AtomicLong time = new AtomicLong();
+    Map<String, String> serf = new HashMap<>(Budgets.stats(2, 1440, 0).section("serf"));
+    serf.putAll(Map.of("event_time", "1440", "query_time", "1", "member_time", "2"));
+    GossipBudget tested =
+        new GossipBudget(() -> new AgentStats(Map.of("serf", serf)), time::get, new Random(1));
+    tested.readStats();
+    assertThat(tested.isOverloaded()).isFalse();
+    serf.put("event_time", "1470");
+    tested.readStats();
+    assertThat(tested.isOverloaded()).isTrue();
+    for (int i = 0; i < 2; i++) {
+      time.addAndGet(Duration.ofSeconds(31).toNanos());
+      tested.readStats();
+    }
+    assertThat(tested.isOverloaded()).isFalse();
   }
 }

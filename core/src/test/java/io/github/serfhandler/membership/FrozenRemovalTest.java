@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.FrozenMessages.Message;
 import io.github.serfhandler.testkit.FakeAgent;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +39,11 @@ class FrozenRemovalTest {
     CompletableFuture<String> forgotten = new CompletableFuture<>();
     try (FakeAgent serf = FakeAgent.start();
         NodeRemovals removals =
-            new NodeRemovals(() -> client(serf), forgotten::complete, System.getLogger("test"))) {
+            new NodeRemovals(
+                () -> client(serf),
+                Budgets.unlimited(),
+                forgotten::complete,
+                System.getLogger("test"))) {
       removals.received(new UserEvent(1, "node_remove", frozen.payload(), false));
       assertThat(forgotten.get()).isEqualTo("m5");
     }

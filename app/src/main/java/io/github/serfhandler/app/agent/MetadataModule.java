@@ -4,8 +4,12 @@ import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.Release;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
 import io.github.serfhandler.config.metadata.PublishedMetadata;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.service.legacy.MetadataPublisher;
 import io.github.serfhandler.service.legacy.MetadataPublisher.Demand;
 import io.github.serfhandler.service.replication.LocalRecord;
@@ -19,17 +23,40 @@ final class MetadataModule implements AgentModule {
 
   MetadataModule(Context context, ConfigModule config, LocalRecord record) {
     this.context = context;
+    boolean signs = signs(config);
+    context.state().services().signs(signs);
     publisher =
         new MetadataPublisher(
             () -> demand(context.state().cluster().known()),
             context.state().budget(),
             config.replica,
-            config::signed,
+            update -> signed(config, update, signs),
             config.sync.orElse(null),
             Clock.systemUTC(),
             Math::random,
             System.getLogger("io.github.serfhandler.health"));
     record.addListener(publisher::show);
+  }
+
+  private static boolean signs(ConfigModule config) {
+    try {
+      return config
+          .signed(Update.of(new Key("any", "any"), 1, JsonObject.EMPTY))
+          .signature()
+          .isPresent();
+    } catch (RejectedException e) {
+      return false;
+    }
+  }
+
+  /** Signs an update, unless the record may contain metadata that any local user has registered. */
+  private static Update signed(ConfigModule config, Update update, boolean signs) {
+    Update result = config.signed(update);
+    if (result.signature().isPresent() && !signs) {
+      throw new RejectedException(
+          "config.signing_key_file was unreadable at startup; reload serf-handler");
+    }
+    return result;
   }
 
   private static Demand demand(KnownNodes known) {

@@ -17,7 +17,7 @@ final class ServiceModule implements AgentModule {
     this.context = context;
     services = context.state().services();
     services.open(context.store(), context.confDir());
-    services.signs(context.settings().get(SettingsTable.SIGNING_KEY_FILE).isPresent());
+
     services.configure(context.settings().value(SettingsTable.SERVICES));
     monitor =
         new ServiceMonitor(

@@ -40,6 +40,12 @@ class LifecycleTest {
   }
 
   @Test
+  void closesAllComponentsOfOnePart() {
+    of(Part.CLUSTER, Part.CLUSTER).close();
+    assertThat(log).containsExactly("close CLUSTER", "close CLUSTER");
+  }
+
+  @Test
   void programsFinishBeforeTheHandlersThatGiveThemWork() throws InterruptedException {
     Lifecycle lifecycle = of(Part.HANDLERS, Part.FILES, Part.CHECKS);
     busy.add(Part.FILES);

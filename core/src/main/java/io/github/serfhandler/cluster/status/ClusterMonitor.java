@@ -119,8 +119,8 @@ public final class ClusterMonitor
   @GuardedBy("this")
   private Snapshot snapshot = Snapshot.of(View.EMPTY);
 
-  @GuardedBy("this")
-  private KnownNodes known = KnownNodes.NONE;
+  /** Written under the lock, and read without it by threads that must not wait. */
+  private volatile KnownNodes known = KnownNodes.NONE;
 
   /** Whether nodes with earlier releases have yet to learn that serf-handler runs here. */
   @GuardedBy("this")
@@ -370,7 +370,7 @@ public final class ClusterMonitor
   }
 
   @Override
-  public synchronized KnownNodes known() {
+  public KnownNodes known() {
     return known;
   }
 

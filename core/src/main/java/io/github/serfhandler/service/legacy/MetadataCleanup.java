@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class MetadataCleanup {
   /**
    * Leaves time to detect a member that needs the keys, for example after an upgrade of this node.
+   * One to two pauses are added, because detection is slower in a larger cluster.
    */
   private static final long NEEDLESS_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -67,7 +68,7 @@ final class MetadataCleanup {
     due.keySet().retainAll(delays.keySet());
     long pause = cluster.catalog().nodes().size() * PAUSE_NANOS_PER_NODE;
     // The same offset for all keys, because the earliest of many random times would be near zero.
-    long offset = (long) (random.getAsDouble() * pause);
+    long offset = (long) ((1 + random.getAsDouble()) * pause);
     delays.forEach((key, delay) -> due.putIfAbsent(key, now + delay + offset));
     long next = due.values().stream().mapToLong(at -> at - now).min().orElse(WorkerThread.NEVER);
     return Math.max(next, pausedUntil == null ? 0 : Math.max(0, pausedUntil - now));

@@ -31,9 +31,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -376,13 +376,13 @@ public final class LocalServices {
 
   /** Returns the services whose tags and metadata are withheld; see {@link #signs}. */
   synchronized List<String> undescribed() {
-    InetAddress address = announcer.address;
-    Predicate<Registration> mayDescribe = registrations::mayDescribe;
-    return registrations.effective().stream()
-        .filter(one -> !mayDescribe.test(one) && !one.metadata(address).isEmpty())
-        .map(Registration::name)
-        .distinct()
-        .toList();
+    Set<String> names = new TreeSet<>();
+    for (Registration one : registrations.effective()) {
+      if (!registrations.mayDescribe(one) && !one.metadata(announcer.address).isEmpty()) {
+        names.add(one.name());
+      }
+    }
+    return List.copyOf(names);
   }
 
   /**

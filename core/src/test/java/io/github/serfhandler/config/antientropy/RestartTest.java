@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the direct comparison with which a node starts, in clusters without a peer port. */
+/** Tests the direct comparison with which a node starts. */
 class RestartTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 60, 1000})
@@ -31,6 +31,21 @@ class RestartTest {
     Simulation simulation = settled(nodes);
     missChange(simulation);
     assertConvergesAfterRestart(simulation, 30);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 60})
+  void aNodeWithThePeerPortCatchesUpWithoutABroadcast(int nodes) {
+    Simulation simulation = new LoadedCluster(nodes, /* servesPulls= */ true, 1).simulation;
+    simulation.startAll();
+    simulation.runTo(90 * SECOND);
+    missChange(simulation);
+    long repairs = simulation.repairs;
+    long broadcasts = simulation.nodes.get(0).broadcasts;
+    assertConvergesAfterRestart(simulation, 10);
+    simulation.runTo(simulation.now + 20 * SECOND);
+    assertThat(simulation.repairs).isEqualTo(repairs);
+    assertThat(simulation.nodes.get(0).broadcasts).isEqualTo(broadcasts);
   }
 
   @ParameterizedTest

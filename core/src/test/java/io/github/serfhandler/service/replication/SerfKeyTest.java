@@ -90,6 +90,25 @@ class SerfKeyTest {
   }
 
   @Test
+  void followsTheKeyringFileWithOnePingPerChange() throws IOException {
+    for (String current : List.of(OLD, OLD, NEW, NEW)) {
+      agentKey = current;
+      now += Duration.ofSeconds(1).toNanos();
+      assertThat(key.primary(AGENT, List.of(bytes(current))).orElseThrow())
+          .isEqualTo(bytes(current));
+    }
+    assertThat(pings).isEqualTo(2);
+  }
+
+  @Test
+  void doesNotKeepUsingAKeyringFileThatTheAgentCannotRewrite() throws IOException {
+    assertThat(key.primary(AGENT, List.of(bytes(OLD)))).isPresent();
+    agentKey = NEW;
+    now += Duration.ofSeconds(11).toNanos();
+    assertThat(key.primary(AGENT, List.of(bytes(OLD)))).isEmpty();
+  }
+
+  @Test
   void isNotUsedButKeptWhileTheAgentIsSilent() throws IOException {
     key.offer(List.of(bytes(OLD)));
     assertThat(primary()).contains(OLD);
