@@ -107,9 +107,7 @@ class BroadcastsIT {
     }
   }
 
-  /**
-   * Observes the cluster. Events are digests, of which the first two nodes may still send a few.
-   */
+  /** Observes the cluster. The events are periodic digests, and those of a node that was alone. */
   private void assertAtMost(Count before, int queries, int tagUpdates) {
     await()
         .during(OBSERVED)
@@ -118,7 +116,7 @@ class BroadcastsIT {
             () -> {
               Count now = count();
               assertThat(now.queries - before.queries).as("queries").isLessThanOrEqualTo(queries);
-              assertThat(now.events - before.events).as("events").isLessThanOrEqualTo(2);
+              assertThat(now.events - before.events).as("events").isLessThanOrEqualTo(3);
               assertThat(now.tagUpdates - before.tagUpdates)
                   .as("tag updates")
                   .isLessThanOrEqualTo(tagUpdates);
@@ -156,7 +154,7 @@ class BroadcastsIT {
   }
 
   @Test
-  void aSuspendedNodeCausesNoBroadcast() {
+  void aSuspendedNodeCausesNoQueryAndNoTagUpdate() {
     Count before = settled();
     PackagedProgram suspended = daemons.get(1).signal("STOP");
     nodes.get(1).pause();

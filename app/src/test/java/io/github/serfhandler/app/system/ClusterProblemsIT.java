@@ -7,6 +7,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -143,7 +144,9 @@ class ClusterProblemsIT {
   private static void awaitHealthyCluster() {
     Waiting.until(
         "the other daemons to be known",
-        () -> assertThat(statusFile("nodes.json").split("\"handler\":true")).hasSize(3));
+        () ->
+            assertThat(List.of("remote", "spare"))
+                .allMatch(KnownNodes.parse(JsonValue.parse(statusFile("nodes.json")))::hasHandler));
     Waiting.until(
         "no problems",
         () -> {

@@ -457,6 +457,14 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return !wouldBeDropped && isOutdated(node);
   }
 
+  /**
+   * Returns whether a record is missing and no copy of it exists. Only then is a record that
+   * matches the tags certain not to replace a newer one.
+   */
+  synchronized boolean lacksCopy(Node node) {
+    return !copies.containsKey(node.name()) && isMissing(node);
+  }
+
   /** Returns whether the tags of an alive node name a record of which this node has no copy. */
   synchronized boolean isOutdated(Node node) {
     String hash = node.tags().get(Node.RECORD);

@@ -334,7 +334,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   /** Stores the record that a member has sent in advance, if its tags name that record. */
   private void acceptOffer(Node node) {
     byte[] payload = offered.remove(node.name());
-    if (payload == null || !records.isMissing(node)) {
+    if (payload == null || !records.lacksCopy(node)) {
       return;
     }
     try {
@@ -475,7 +475,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     String node = record.node();
     if (request.others().contains(node)
         && record.hash().equals(tag(node))
-        && catalog.node(node).filter(records::isMissing).isPresent()) {
+        && catalog.node(node).filter(records::lacksCopy).isPresent()) {
       records.put(record);
       requests.cancel(node);
     }
@@ -511,12 +511,14 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (copy != null && copy.isFollowedBy(change)) {
       reading.add(copy.size(), nanoTime.getAsLong());
       records.put(copy.after(change));
-    } else if (change.member("record").isPresent()
+    } else if (copy == null
+        && change.member("record").isPresent()
         && payload.length <= sender.maxPacket()
         && (tag(node).isEmpty() || tag(node).equals(hash))) {
       offered.put(node, payload);
-      catalog.node(node).filter(records::isMissing).ifPresent(this::acceptOffer);
+      catalog.node(node).filter(records::lacksCopy).ifPresent(this::acceptOffer);
     } else {
+      offered.remove(node);
       requests.ask(node, /* hash= */ "", nanoTime.getAsLong());
       worker.signal();
     }

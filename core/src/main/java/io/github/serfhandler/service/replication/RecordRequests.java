@@ -26,10 +26,10 @@ import java.util.random.RandomGenerator;
  * <ul>
  *   <li>A missing record is requested from its owner, which subscribes this node to its changes.
  *       The request for a first record waits briefly, because a starting owner sends it unasked.
- *   <li>If several records are missing, as on a new node, one request asks for them all. Up to
- *       three nodes are asked in this way before each owner is.
+ *   <li>If there is no copy of several records, as on a new node, one request asks for them all. Up
+ *       to three nodes are asked in this way before each owner is.
  *   <li>An owner sends its changes to all members with a record tag. If this node has none, or the
- *       owner runs an earlier release, it gets a request a few seconds later, only to subscribe.
+ *       owner runs an earlier release, it gets a request shortly afterwards, only to subscribe.
  *   <li>The pause doubles after each unanswered request. From the fifth attempt on, every other
  *       request goes to another node, because serf-handler may have stopped on the owner.
  * </ul>
@@ -46,7 +46,7 @@ final class RecordRequests {
   private static final long JITTER_NANOS_PER_NODE = Duration.ofMillis(1).toNanos();
 
   /** Leaves this node time to create its own record, which makes most subscriptions needless. */
-  private static final long SUBSCRIBE_NANOS = Duration.ofSeconds(3).toNanos();
+  private static final long SUBSCRIBE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final long SUBSCRIBE_JITTER_NANOS_PER_NODE = Duration.ofMillis(100).toNanos();
   private static final long PAUSE_NANOS = Duration.ofMillis(500).toNanos();
@@ -210,7 +210,6 @@ final class RecordRequests {
   /** Ends the request for a record that has arrived in another way. */
   synchronized void cancel(String node) {
     pending.remove(node);
-    subscribed.remove(node); // If there was a subscription, it has not delivered the last change.
   }
 
   /**
@@ -318,7 +317,7 @@ final class RecordRequests {
           && one.batches < MAX_BATCHES
           && batch.size() < MAX_OTHERS) {
         Node node = members.node(entry.getKey()).orElse(null);
-        if (node != null && isAvailableElsewhere(node)) {
+        if (node != null && records.lacksCopy(node) && !legacy.contains(node.name())) {
           batch.put(node.name(), one);
         }
       }

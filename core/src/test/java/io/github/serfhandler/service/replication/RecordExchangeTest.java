@@ -187,6 +187,22 @@ class RecordExchangeTest {
     assertThat(first.releases.isCurrent).containsEntry("n2", false);
   }
 
+  @Test
+  void aRecordThatWasSentInAdvanceDoesNotReplaceALaterOne() {
+    RecordFleet two = new RecordFleet(2, 1);
+    Peer reader = two.peers.get(0);
+    Peer owner = two.peers.get(1);
+    reader.register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    two.peers.forEach(Peer::join);
+    two.pass(Duration.ofSeconds(10));
+    for (String service : SERVICES) { // The tags name only the first version for five seconds.
+      owner.register(service, RecordFleet.service(State.WORKS, true, "", List.of()));
+      two.pass(Duration.ofMillis(20));
+    }
+    two.pass(Duration.ofSeconds(4));
+    assertThat(shown(reader, owner)).isEqualTo(SERVICES);
+  }
+
   private static Stream<Arguments> records() {
     String service = "'shop/a:1': {'state': 'works', 'x': %s}";
     String places = IntStream.range(1, 9_999).mapToObj(i -> "a/b:" + i).collect(joining(","));
