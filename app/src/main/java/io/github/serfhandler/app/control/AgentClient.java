@@ -86,7 +86,7 @@ public final class AgentClient {
   private static boolean isOfRunningProcess(JsonValue status) {
     // PID 1 is invisible if /proc is mounted with hidepid.
     boolean hidesOtherUsers = ProcessHandle.of(1).isEmpty();
-    return !status.required("state").asText().equals("stopped")
+    return !ChangeLogger.isStopped(status)
         && (hidesOtherUsers || ProcessHandle.of(status.required("pid").asLong()).isPresent());
   }
 

@@ -56,7 +56,10 @@ final class RecordRequests {
 
   private static final long MAX_FIRST_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
   private static final long MAX_PAUSE_NANOS = Duration.ofSeconds(15).toNanos();
-  private static final long MAX_SUBSCRIBE_PAUSE_NANOS = Duration.ofMinutes(5).toNanos();
+
+  /** The longest pause, per member, if nothing is missing or the owner cannot respond. */
+  private static final long IDLE_PAUSE_NANOS_PER_NODE = Duration.ofSeconds(2).toNanos();
+
   private static final int MAX_DOUBLINGS = 10;
   private static final int REQUESTS_PER_SECOND = 50;
 
@@ -287,8 +290,8 @@ final class RecordRequests {
         isWanted && request.attempts > REQUESTS_TO_OWNER && request.attempts % 2 == 0;
 
     int doublings = Math.min(MAX_DOUBLINGS, request.attempts + (isOverloaded ? 2 : 0));
-    long pause =
-        Math.min(firstPause() << doublings, isWanted ? MAX_PAUSE_NANOS : MAX_SUBSCRIBE_PAUSE_NANOS);
+    long idlePause = isWanted ? 0 : members.nodes().size() * IDLE_PAUSE_NANOS_PER_NODE;
+    long pause = Math.min(firstPause() << doublings, Math.max(MAX_PAUSE_NANOS, idlePause));
     request.due = now + pause - random.nextLong(pause / 4);
     request.isDisclosed |= isForOther;
     request.seen = tag(node);
