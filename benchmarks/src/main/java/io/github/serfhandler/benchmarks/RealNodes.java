@@ -19,7 +19,7 @@ final class RealNodes {
       report.note("skipped, because a private network namespace needs root");
       return;
     }
-    String nodes = System.getenv().getOrDefault("BENCH_NODES", "" + report.rounds(10, 60));
+    String nodes = System.getenv().getOrDefault("BENCH_NODES", "" + report.rounds(20, 60));
     String spacing = System.getenv().getOrDefault("BENCH_START_SECONDS", "0.7");
     String faultSeconds = "" + report.rounds(10, 120);
     Process script =
