@@ -147,7 +147,7 @@ public final class Publisher {
       }
     }
     throw new TooLongException(
-        "cannot publish %s: its message is %d bytes, and the gossip limit is %d for an event and %d for a query; make the value smaller, or enable the peer port (peer.listen and peer.secret_file) on this node and the product's nodes"
+        "cannot publish %s: its message is %d bytes, and the gossip limit is %d for an event and %d for a query; make the value smaller, or enable the peer port (peer.listen and peer.secret_file) on this node and the product's nodes, and make sure that the daemon runs here"
             .formatted(update, query.size(), eventRoom, queryRoom));
   }
 
