@@ -8,6 +8,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.util.Backoff;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * continuous change, the poller pauses three times as long as it worked, so that a large cluster
  * does not keep the CPU busy. The first changes of a burst are not delayed.
  *
+ * <p>If CPU time is short, Serf's probes time out, members seem to fail, and processing those
+ * changes takes yet more CPU time. In a larger cluster, the poller then reads the Serf agent less
+ * often. Changes that arrive by direct message are still applied at once.
+ *
  * <p>While the Serf agent does not respond, or a file cannot be written, the files stay unchanged.
  * Requests are retried with exponential backoff, and writes after 3 s.
  */
@@ -36,6 +41,8 @@ public final class MembershipPoller {
   private static final Duration PASS_MIN = Duration.ofSeconds(3);
   private static final Duration FIRST_RETRY = Duration.ofMillis(100);
   private static final int PAUSE_FACTOR = 3;
+  private static final long YIELD_NANOS_PER_MEMBER = Duration.ofMillis(30).toNanos();
+  private static final long MAX_YIELD_NANOS = Duration.ofSeconds(4).toNanos();
   private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
 
   /**
@@ -50,6 +57,7 @@ public final class MembershipPoller {
   private final FollowSettings settings;
   private final Duration fastProbe;
   private final LongSupplier nanoTime;
+  private final BooleanSupplier isCpuShort;
   private final List<SnapshotListener> listeners;
 
   private volatile boolean hinted;
@@ -71,6 +79,7 @@ public final class MembershipPoller {
   private long nextRead;
   private long nextPass;
   private long fastUntil;
+  private long polledAt;
 
   /** The {@code nanoTime} at which the accumulated pause time will have elapsed. */
   private long throttledUntil;
@@ -88,6 +97,7 @@ public final class MembershipPoller {
       Discovery discovery,
       FollowSettings settings,
       LongSupplier nanoTime,
+      BooleanSupplier isCpuShort,
       List<SnapshotListener> listeners) {
     this.stats = stats;
     this.members = members;
@@ -95,6 +105,7 @@ public final class MembershipPoller {
     this.settings = settings;
     this.fastProbe = settings.probe().compareTo(FAST_PROBE) < 0 ? settings.probe() : FAST_PROBE;
     this.nanoTime = nanoTime;
+    this.isCpuShort = isCpuShort;
     this.listeners = List.copyOf(listeners);
     this.retry = new Backoff(FIRST_RETRY, settings.retryMax());
     this.readInterval = new Interval(settings.membersMin(), settings.membersMax());
@@ -134,6 +145,8 @@ public final class MembershipPoller {
   public Duration step() {
     long begin = nanoTime.getAsLong();
     long pause = throttledUntil - BURST_ALLOWANCE_NANOS - begin;
+    long yielding = yieldNanos(begin);
+    pause = Math.max(pause, isStale ? 0 : yielding);
     if (pause > 0) {
       return Duration.ofNanos(pause);
     }
@@ -141,7 +154,7 @@ public final class MembershipPoller {
       boolean stale = isStale;
       isStale = false;
       // A refresh skips the request to the Serf agent unless a read of the member list is due.
-      boolean isKnown = known != null && !hinted && begin - nextRead < 0;
+      boolean isKnown = yielding > 0 || (known != null && !hinted && begin - nextRead < 0);
       boolean changed = (stale && isKnown) || pollMembers(begin) || stale;
       if (changed || begin - nextPass >= 0) {
         pass();
@@ -156,7 +169,8 @@ public final class MembershipPoller {
         }
       }
       lastChanged = changed;
-      return isFast() ? fastProbe : settings.probe();
+      Duration probe = isFast() ? fastProbe : settings.probe();
+      return Duration.ofNanos(Math.max(probe.toNanos(), yieldNanos(begin)));
     } catch (SerfClosedException e) {
       return settings.probe(); // This process closed the connection because it is stopping.
     } catch (SerfException e) {
@@ -164,9 +178,18 @@ public final class MembershipPoller {
     }
   }
 
+  /** Returns how long a shortage of CPU time delays the next request to the Serf agent. */
+  private long yieldNanos(long now) {
+    int size = catalog.nodes().size();
+    return known != null && size > MAX_FAST_MEMBERS && isCpuShort.getAsBoolean()
+        ? polledAt + Math.min(MAX_YIELD_NANOS, size * YIELD_NANOS_PER_MEMBER) - now
+        : 0;
+  }
+
   /** Polls the Serf agent and returns whether the members have changed. */
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
   private boolean pollMembers(long begin) {
+    polledAt = begin;
     boolean due = hinted || begin - nextRead >= 0;
     if (!due || known == null) {
       AgentStats now = stats.get();

@@ -14,7 +14,7 @@ import java.util.Arrays;
  * use this client, because they must not block a thread.
  *
  * @param maxBodyBytes how much of a response body is read at least
- * @param timeout the limit for a whole request, as in {@link TimedExchange#run}
+ * @param timeout the limit for a request without progress, as in {@link TimedExchange#run}
  */
 public record BlockingHttpClient(int maxBodyBytes, Duration timeout) {
   private static final int MAX_HEAD_BYTES = 4 * 1024;

@@ -1,6 +1,8 @@
 package io.github.serfhandler.util;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
@@ -18,13 +20,20 @@ import java.util.concurrent.TimeUnit;
  * closes after the response. Stateless.
  */
 public final class TimedExchange {
+  /** The amount of data that counts as progress, in bytes. */
+  private static final int PROGRESS_BYTES = 16 << 10;
+
+  /** Bounds the time for which a slow server can occupy the caller. */
+  private static final int MAX_TIMEOUTS = 12;
+
   private TimedExchange() {}
 
   /**
    * Connects, sends a request and returns the response.
    *
    * @param maxBytes maximum number of response bytes to read
-   * @param timeout for the whole exchange; a server that keeps sending cannot extend it
+   * @param timeout starts again after each 16 KiB of the response; the whole exchange may take 12
+   *     times as long
    * @throws SocketTimeoutException if the timeout expires
    */
   public static byte[] run(SocketAddress server, byte[] request, int maxBytes, Duration timeout)
@@ -33,15 +42,22 @@ public final class TimedExchange {
         server instanceof UnixDomainSocketAddress
             ? SocketChannel.open(StandardProtocolFamily.UNIX)
             : SocketChannel.open()) {
-      CompletableFuture<Void> timer =
-          CompletableFuture.runAsync(
-              () -> close(channel),
-              CompletableFuture.delayedExecutor(
-                  timeout.toMillis(), TimeUnit.MILLISECONDS, Runnable::run));
+      long end = System.nanoTime() + MAX_TIMEOUTS * timeout.toNanos();
+      CompletableFuture<Void> timer = closeAfter(channel, timeout.toNanos());
       try {
         boolean unused = channel.connect(server);
         Channels.newOutputStream(channel).write(request);
-        return Channels.newInputStream(channel).readNBytes(maxBytes);
+        InputStream in = Channels.newInputStream(channel);
+        ByteArrayOutputStream response = new ByteArrayOutputStream();
+        while (true) {
+          byte[] part = in.readNBytes(Math.min(PROGRESS_BYTES, maxBytes - response.size()));
+          response.writeBytes(part);
+          if (part.length < PROGRESS_BYTES) {
+            return response.toByteArray();
+          }
+          boolean unusedCancelled = timer.cancel(false);
+          timer = closeAfter(channel, Math.min(timeout.toNanos(), end - System.nanoTime()));
+        }
       } finally {
         boolean unused = timer.cancel(false);
       }
@@ -51,6 +67,12 @@ public final class TimedExchange {
     } catch (ClosedChannelException e) {
       throw new SocketTimeoutException("no response within " + timeout.toSeconds() + " s");
     }
+  }
+
+  private static CompletableFuture<Void> closeAfter(SocketChannel channel, long nanos) {
+    return CompletableFuture.runAsync(
+        () -> close(channel),
+        CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run));
   }
 
   private static void close(SocketChannel channel) {

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,6 +46,7 @@ class MembershipPollerTest {
   private final ScriptedAgent agent = new ScriptedAgent(clock);
   private final RecordedEvents events = new RecordedEvents();
   private MembershipPoller follower;
+  private boolean isCpuShort;
 
   /** Records the listener calls of a {@code MembershipPoller} in order. */
   private static final class RecordedEvents implements SnapshotListener {
@@ -99,6 +101,7 @@ class MembershipPollerTest {
         discovery,
         new FollowSettings(probe, MIN, MAX, RETRY_MAX),
         this::nanoTime,
+        () -> isCpuShort,
         List.of(events));
   }
 
@@ -133,6 +136,24 @@ class MembershipPollerTest {
     assertThat(text()).contains("\"node1\"");
     assertThat(events.lines).containsExactly("reached");
     assertThat(events.passes).hasSize(1);
+  }
+
+  @Test
+  void yieldsWhileCpuTimeIsShortButAppliesDirectChangesAtOnce() {
+    Member[] members = new Member[100];
+    Arrays.setAll(members, i -> i == 0 ? SELF : web("web" + i, MemberStatus.ALIVE, 80));
+    agent.changed(members);
+    isCpuShort = true;
+    assertThat(follower.step()).isEqualTo(Duration.ofSeconds(3));
+    clock.advance(Duration.ofSeconds(1));
+    follower.hint();
+    follower.refresh();
+    clock.advance(follower.step());
+    assertThat(events.passes).hasSize(2);
+    assertThat(agent.readings).isEqualTo(1);
+    isCpuShort = false;
+    assertThat(follower.step()).isEqualTo(PROBE);
+    assertThat(agent.readings).isEqualTo(2);
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.util.CpuShortage;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -56,7 +57,13 @@ final class DiscoveryModule implements AgentModule {
         };
     poller =
         new MembershipPoller(
-            budget::readStats, members, discovery, intervals, System::nanoTime, listeners);
+            budget::readStats,
+            members,
+            discovery,
+            intervals,
+            System::nanoTime,
+            new CpuShortage(),
+            listeners);
   }
 
   private static FollowSettings intervals(Settings settings, List<FileSpec> files) {

@@ -89,6 +89,7 @@ final class DaemonFixture implements AutoCloseable {
             discovery,
             FOLLOW_SETTINGS,
             System::nanoTime,
+            () -> false,
             List.of(handlers));
     Thread started = new Thread(() -> follow(follower, handlers, until), "rig");
     started.start();

@@ -146,7 +146,10 @@ public final class ClusterStatusCommand {
         return HealthyWait.result(report);
       }
       if (open > 0) {
-        progress.show(count(open, "problem") + " left; " + report.problems().get(0).text());
+        progress.show(
+            count((int) report.problems().stream().filter(one -> !one.isNote()).count(), "problem")
+                + " left; "
+                + report.problems().get(0).text());
       }
       if (stop.await(progress.nextPause(WAIT_POLL_INTERVAL))) {
         return HealthyWait.result(report);
@@ -160,6 +163,10 @@ public final class ClusterStatusCommand {
       ClusterReport report =
           ClusterReport.read(
               invocation.settings(), agent, agent.isRunning(), proof, progress::reader);
+      if (report.problems().stream().anyMatch(one -> one.code() == ProblemCode.GOSSIP_OVERLOADED)) {
+        progress.queried(
+            report.nodes(), /* isComplete= */ false); // Back off as if nodes were silent.
+      }
       List<Problem> problems = new ArrayList<>(settingsProblems(report.problems()));
       problems.addAll(report.problems());
       if (report.handlers() == 0) {
