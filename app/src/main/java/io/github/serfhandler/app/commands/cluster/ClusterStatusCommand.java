@@ -164,8 +164,8 @@ public final class ClusterStatusCommand {
           ClusterReport.read(
               invocation.settings(), agent, agent.isRunning(), proof, progress::reader);
       if (report.problems().stream().anyMatch(one -> one.code() == ProblemCode.GOSSIP_OVERLOADED)) {
-        progress.queried(
-            report.nodes(), /* isComplete= */ false); // Back off as if nodes were silent.
+        // Back off as if nodes were silent.
+        progress.queried(report.nodes(), /* isComplete= */ false);
       }
       List<Problem> problems = new ArrayList<>(settingsProblems(report.problems()));
       problems.addAll(report.problems());
