@@ -33,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>After a start or a network partition, the node asks a few nodes directly for their digests
- * instead of broadcasting its own. If they differ, it pulls from one of them and asks again, so
- * that only a remaining difference is broadcast.
+ * instead of broadcasting its own. If they are equal, nothing is broadcast.
  *
  * <p>If a tombstone is missing from the list of a node that has too many keys, this node archives
  * it too instead of sending it, so that all nodes agree again.
@@ -126,15 +125,6 @@ final class ProductSync {
 
   /** The remaining direct requests; negative after a response. */
   private int directAttempts = DIRECT_ATTEMPTS;
-
-  /** The state of the one pull that a direct comparison may cause. */
-  private enum DirectPull {
-    ALLOWED,
-    STARTED,
-    USED
-  }
-
-  private DirectPull directPull = DirectPull.ALLOWED;
 
   /** How many of the next digests say that this node has just started. */
   private int firstDigests = STARTUP_DIGESTS;
@@ -248,7 +238,7 @@ final class ProductSync {
 
   /** Compares with a few nodes soon, because this node may have missed changes. */
   void compareDirectly(long now) {
-    directPull = DirectPull.ALLOWED;
+
     directAttempts = DIRECT_ATTEMPTS;
     compareSoon(now);
   }
@@ -269,23 +259,14 @@ final class ProductSync {
 
   /** Handles a digest that this node has requested. */
   void receivedDirectDigest(Digest digest, long now) {
-    if (directPull == DirectPull.STARTED) {
-      return; // The next comparison shows what is left.
-    }
+
     Digest own = directDigest();
     if (digest.items().equals(own.items()) && digest.orders().equals(own.orders())) {
       // One equal node does not disprove a difference from another.
       if (directAttempts >= 0 && !isOutOfSync()) {
         trickle.settle(sender.delays(), now);
       }
-    } else if (directPull == DirectPull.ALLOWED
-        && !digest.node().isEmpty()
-        && sender.network.canPull(digest.node())) {
-      directPull = DirectPull.STARTED;
-      directAttempts = 1;
-      sender.network.pull(product, digest.node());
-      compareSoon(now);
-      return;
+
     } else {
       continueExchange(now); // No other node has received the digest, so none will respond.
       receivedDigest(digest, now);
@@ -534,7 +515,7 @@ final class ProductSync {
     if (orders != null && trickle.next() <= now && trickle.run(sender.delays(), now)) {
       if (directAttempts > 0 && sender.network.requestDigests(product)) {
         directAttempts--;
-        directPull = directPull == DirectPull.STARTED ? DirectPull.USED : directPull;
+
       } else {
         digestAt = now;
       }
