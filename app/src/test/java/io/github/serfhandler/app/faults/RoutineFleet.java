@@ -297,7 +297,18 @@ final class RoutineFleet implements AutoCloseable {
     int weight = 100 + changes % 100;
     List<String> lines = new ArrayList<>();
     for (WebHost web : webs) {
-      String ignored = web.host().run("exec serf tags -set shop.web.weight=$1", "" + weight);
+      // Serf does not serialize tag changes, so serf-handler must have restored its own first.
+      Waiting.until(
+          "the restored tags",
+          () ->
+              assertThat(web.host().run("exec serf members -name \"$1\"", web.host().name()))
+                  .contains("shop/web"));
+      // Serf has set the tag even if it reports a timeout for the broadcast.
+      String ignored =
+          web.host()
+              .run(
+                  "serf tags -set shop.web.weight=$1 2>&1 | grep -E 'Successfully|update broadcast'",
+                  "" + weight);
       lines.add(
           "server %s:8080 %s:8080 weight %d"
               .formatted(web.host().name(), web.host().address(), weight));
