@@ -144,9 +144,18 @@ public final class AntiEntropy {
     }
   }
 
-  /** Returns the digest for a node that has requested it; empty if this node lacks the product. */
-  public Optional<byte[]> directDigest(String product) {
-    return Optional.ofNullable(products.get(product)).map(one -> one.directDigest().payload());
+  /**
+   * Returns the response to another node's {@link GossipNetwork#requestDigests}; empty if the
+   * request is invalid or this node lacks the product.
+   */
+  public Optional<byte[]> digestRequested(byte[] payload) {
+    try {
+      Digest request = Digest.parse(payload);
+      return Optional.ofNullable(products.get(request.product()))
+          .map(one -> one.respondDirectly(request).payload());
+    } catch (RejectedException e) {
+      return Optional.empty(); // Any member can send invalid digests.
+    }
   }
 
   /** Handles a response to {@link GossipNetwork#requestDigests}; ignores it if it is invalid. */

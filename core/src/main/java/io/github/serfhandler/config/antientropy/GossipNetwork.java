@@ -24,10 +24,11 @@ public interface GossipNetwork {
   }
 
   /**
-   * Asks a few nodes directly for their digest of a product, and returns false if there are none to
-   * ask. Responses are reported through {@link AntiEntropy#directDigestReceived}.
+   * Sends this node's digest of a product directly to a few nodes, to request theirs. Returns false
+   * if there are none to ask. Responses are reported through {@link
+   * AntiEntropy#directDigestReceived}.
    */
-  default boolean requestDigests(String product) {
+  default boolean requestDigests(String product, byte[] digest) {
     return false;
   }
 

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>After a start or a network partition, the node asks a few nodes directly for their digests
- * instead of broadcasting its own. If they are equal, nothing is broadcast.
+ * instead of broadcasting its own. If they differ, it pulls from one of them and asks again, so
+ * that only a remaining difference is broadcast.
  *
  * <p>If a tombstone is missing from the list of a node that has too many keys, this node archives
  * it too instead of sending it, so that all nodes agree again.
@@ -125,6 +126,15 @@ final class ProductSync {
 
   /** The remaining direct requests; negative after a response. */
   private int directAttempts = DIRECT_ATTEMPTS;
+
+  /** The state of the one pull that a direct comparison may cause. */
+  private enum DirectPull {
+    ALLOWED,
+    STARTED,
+    USED
+  }
+
+  private DirectPull directPull = DirectPull.ALLOWED;
 
   /** How many of the next digests say that this node has just started. */
   private int firstDigests = STARTUP_DIGESTS;
@@ -238,13 +248,27 @@ final class ProductSync {
 
   /** Compares with a few nodes soon, because this node may have missed changes. */
   void compareDirectly(long now) {
-
+    directPull = DirectPull.ALLOWED;
     directAttempts = DIRECT_ATTEMPTS;
     compareSoon(now);
   }
 
-  /** Returns the digest of all keys, for a node that has requested it. */
-  Digest directDigest() {
+  /** Returns the digest of all keys for a node that has sent its own to request it. */
+  Digest respondDirectly(Digest request) {
+    if (isEqual(request)) {
+      // That node will broadcast nothing, so no other message shows that it has caught up.
+      outOfSync = false;
+      Objects.requireNonNull(orders).outOfSync = false;
+    }
+    return directDigest();
+  }
+
+  private boolean isEqual(Digest direct) {
+    Digest own = directDigest();
+    return direct.items().equals(own.items()) && direct.orders().equals(own.orders());
+  }
+
+  private Digest directDigest() {
     GossipNetwork network = sender.network;
     Optional<KeySum> ordersSum = Optional.of(Objects.requireNonNull(orders).keys.sum());
     return new Digest(
@@ -259,14 +283,22 @@ final class ProductSync {
 
   /** Handles a digest that this node has requested. */
   void receivedDirectDigest(Digest digest, long now) {
-
-    Digest own = directDigest();
-    if (digest.items().equals(own.items()) && digest.orders().equals(own.orders())) {
+    if (directPull == DirectPull.STARTED) {
+      return; // The next comparison shows what is left.
+    }
+    if (isEqual(digest)) {
       // One equal node does not disprove a difference from another.
       if (directAttempts >= 0 && !isOutOfSync()) {
         trickle.settle(sender.delays(), now);
       }
-
+    } else if (directPull == DirectPull.ALLOWED
+        && !digest.node().isEmpty()
+        && sender.network.canPull(digest.node())) {
+      directPull = DirectPull.STARTED;
+      directAttempts = 1;
+      sender.network.pull(product, digest.node());
+      compareSoon(now);
+      return;
     } else {
       continueExchange(now); // No other node has received the digest, so none will respond.
       receivedDigest(digest, now);
@@ -513,9 +545,9 @@ final class ProductSync {
       orders.run(now);
     }
     if (orders != null && trickle.next() <= now && trickle.run(sender.delays(), now)) {
-      if (directAttempts > 0 && sender.network.requestDigests(product)) {
+      if (directAttempts > 0 && sender.network.requestDigests(product, directDigest().payload())) {
         directAttempts--;
-
+        directPull = directPull == DirectPull.STARTED ? DirectPull.USED : directPull;
       } else {
         digestAt = now;
       }

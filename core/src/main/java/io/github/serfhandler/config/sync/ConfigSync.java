@@ -189,7 +189,8 @@ public final class ConfigSync
     this.nextCount = nextRefresh;
     replica.addListener(this);
     replica.useIndex(index);
-    peers.subscribe(DIGEST_REQUEST, (node, product) -> sendDigest(node, product.asText()));
+    peers.subscribe(
+        DIGEST_REQUEST, (node, digest) -> sendDigest(node, digest.asText().getBytes(UTF_8)));
     peers.subscribe(
         DIGEST,
         (node, digest) -> {
@@ -288,12 +289,12 @@ public final class ConfigSync
     enqueue(payload.length, () -> antiEntropy.digestReceived(payload, nanoTime.getAsLong()));
   }
 
-  private void sendDigest(String node, String product) {
+  private void sendDigest(String node, byte[] request) {
     enqueue(
-        product.length(),
+        request.length,
         () ->
             antiEntropy
-                .directDigest(product)
+                .digestRequested(request)
                 .ifPresent(
                     digest -> peers.send(node, DIGEST, JsonValue.of(new String(digest, UTF_8)))));
   }
@@ -622,13 +623,14 @@ public final class ConfigSync
     }
 
     @Override
-    public boolean requestDigests(String product) {
+    public boolean requestDigests(String product, byte[] digest) {
+      JsonValue request = JsonValue.of(new String(digest, UTF_8));
       List<Node> nodes = new ArrayList<>(peers.peers());
       nodes.removeIf(node -> !node.products().contains(product));
       Collections.shuffle(nodes);
       nodes.stream()
           .limit(COMPARED_NODES)
-          .forEach(node -> peers.send(node.name(), DIGEST_REQUEST, JsonValue.of(product)));
+          .forEach(node -> peers.send(node.name(), DIGEST_REQUEST, request));
       return !nodes.isEmpty();
     }
 

@@ -28,6 +28,8 @@ class AntiEntropyTest implements GossipNetwork {
   private final List<String> repairs = new ArrayList<>();
   private final List<String> pulls = new ArrayList<>();
   private boolean failing;
+  private boolean hasPeers;
+  private int directRequests;
   private String self = "";
   private long now = 100 * SECOND;
 
@@ -53,6 +55,61 @@ class AntiEntropyTest implements GossipNetwork {
     }
     assertThat(digests).isEmpty();
     assertThat(isOutOfSync()).isFalse();
+  }
+
+  @Test
+  void pullsWhatItMissedWithoutABroadcast() {
+    holds("a", revision(1, "x"));
+    byte[] newer = direct(line("a", revision(2, "y")));
+    respondToNextRequest(newer);
+    assertThat(pulls).containsExactly("peer");
+
+    holds("a", revision(2, "y"));
+    respondToNextRequest(newer);
+    pass(20);
+
+    assertThat(digests).isEmpty();
+    assertThat(pulls).hasSize(1);
+  }
+
+  @Test
+  void usesGossipIfThePullHasNoEffect() {
+    holds("a", revision(1, "x"));
+    byte[] newer = direct(line("a", revision(2, "y")));
+    respondToNextRequest(newer);
+    respondToNextRequest(newer);
+    pass(2);
+
+    assertThat(pulls).hasSize(1);
+    assertThat(digests).contains(list(line("a", revision(1, "x"))));
+  }
+
+  @Test
+  void learnsFromADirectRequestThatAnotherNodeHasCaughtUp() {
+    holds("a", revision(2, "y"));
+    receive(list());
+    assertThat(convergence.digestRequested(direct())).isPresent();
+    assertThat(isOutOfSync()).isTrue();
+
+    assertThat(convergence.digestRequested(direct(line("a", revision(2, "y"))))).isPresent();
+
+    assertThat(isOutOfSync()).isFalse();
+  }
+
+  private void respondToNextRequest(byte[] response) {
+    hasPeers = true;
+    int before = directRequests;
+    for (int i = 0; i < 100 && directRequests == before; i++) {
+      pass(0.1);
+    }
+    assertThat(directRequests).isEqualTo(before + 1);
+    convergence.directDigestReceived(response, now);
+  }
+
+  private static byte[] direct(KeyDigest... lines) {
+    return new Digest(
+            PRODUCT, false, Optional.of(KeySum.NONE), "peer", false, false, list(lines).items())
+        .payload();
   }
 
   @Test
@@ -422,6 +479,12 @@ class AntiEntropyTest implements GossipNetwork {
   @Override
   public boolean canPull(String node) {
     return true;
+  }
+
+  @Override
+  public boolean requestDigests(String product, byte[] digest) {
+    directRequests++;
+    return hasPeers;
   }
 
   @Override

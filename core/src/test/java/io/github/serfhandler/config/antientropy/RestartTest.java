@@ -34,6 +34,21 @@ class RestartTest {
   }
 
   @ParameterizedTest
+  @ValueSource(ints = {2, 60})
+  void aNodeWithThePeerPortCatchesUpWithoutABroadcast(int nodes) {
+    Simulation simulation = new LoadedCluster(nodes, /* servesPulls= */ true, 1).simulation;
+    simulation.startAll();
+    simulation.runTo(90 * SECOND);
+    missChange(simulation);
+    long repairs = simulation.repairs;
+    long broadcasts = simulation.nodes.get(0).broadcasts;
+    assertConvergesAfterRestart(simulation, 10);
+    simulation.runTo(simulation.now + 20 * SECOND);
+    assertThat(simulation.repairs).isEqualTo(repairs);
+    assertThat(simulation.nodes.get(0).broadcasts).isEqualTo(broadcasts);
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {2, 60, 1000})
   void aNodeSpreadsANewerVersion(int nodes) {
     Simulation simulation = settled(nodes);

@@ -208,18 +208,18 @@ final class SimNode implements GossipNetwork {
   }
 
   @Override
-  public boolean requestDigests(String product) {
+  public boolean requestDigests(String product, byte[] digest) {
     int peers = isOlder ? 0 : Math.min(COMPARED_NODES, simulation.nodes.size() - 1);
     Stream.generate(() -> simulation.otherThan(this))
         .distinct()
         .limit(peers)
-        .forEach(peer -> simulation.send(this, peer, () -> peer.sendDigest(this, product)));
+        .forEach(peer -> simulation.send(this, peer, () -> peer.sendDigest(this, digest)));
     return peers > 0;
   }
 
-  private void sendDigest(SimNode to, String product) {
-    byte[] digest = convergence.directDigest(product).orElse(null);
-    if (digest != null && !isOlder) {
+  private void sendDigest(SimNode to, byte[] request) {
+    byte[] digest = isOlder ? null : convergence.digestRequested(request).orElse(null);
+    if (digest != null) {
       simulation.send(this, to, () -> to.convergence.directDigestReceived(digest, simulation.now));
     }
   }
