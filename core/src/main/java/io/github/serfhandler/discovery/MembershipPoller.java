@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If CPU time is short, Serf's probes time out, members seem to fail, and processing those
  * changes takes yet more CPU time. In a larger cluster, the poller then reads the Serf agent less
- * often. Changes that arrive by direct message are still applied at once.
+ * often, and while the members keep changing, it pauses {@value #YIELD_FACTOR} times as long as its
+ * last update took. Changes that arrive by direct message are still applied at once.
  *
  * <p>While the Serf agent does not respond, or a file cannot be written, the files stay unchanged.
  * Requests are retried with exponential backoff, and writes after 3 s.
@@ -43,6 +44,8 @@ public final class MembershipPoller {
   private static final int PAUSE_FACTOR = 3;
   private static final long YIELD_NANOS_PER_MEMBER = Duration.ofMillis(30).toNanos();
   private static final long MAX_YIELD_NANOS = Duration.ofSeconds(4).toNanos();
+  private static final int YIELD_FACTOR = 50;
+  private static final long MAX_STARVED_NANOS = Duration.ofSeconds(30).toNanos();
   private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
 
   /**
@@ -80,6 +83,9 @@ public final class MembershipPoller {
   private long nextPass;
   private long fastUntil;
   private long polledAt;
+
+  /** How long the last poll and its update took if it continued a series of changes; else 0. */
+  private long churnNanos;
 
   /** The {@code nanoTime} at which the accumulated pause time will have elapsed. */
   private long throttledUntil;
@@ -148,7 +154,7 @@ public final class MembershipPoller {
     long yielding = yieldNanos(begin);
     pause = Math.max(pause, isStale ? 0 : yielding);
     if (pause > 0) {
-      return Duration.ofNanos(pause);
+      return Duration.ofNanos(Math.min(pause, MAX_YIELD_NANOS));
     }
     try {
       boolean stale = isStale;
@@ -168,9 +174,13 @@ public final class MembershipPoller {
               Math.min(begin + rest, end + PAUSE_MAX.toNanos() + BURST_ALLOWANCE_NANOS);
         }
       }
+      if (polledAt == begin) {
+        churnNanos = changed && lastChanged ? nanoTime.getAsLong() - begin : 0;
+      }
       lastChanged = changed;
       Duration probe = isFast() ? fastProbe : settings.probe();
-      return Duration.ofNanos(Math.max(probe.toNanos(), yieldNanos(begin)));
+      return Duration.ofNanos(
+          Math.max(probe.toNanos(), Math.min(yieldNanos(begin), MAX_YIELD_NANOS)));
     } catch (SerfClosedException e) {
       return settings.probe(); // This process closed the connection because it is stopping.
     } catch (SerfException e) {
@@ -178,12 +188,16 @@ public final class MembershipPoller {
     }
   }
 
+  /** Returns whether this thread should leave the CPU to the Serf agent as far as it can. */
+  public boolean isYielding() {
+    return known != null && catalog.nodes().size() > MAX_FAST_MEMBERS && isCpuShort.getAsBoolean();
+  }
+
   /** Returns how long a shortage of CPU time delays the next request to the Serf agent. */
   private long yieldNanos(long now) {
-    int size = catalog.nodes().size();
-    return known != null && size > MAX_FAST_MEMBERS && isCpuShort.getAsBoolean()
-        ? polledAt + Math.min(MAX_YIELD_NANOS, size * YIELD_NANOS_PER_MEMBER) - now
-        : 0;
+    long bySize = Math.min(MAX_YIELD_NANOS, catalog.nodes().size() * YIELD_NANOS_PER_MEMBER);
+    long byChurn = Math.min(MAX_STARVED_NANOS, YIELD_FACTOR * churnNanos);
+    return isYielding() ? polledAt + Math.max(bySize, byChurn) - now : 0;
   }
 
   /** Polls the Serf agent and returns whether the members have changed. */

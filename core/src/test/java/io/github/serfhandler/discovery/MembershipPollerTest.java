@@ -52,6 +52,7 @@ class MembershipPollerTest {
   private static final class RecordedEvents implements SnapshotListener {
     final List<String> lines = new ArrayList<>();
     final List<PassResult> passes = new ArrayList<>();
+    Runnable onPass = () -> {};
 
     @Override
     public void reached() {
@@ -66,6 +67,7 @@ class MembershipPollerTest {
     @Override
     public void passed(PassResult result) {
       passes.add(result);
+      onPass.run();
     }
   }
 
@@ -154,6 +156,25 @@ class MembershipPollerTest {
     isCpuShort = false;
     assertThat(follower.step()).isEqualTo(PROBE);
     assertThat(agent.readings).isEqualTo(2);
+  }
+
+  @Test
+  void yieldsLongerWhileMembersFlapAndUpdatesAreSlow() {
+    isCpuShort = true;
+    events.onPass = () -> clock.advance(Duration.ofSeconds(2));
+    Member[] members = new Member[100];
+    Arrays.setAll(members, i -> i == 0 ? SELF : web("web" + i, MemberStatus.ALIVE, 80));
+
+    for (int port = 81; nanoTime() < Duration.ofSeconds(80).toNanos(); port++) {
+      members[1] = web("web1", MemberStatus.ALIVE, port);
+      agent.changed(members);
+      clock.advance(follower.step());
+    }
+
+    assertThat(agent.readings).as("two at first, then one in 30 s").isEqualTo(4);
+    isCpuShort = false;
+    follower.step();
+    assertThat(agent.readings).isEqualTo(5);
   }
 
   @Test

@@ -27,6 +27,9 @@ final class Agent implements AutoCloseable {
           .because("files, DNS and the API may be out of date")
           .fix("find the cause in the log of serf-handler on that node");
 
+  /** The interval of housekeeping and status reports while CPU time is short. */
+  private static final long YIELDING_NANOS = Duration.ofSeconds(5).toNanos();
+
   private final Context context;
   private final Registry registry = new Registry();
   private final StatusModule status;
@@ -35,6 +38,7 @@ final class Agent implements AutoCloseable {
 
   private volatile String lastError = "";
   private long nextHousekeeping = System.nanoTime();
+  private long reportedAt = nextHousekeeping;
 
   /**
    * Starts the modules. If one fails, those that have started are closed.
@@ -98,6 +102,9 @@ final class Agent implements AutoCloseable {
   }
 
   private Duration update() {
+    if (poller.isYielding() && System.nanoTime() - reportedAt < YIELDING_NANOS) {
+      return poller.step();
+    }
     try {
       Duration next = poller.step();
       long now = System.nanoTime();
@@ -112,6 +119,7 @@ final class Agent implements AutoCloseable {
       return next;
     } finally {
       registry.afterStep.forEach(Runnable::run);
+      reportedAt = System.nanoTime();
     }
   }
 
