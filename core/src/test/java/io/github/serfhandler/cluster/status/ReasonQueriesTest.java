@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
@@ -19,7 +20,9 @@ import io.github.serfhandler.testkit.Records;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -76,6 +79,42 @@ class ReasonQueriesTest {
                   "test2",
                   Map.of("shop/web:80", Reason.verbatim(Code.CHECK_FAILED, "check failed"))));
       assertThat(agent.requests("query")).hasSize(5);
+    }
+  }
+
+  @Test
+  void sendsNoQueryUntilTheBudgetAllowsIt() throws Exception {
+    Semaphore attempts = new Semaphore(0);
+    AtomicInteger queued = new AtomicInteger(500);
+    GossipBudget budget =
+        new GossipBudget(
+            () -> {
+              attempts.release();
+              return Budgets.stats(1_000_000, queued.get(), 0);
+            },
+            System::nanoTime,
+            new Random(1));
+    try (FakeAgent agent = FakeAgent.start().members(FakeMember.named("test2"));
+        ReasonQueries queries =
+            new ReasonQueries(
+                () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build()),
+                budget,
+                new RecordingLog(),
+                now::get)) {
+      queries.onChange(changes::release);
+      agent.on(
+          "query",
+          exchange -> {
+            exchange.reply();
+            exchange.reply(Records.done());
+          });
+      request(queries, Duration.ZERO);
+      attempts.acquire(2);
+      assertThat(agent.requests("query")).isEmpty();
+
+      queued.set(0);
+      changes.acquire();
+      assertThat(agent.requests("query")).isNotEmpty();
     }
   }
 

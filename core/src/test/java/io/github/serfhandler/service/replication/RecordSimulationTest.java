@@ -170,6 +170,9 @@ class RecordSimulationTest {
         expected = shown(first, other);
       }
       for (Peer one : running) {
+        if (!other.runs() && one.releases.withoutRecords().contains(other.name)) {
+          continue; // Its upgrade was hidden by a partition, and it has not run since (ADR 37).
+        }
         assertThat(shown(one, other))
             .as("what %s shows of %s, which runs: %s", one.name, other.name, other.runs())
             .isEqualTo(expected);
