@@ -39,6 +39,7 @@ import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.util.CpuShortage;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
@@ -605,6 +606,10 @@ public final class ConfigSync
     private final Publisher publisher;
     private final Publisher sourcePublisher;
     private final Set<String> loggedOnce = new HashSet<>();
+    private final CpuShortage cpu = new CpuShortage();
+    private final LagLimiter lag =
+        new LagLimiter(
+            () -> cpu.getAsBoolean() || (fetcher != null && fetcher.isFetching()), new Random());
     private boolean failing;
 
     Network(Publisher.Limits limits) {
@@ -619,7 +624,8 @@ public final class ConfigSync
 
     @Override
     public long tryAcquire(Priority priority) {
-      return budget.tryAcquire(priority, 1);
+      long delay = lag.delay(snapshot.catalog().nodes().size());
+      return delay > 0 ? delay : budget.tryAcquire(priority, 1);
     }
 
     @Override

@@ -199,6 +199,11 @@ public final class PeerFetcher implements AutoCloseable {
     }
   }
 
+  /** Returns whether the fetch of an announced version is scheduled or running. */
+  boolean isFetching() {
+    return !fetches.isEmpty();
+  }
+
   private void scheduleFetch(String name, int attempt, Backoff backoff) {
     Task task =
         () -> {
