@@ -99,6 +99,8 @@ public final class NodeFiles {
         # Serf exits if its interface has no address yet.
         Restart=always
         RestartSec=2
+        # Other nodes declare this one failed if a busy CPU delays Serf's responses.
+        Nice=-10
 
         [Install]
         WantedBy=multi-user.target

@@ -104,8 +104,13 @@ class FrozenNodeFilesTest {
         NodeFiles.keyring(node.keyring().orElseThrow().json()),
         NodeFiles.rpcKey(rpcKey),
         NodeFiles.serfConfig(setup, binding, rpcKey),
-        NodeFiles.serfUnit(Path.of("/usr/bin/serf")),
         NodeFiles.dropIn());
+    // The unit has gained a priority, and nothing else.
+    assertThat(machine.read(NodeFiles.SERF_UNIT_FILE))
+        .contains(
+            NodeFiles.serfUnit(Path.of("/usr/bin/serf"))
+                .content()
+                .replaceFirst("#.*\nNice=-10\n", ""));
   }
 
   /** If a file differed, running the same command after an upgrade would restart a service. */
