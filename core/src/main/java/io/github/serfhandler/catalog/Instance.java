@@ -2,6 +2,7 @@ package io.github.serfhandler.catalog;
 
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.List;
 
@@ -42,6 +43,11 @@ public record Instance(String node, InetAddress addr, int port, ServiceRegistrat
       }
     }
     return instances;
+  }
+
+  /** Returns the address and port. */
+  public InetSocketAddress endpoint() {
+    return new InetSocketAddress(addr, port);
   }
 
   @Override

@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * of the count before the loss replaces one lost instance. The active instance of an active/standby
  * service replaces all others.
  *
+ * <p><b>Reachability.</b> This class sees only the members. {@link Reachability} afterwards removes
+ * the retained instances to which this node cannot connect.
+ *
  * <p><b>Local services</b> need no evidence; see {@link Own}.
  */
 public final class MassLossGuard {
@@ -131,6 +134,13 @@ public final class MassLossGuard {
   /** Returns the state that the next pass needs. */
   public GuardState state() {
     return state;
+  }
+
+  /** Returns whether several nodes have just been lost, so that Serf may report more. */
+  public boolean suspectsMassLoss(Instant now) {
+    Wave wave = state.wave();
+    return wave.lost() + wave.forgotten() >= settings.minimum()
+        && !now.isAfter(wave.last().plus(settings.window()));
   }
 
   /** Returns the instances that the last pass began to retain. */
@@ -322,7 +332,7 @@ public final class MassLossGuard {
       }
       List<Instance> joined = difference(alive, before);
       joined.removeAll(knownHere.keySet());
-      joined.forEach(instance -> used.add(endpoint(instance)));
+      joined.forEach(instance -> used.add(instance.endpoint()));
       changed.add(new Service(product, service, before, alive, joined, knownHere));
     }
 
@@ -454,7 +464,7 @@ public final class MassLossGuard {
      */
     private Optional<Cause> cause(Instance instance, @Nullable Cause last) {
       Node node = catalog.node(instance.node()).orElse(null);
-      if (instance.port() > 0 && used.contains(endpoint(instance))) {
+      if (instance.port() > 0 && used.contains(instance.endpoint())) {
         return Optional.empty();
       } else if (node == null) {
         // A running Serf agent forgets a node one day after the node failed.
@@ -469,10 +479,6 @@ public final class MassLossGuard {
             : Optional.of(last == Cause.LEFT ? Cause.LEFT : Cause.UNTAGGED);
       }
       return last == null || !last.isOutOfSight() ? Optional.of(Cause.LEFT) : Optional.empty();
-    }
-
-    private static InetSocketAddress endpoint(Instance instance) {
-      return new InetSocketAddress(instance.addr(), instance.port());
     }
 
     private static boolean describes(Node node, Instance instance) {

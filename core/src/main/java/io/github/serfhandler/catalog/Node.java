@@ -38,6 +38,9 @@ public record Node(
   /** The tag that holds the hash of the node's service record. */
   public static final String RECORD = "record";
 
+  /** The tag that names the node's site or availability zone. */
+  public static final String ZONE_TAG = "zone";
+
   /**
    * The suffix of the {@code svc} tag which marks that a service was removed from it on purpose.
    */
@@ -69,6 +72,11 @@ public record Node(
     return member.tags();
   }
 
+  /** Returns the node's zone, which may contain any characters; empty if it has none. */
+  public String zone() {
+    return tags().getOrDefault(ZONE_TAG, "").strip();
+  }
+
   /**
    * Returns whether a service that is missing from the tags was removed on purpose, rather than
    * lost by Serf.
@@ -87,10 +95,7 @@ public record Node(
    * not use UDP, and its check is not {@code off}.
    */
   public boolean allowsTcpProbe(ServiceRegistration service) {
-    return service.port() != 0
-        && !service.check().equals(ServiceRegistration.CHECK_OFF)
-        && !service.metadata().checks().isUdp()
-        && !service.metadata().labels().tags().contains("udp")
+    return service.allowsTcpProbe()
         && !tags().getOrDefault("svc", "").contains(":" + service.port() + "/udp");
   }
 

@@ -17,8 +17,12 @@ public record RetainedInstance(
     this(product, service, instance, until, GuardState.Cause.FAILED);
   }
 
+  String serviceName() {
+    return product + "/" + service;
+  }
+
   @Override
   public String toString() {
-    return product + "/" + service + " " + instance + " until " + until;
+    return serviceName() + " " + instance + " until " + until;
   }
 }

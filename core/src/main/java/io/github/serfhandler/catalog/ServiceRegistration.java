@@ -133,6 +133,14 @@ public record ServiceRegistration(
         product, service, port, weight, check, addr, true, false, metadata, reason);
   }
 
+  /** Like {@link Node#allowsTcpProbe}, for an instance whose node's tags are unknown. */
+  public boolean allowsTcpProbe() {
+    return port != 0
+        && !check.equals(CHECK_OFF)
+        && !metadata.checks().isUdp()
+        && !metadata.labels().tags().contains("udp");
+  }
+
   /** Returns a copy that is excluded from fail-open if the instance is down. */
   ServiceRegistration withStarting() {
     return new ServiceRegistration(

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 
@@ -15,11 +16,13 @@ import java.util.stream.Stream;
  *
  * @param self the local node's name; empty if unknown
  * @param catalog all nodes and their services
- * @param view the services that are visible to this node
+ * @param view the services that are visible to this node, with the instances that it uses
  * @param distances the known round-trip times to other nodes, in milliseconds
  * @param lost the last known state of nodes that the Serf agent has forgotten but the view still
  *     contains
  * @param subscription the products that this node subscribes to or observes
+ * @param allZones the view without the {@link ZonePreference}
+ * @param unreachable the instances that {@link Reachability} has taken out of rotation
  */
 public record Snapshot(
     String self,
@@ -27,11 +30,25 @@ public record Snapshot(
     View view,
     Map<String, Double> distances,
     Map<String, Node> lost,
-    ProductSubscription subscription) {
+    ProductSubscription subscription,
+    View allZones,
+    Set<Instance> unreachable) {
 
   public Snapshot {
     distances = Map.copyOf(distances);
     lost = Map.copyOf(lost);
+    unreachable = Set.copyOf(unreachable);
+  }
+
+  /** Creates a snapshot without a zone preference and without unreachable instances. */
+  public Snapshot(
+      String self,
+      Catalog catalog,
+      View view,
+      Map<String, Double> distances,
+      Map<String, Node> lost,
+      ProductSubscription subscription) {
+    this(self, catalog, view, distances, lost, subscription, view, Set.of());
   }
 
   /** Creates a snapshot with no lost nodes that subscribes to all products of the view. */
@@ -50,13 +67,22 @@ public record Snapshot(
     return new Snapshot("", Catalog.EMPTY, view, Map.of());
   }
 
-  /** Returns the view extended by the instances that are down or on failed nodes. */
+  Snapshot with(View used, View ofAllZones, Set<Instance> failing) {
+    return new Snapshot(self, catalog, used, distances, lost, subscription, ofAllZones, failing);
+  }
+
+  /** Returns the zone of a node; empty if the node has none or is unknown. */
+  public String zoneOf(String node) {
+    return node(node).map(Node::zone).orElse("");
+  }
+
+  /** Returns {@link #allZones} extended by the instances that are down or on failed nodes. */
   public View withFailed() {
     if (catalog.failed() == 0) {
-      return view.withDown();
+      return allZones.withDown();
     }
     SortedMap<String, SortedMap<String, List<Instance>>> products =
-        View.mutableCopy(view.withDown().products());
+        View.mutableCopy(allZones.withDown().products());
     products.forEach(
         (product, services) ->
             catalog
@@ -67,7 +93,7 @@ public record Snapshot(
                         View.add(services, service, instances.failed());
                       }
                     }));
-    return new View(products, view.retained());
+    return new View(products, allZones.retained());
   }
 
   /**

@@ -2,9 +2,15 @@ package io.github.serfhandler.catalog;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /**
@@ -136,6 +142,52 @@ public record View(
       services.replaceAll((service, instances) -> instances.stream().map(by).toList());
     }
     return new View(changed, down, retained);
+  }
+
+  /**
+   * Returns a copy in which some instances are out of rotation. Those that were only retained are
+   * removed altogether.
+   *
+   * @param excluded the instances by {@code PRODUCT/SERVICE}
+   */
+  View without(Map<String, Set<Instance>> excluded) {
+    if (excluded.isEmpty()) {
+      return this;
+    }
+    SortedMap<String, SortedMap<String, List<Instance>>> used = mutableCopy(products);
+    SortedMap<String, SortedMap<String, List<Instance>>> unused = mutableCopy(down);
+    Map<String, Set<Instance>> lost = retainedByService();
+    excluded.forEach(
+        (name, instances) -> {
+          String[] parts = name.split("/", 2);
+          List<Instance> rest = new ArrayList<>(instances(parts[0], parts[1]));
+          rest.removeAll(instances);
+          Objects.requireNonNull(used.get(parts[0])).put(parts[1], rest);
+          List<Instance> announced = new ArrayList<>(instances);
+          announced.removeAll(lost.getOrDefault(name, Set.of()));
+          add(unused.computeIfAbsent(parts[0], any -> new TreeMap<>()), parts[1], announced);
+        });
+    unused.values().removeIf(Map::isEmpty);
+    List<RetainedInstance> kept = new ArrayList<>(retained);
+    kept.removeIf(
+        one -> excluded.getOrDefault(one.serviceName(), Set.of()).contains(one.instance()));
+    return new View(used, unused, kept);
+  }
+
+  /** Calls an action with each {@code PRODUCT/SERVICE} and its instances in rotation. */
+  public void forEachService(BiConsumer<String, List<Instance>> action) {
+    products.forEach(
+        (product, services) ->
+            services.forEach((service, all) -> action.accept(product + "/" + service, all)));
+  }
+
+  /** Returns the retained instances by {@code PRODUCT/SERVICE}. */
+  public Map<String, Set<Instance>> retainedByService() {
+    Map<String, Set<Instance>> all = new HashMap<>();
+    for (RetainedInstance one : retained) {
+      all.computeIfAbsent(one.serviceName(), name -> new HashSet<>()).add(one.instance());
+    }
+    return all;
   }
 
   /** Returns a copy whose maps can be changed. */

@@ -156,6 +156,9 @@ public final class ChangeLogger implements SnapshotListener {
     boolean changed = logProblems(result.snapshot().catalog().problems());
     result.retainedMessage().ifPresent(text -> log.log(Level.WARNING, text));
     result.restartMessage().ifPresent(text -> log.log(Level.INFO, text));
+    if (!result.snapshot().unreachable().isEmpty() && before.snapshot().unreachable().isEmpty()) {
+      log.log(Level.WARNING, "the mass-loss guard takes unreachable instances out of rotation");
+    }
     if (result.view().retained().isEmpty() && !before.view().retained().isEmpty()) {
       log.log(Level.INFO, "the mass-loss guard no longer retains any instances");
     }

@@ -4,16 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardSettings;
+import io.github.serfhandler.catalog.GuardState;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.MassLossGuard;
 import io.github.serfhandler.catalog.MassLossGuard.Own;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfConnectionException;
@@ -62,13 +65,30 @@ public final class Discovery {
    * @param missing returns the healthy services that this node has announced but that its tags no
    *     longer contain; null if this process announces no services
    * @param distances estimates round-trip times while a file uses them; null for no estimates
+   * @param selector makes this node's own choice among the instances
    */
   public record Sources(
       UnaryOperator<Catalog> ofCatalog,
       UnaryOperator<Instance> ofLost,
       @Nullable Function<Node, List<ServiceRegistration>> missing,
-      @Nullable NodeDistances distances) {
-    public static final Sources NONE = new Sources(catalog -> catalog, lost -> lost, null, null);
+      @Nullable NodeDistances distances,
+      Selector selector) {
+    public static final Sources NONE =
+        new Sources(catalog -> catalog, lost -> lost, null, null, Selector.ALL);
+  }
+
+  /** Applies {@link Reachability} and the {@link ZonePreference} to the result of the guard. */
+  public interface Selector {
+    /** Uses every instance. */
+    Selector ALL = (guarded, losses, isMassLoss) -> guarded;
+
+    /**
+     * Returns the snapshot with the instances that this node uses.
+     *
+     * @param losses the instances that the guard retains or may still restore
+     * @param isMassLoss see {@link MassLossGuard#suspectsMassLoss}
+     */
+    Snapshot select(Snapshot guarded, List<GuardState.Loss> losses, boolean isMassLoss);
   }
 
   private static final int MAX_PRODUCTS_BYTES = 1 << 20;
@@ -241,7 +261,7 @@ public final class Discovery {
       failures.add(String.valueOf(e.getMessage()));
     }
     Duration nextChange = null;
-    for (RetainedInstance one : snapshot.view().retained()) {
+    for (RetainedInstance one : snapshot.allZones().retained()) {
       Duration left = Duration.between(now, one.until());
       nextChange = nextChange == null || left.compareTo(nextChange) < 0 ? left : nextChange;
     }
@@ -296,7 +316,8 @@ public final class Discovery {
         measured != null && specs.stream().anyMatch(spec -> spec.renderer().wantsDistances())
             ? measured.of(agentName, view)
             : Map.of();
-    return new Snapshot(agentName, catalog, view, times, lost, subscription);
+    Snapshot guarded = new Snapshot(agentName, catalog, view, times, lost, subscription);
+    return sources.selector().select(guarded, by.state().losses(), by.suspectsMassLoss(now));
   }
 
   /**

@@ -92,6 +92,7 @@ public final class GossipBudget {
   private @Nullable Sample last;
 
   private volatile boolean isOverloaded;
+  private volatile boolean hasLateProbes;
 
   /** When the statistics were last read; null if never. */
   private volatile @Nullable Long readAt;
@@ -130,7 +131,8 @@ public final class GossipBudget {
     long queued = recentlyQueued(stats, now);
     // Without another member, the queues are never sent and the score never falls.
     boolean isAlone = members - Math.max(0, stats.failed()) <= 1;
-    isOverloaded = !isAlone && (queued > MAX_QUEUED || stats.healthScore() > MAX_HEALTH_SCORE);
+    hasLateProbes = !isAlone && stats.healthScore() > MAX_HEALTH_SCORE;
+    isOverloaded = hasLateProbes || (!isAlone && queued > MAX_QUEUED);
     readAt = now;
   }
 
@@ -197,6 +199,11 @@ public final class GossipBudget {
   /** Returns whether gossip was overloaded when the statistics were last read. Does not block. */
   public boolean isOverloaded() {
     return isOverloaded;
+  }
+
+  /** Returns whether several of Serf's last probes got no response, even from other members. */
+  public boolean hasLateProbes() {
+    return hasLateProbes;
   }
 
   /** Returns a warning during overload. All nodes use the same text, so that it is listed once. */

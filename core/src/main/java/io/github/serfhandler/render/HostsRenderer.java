@@ -148,7 +148,7 @@ public final class HostsRenderer implements Renderer {
   private static void nodes(
       Snapshot snapshot, Map<String, Host> services, Utf8Buffer out, List<String> warnings) {
     Set<String> held = new HashSet<>();
-    for (RetainedInstance instance : snapshot.view().retained()) {
+    for (RetainedInstance instance : snapshot.allZones().retained()) {
       held.add(instance.instance().node());
     }
     Map<String, String> owners = new HashMap<>();

@@ -88,7 +88,7 @@ public final class PrometheusRenderer implements Renderer {
     char before = '[';
     for (Scope.Service service : services) {
       Set<Instance> down =
-          new HashSet<>(snapshot.view().down(service.product(), service.service()));
+          new HashSet<>(snapshot.allZones().down(service.product(), service.service()));
       boolean allDown = snapshot.catalog().isAllDown(service.product(), service.service());
       String fixed = // Legal names need no escapes.
           "\"],\n        \"labels\": {\n            \"product\": \"%s\"%s\"service\": \"%s\"%s\"node\": "

@@ -88,7 +88,7 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
         seen = true;
         boolean used =
             snapshot
-                .view()
+                .allZones()
                 .instances(service.product(), service.service())
                 .contains(found.instance(service));
         if (used != inUse) {
@@ -119,7 +119,7 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
 
   private String used(ServiceRegistration service, Snapshot snapshot) {
     boolean isRetained =
-        snapshot.view().retained().stream()
+        snapshot.allZones().retained().stream()
             .anyMatch(
                 one ->
                     one.instance().node().equals(node)

@@ -123,6 +123,7 @@ final class Model {
       }
     }
     List<ModelFields> all = new ArrayList<>();
+    Set<Instance> down = new HashSet<>(snapshot.view().down(product, service));
     View view = withDown ? snapshot.view().withDown() : snapshot.view();
     for (Instance instance : view.instances(product, service)) {
       ServiceRegistration registration = instance.source();
@@ -148,7 +149,7 @@ final class Model {
                     case "meta" -> safe(labels.meta());
                     case "distance" -> distance(instance.node());
                     case "held" -> held.contains(instance);
-                    case "down" -> registration.down();
+                    case "down" -> registration.down() || down.contains(instance);
                     default -> registration.metadata().isWarning();
                   }));
     }

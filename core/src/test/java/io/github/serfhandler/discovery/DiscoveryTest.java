@@ -274,7 +274,8 @@ class DiscoveryTest {
                 one ->
                     new Instance(one.node(), one.addr(), one.port(), one.source().with(metadata)),
                 self -> List.of(new ServiceRegistration("p1", "web", 80)),
-                null));
+                null,
+                Discovery.Selector.ALL));
     Member started = Fixtures.member("node1", "10.0.0.1", MemberStatus.ALIVE, "products=p1:p2");
     PassResult result = next.pass("node1", Catalog.of(List.of(started)), List.of());
     assertThat(result.view().instances("p1", "web"))
@@ -293,7 +294,8 @@ class DiscoveryTest {
                 UnaryOperator.identity(),
                 UnaryOperator.identity(),
                 self -> self.services().isEmpty() ? lost : List.of(),
-                null));
+                null,
+                Discovery.Selector.ALL));
     Member other = web("node2", "10.0.0.2", MemberStatus.ALIVE);
     discovery.pass("node1", Catalog.of(List.of(SELF, other)), List.of());
     String before = text("services.json");

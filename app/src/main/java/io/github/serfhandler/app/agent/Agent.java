@@ -63,7 +63,7 @@ final class Agent implements AutoCloseable {
         state.serfKey().migrate(store, context.confDir(), Daemon.LOG);
       }
       Modules.start(context, registry);
-      poller = registry.add(new DiscoveryModule(context, registry.listeners(), wake)).poller;
+      poller = registry.add(new DiscoveryModule(context, registry, wake)).poller;
       registry.report(Duration.ZERO, () -> lastError.isEmpty() ? List.of() : List.of(STALLED));
       // Each of these three calls replaces the contributions of the previous agent.
       connection.onUserEvent(event -> registry.userEvents.forEach(one -> one.accept(event)));

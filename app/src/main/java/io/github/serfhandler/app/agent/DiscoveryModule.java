@@ -14,7 +14,6 @@ import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.discovery.MembershipPoller.FollowSettings;
 import io.github.serfhandler.discovery.NodeDistances;
-import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.util.CpuShortage;
@@ -31,8 +30,9 @@ final class DiscoveryModule implements AgentModule {
   private final Context context;
   private final Runnable wake;
   private final CatalogMetadata metadata;
+  private final SelectionModule selection;
 
-  DiscoveryModule(Context context, List<SnapshotListener> listeners, Runnable wake) {
+  DiscoveryModule(Context context, Registry registry, Runnable wake) {
     this.context = context;
     this.wake = wake;
     Settings settings = context.settings();
@@ -40,12 +40,14 @@ final class DiscoveryModule implements AgentModule {
     List<FileSpec> files = context.workload().files();
     metadata = Factories.metadata(context.state().configuration().store(settings), Context::warn);
     boolean isAgent = context.workload().mode() == Mode.AGENT;
+    selection = registry.add(new SelectionModule(context, this::refresh));
     Discovery.Sources sources =
         new Discovery.Sources(
             tags -> metadata.apply(context.records().apply(tags)),
             metadata::apply,
             isAgent ? context.state().services()::missingIn : null,
-            NodeDistances.forDaemon(client::coordinate, System::nanoTime));
+            NodeDistances.forDaemon(client::coordinate, System::nanoTime),
+            selection);
     Discovery discovery =
         Factories.discovery(settings, files, context.store(), sources, Context::warn);
     FollowSettings intervals = intervals(settings, files);
@@ -63,7 +65,7 @@ final class DiscoveryModule implements AgentModule {
             intervals,
             System::nanoTime,
             new CpuShortage(),
-            listeners);
+            registry.listeners());
   }
 
   private static FollowSettings intervals(Settings settings, List<FileSpec> files) {
@@ -85,6 +87,7 @@ final class DiscoveryModule implements AgentModule {
   @Override
   public void register(Registry registry) {
     context.records().onChange(this::refresh);
+    selection.start();
     context.connection().onMemberEvent(this::pollSoon);
     if (context.workload().mode() == Mode.AGENT || !context.workload().files().isEmpty()) {
       MetadataWatcher published = context.state().configuration().metadata(context.settings());

@@ -54,7 +54,8 @@ final class RenderCommand {
             "keeps the generated files up to date, without running handlers",
             RenderCommand::run)
         .options(ONCE, DRY_RUN)
-        .settings("rpc conf_dir products observe files hosts guard poll");
+        .settings(
+            "rpc conf_dir products observe prefer_zone prefer_zone_minimum files hosts guard poll");
   }
 
   private static int run(Invocation invocation) throws IOException, InterruptedException {

@@ -1,6 +1,8 @@
 package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.catalog.GuardSettings;
+import io.github.serfhandler.catalog.Reachability;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
@@ -21,6 +23,7 @@ import io.github.serfhandler.config.validation.Rules;
 import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.NodeDistances;
 import io.github.serfhandler.discovery.ProductSelection;
+import io.github.serfhandler.discovery.ReachabilityFile;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
@@ -37,6 +40,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -280,9 +284,15 @@ public final class Factories {
       Consumer<String> warnings) {
     NodeRecords records = records(settings);
     CatalogMetadata metadata = metadata(configuration, warnings);
+    Reachability reachability = reachability(settings);
+    ZonePreference zones = zones(settings);
     Discovery.Sources sources =
         new Discovery.Sources(
-            members -> metadata.apply(records.apply(members)), metadata::apply, null, distances);
+            members -> metadata.apply(records.apply(members)),
+            metadata::apply,
+            null,
+            distances,
+            (guarded, losses, isMassLoss) -> zones.applyTo(reachability.applyTo(guarded)));
     return discovery(settings, files, store, sources, warnings);
   }
 
@@ -320,6 +330,19 @@ public final class Factories {
       Thread.currentThread().interrupt();
     }
     return new CatalogMetadata(PublishedMetadata.NONE);
+  }
+
+  /** Reads the results of the daemon's connections during a mass loss. */
+  public static Reachability reachability(Settings settings) {
+    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    return new ReachabilityFile(store(notice -> {}), confDir, Clock.systemUTC()).read();
+  }
+
+  /** Returns the services for which this node prefers its own zone. */
+  public static ZonePreference zones(Settings settings) {
+    return new ZonePreference(
+        Set.copyOf(settings.get(SettingsTable.PREFER_ZONE).orElse(List.of())),
+        settings.value(SettingsTable.PREFER_ZONE_MINIMUM));
   }
 
   /** Returns the product selection of the settings. */

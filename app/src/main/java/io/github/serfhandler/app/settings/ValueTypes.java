@@ -2,6 +2,7 @@ package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
@@ -448,19 +449,31 @@ public final class ValueTypes {
 
   /** Returns the type of a list of {@code PRODUCT/SERVICE} names. */
   static ValueType<List<ServiceName>> serviceNames() {
-    ValueType<ServiceName> service =
+    return services(ValueTypes::serviceName);
+  }
+
+  /** Returns the type of a list of {@code PRODUCT/SERVICE} names, or {@code *}. */
+  static ValueType<List<String>> serviceNamesOrAll() {
+    return services(text -> text.equals(ZonePreference.ALL) ? text : serviceName(text).toString());
+  }
+
+  private static <T> ValueType<List<T>> services(Function<String, T> parser) {
+    ValueType<T> service =
         new ValueType<>("PRODUCT/SERVICE") {
           @Override
-          public ServiceName parse(String text) {
-            String[] names = text.split("/", -1);
-            if (names.length != 2 || !NameRules.isLegal(names[0]) || !NameRules.isLegal(names[1])) {
-              throw new InvalidValueException(
-                  text, "is not PRODUCT/SERVICE; use, for example, shop/db");
-            }
-            return new ServiceName(names[0], names[1]);
+          public T parse(String text) {
+            return parser.apply(text);
           }
         };
     return new ListType<>(service, "PRODUCT/SERVICE[,...]", ", \t");
+  }
+
+  private static ServiceName serviceName(String text) {
+    String[] names = text.split("/", -1);
+    if (names.length != 2 || !NameRules.isLegal(names[0]) || !NameRules.isLegal(names[1])) {
+      throw new InvalidValueException(text, "is not PRODUCT/SERVICE; use, for example, shop/db");
+    }
+    return new ServiceName(names[0], names[1]);
   }
 
   static ValueType<List<Path>> paths(String placeholder) {

@@ -1,7 +1,9 @@
 package io.github.serfhandler.cluster.reachability;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.GuardState;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
@@ -25,17 +27,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
  * Checks whether this node can reach the services that it {@link ServiceDependencies depends on},
  * and responds to queries about the results. Thread-safe. The thread {@code reach} makes the
- * connections that {@link ReachabilityTracker} schedules, at most ten per second. A node without
- * dependencies starts no thread.
+ * connections that {@link ReachabilityTracker} and {@link GuardChecks} schedule, ten per second on
+ * average. The thread starts when it is first needed.
  */
 public final class ReachabilityMonitor implements AutoCloseable {
   private static final int AT_ONCE = 10;
+
+  /** Keeps the guard's checks at the full rate even if every connection times out. */
+  private static final int GUARD_AT_ONCE = 20;
+
   private static final long NANOS_PER_CONNECTION = Duration.ofMillis(100).toNanos();
 
   /** The connect timeout, which allows for one retransmission of the first packet. */
@@ -60,6 +68,11 @@ public final class ReachabilityMonitor implements AutoCloseable {
   private volatile Supplier<List<Unreached>> balancers = List::of;
   private volatile Snapshot latest = Snapshot.of(View.EMPTY);
   private volatile List<ConsumerReport> uses = List.of();
+  private volatile Runnable onGuardResults = () -> {};
+
+  /** Has its own lock, because the thread that polls the Serf agent must not wait for a query. */
+  @GuardedBy("guard")
+  private final GuardChecks guard;
 
   @GuardedBy("this")
   private final ReachabilityTracker reach = new ReachabilityTracker(new Random());
@@ -79,6 +92,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     this.nanoTime = nanoTime;
     this.log = log;
     this.nextConnection = nanoTime.getAsLong();
+    this.guard = new GuardChecks(new Random(), nextConnection);
   }
 
   /**
@@ -98,6 +112,38 @@ public final class ReachabilityMonitor implements AutoCloseable {
     wake();
   }
 
+  /**
+   * Prepares the checks for the mass-loss guard.
+   *
+   * @param saved the results of an earlier process
+   * @param listener runs when {@link #checkForGuard} has new results; must not block
+   */
+  public void attachGuard(Reachability saved, Runnable listener) {
+    onGuardResults = listener;
+    synchronized (guard) {
+      guard.restore(saved, nanoTime.getAsLong());
+    }
+  }
+
+  /** Schedules the {@link GuardChecks}, and returns their results so far. Does not block. */
+  public Reachability checkForGuard(
+      Snapshot guarded,
+      List<GuardState.Loss> losses,
+      boolean isMassLoss,
+      Predicate<String> isAllowed) {
+    long now = nanoTime.getAsLong();
+    synchronized (guard) {
+      if (isMassLoss) {
+        guard.suspect(now);
+      }
+      if (guard.update(guarded, losses, isAllowed, now)) {
+        worker.start("reach", this::step, log);
+        worker.signal();
+      }
+      return guard.results();
+    }
+  }
+
   /** Records that a program has looked up an existing service, such as {@code shop/web}. Fast. */
   public void recordLookup(String service) {
     if (services.recordLookup(service)
@@ -107,9 +153,8 @@ public final class ReachabilityMonitor implements AutoCloseable {
   }
 
   /** Accepts the current snapshot. Does not block. */
-  @SuppressWarnings("ReferenceEquality")
-  public // An unchanged snapshot is the same object.
-  void read(Snapshot next) {
+  @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
+  public void read(Snapshot next) {
     if (next != latest) {
       latest = next;
       wake();
@@ -139,29 +184,50 @@ public final class ReachabilityMonitor implements AutoCloseable {
   /** Makes the connections that are due, and returns the nanoseconds until the next call. */
   private long step() throws InterruptedException {
     long begin = nanoTime.getAsLong();
-    Map<Target, InetSocketAddress> due = new HashMap<>();
+    boolean mayConnect = begin - nextConnection >= 0;
+    List<Target> targets;
+    Set<String> consumed;
     synchronized (this) {
       updateTracker(begin);
-      for (Target one : reach.due(begin - nextConnection < 0 ? 0 : AT_ONCE, begin)) {
-        due.put(one, new InetSocketAddress(one.instance().addr(), one.instance().port()));
-      }
+      targets = reach.due(mayConnect ? AT_ONCE : 0, begin);
+      consumed = used.keySet();
     }
-    Map<Target, String> failures =
+    List<InetSocketAddress> forGuard;
+    synchronized (guard) {
+      forGuard = mayConnect ? guard.due(GUARD_AT_ONCE, consumed, begin) : List.of();
+    }
+    Map<InetSocketAddress, InetSocketAddress> due = new HashMap<>();
+    targets.forEach(one -> due.put(one.instance().endpoint(), one.instance().endpoint()));
+    forGuard.forEach(one -> due.put(one, one));
+    Map<InetSocketAddress, String> failures =
         due.isEmpty() ? Map.of() : worker.interruptibly(() -> ConnectProbe.failures(due, TIMEOUT));
     if (!due.isEmpty()) {
       nextConnection = begin + due.size() * NANOS_PER_CONNECTION;
     }
+    if (!forGuard.isEmpty() && recordForGuard(forGuard, failures, begin)) {
+      onGuardResults.run();
+    }
     long now = nanoTime.getAsLong();
     long wait;
     synchronized (this) {
-      for (Target one : due.keySet()) {
-        reach.recordResult(one, failures.getOrDefault(one, ""), begin);
+      for (Target one : targets) {
+        reach.recordResult(one, failures.getOrDefault(one.instance().endpoint(), ""), begin);
       }
       uses = List.copyOf(reach.uses(now));
-      wait = Math.max(reach.remaining(now), nextConnection - now);
+      wait = Math.max(forGuard.isEmpty() ? reach.remaining(now) : 0, nextConnection - now);
     }
     logChanges();
     return Math.max(0, Math.min(wait, POLL_NANOS));
+  }
+
+  /** Records the guard's connections, and returns whether its results have changed. */
+  private boolean recordForGuard(
+      List<InetSocketAddress> batch, Map<InetSocketAddress, String> failures, long begin) {
+    synchronized (guard) {
+      Reachability before = guard.results();
+      guard.record(batch, failures, begin);
+      return !before.equals(guard.results());
+    }
   }
 
   private void logChanges() {

@@ -167,7 +167,7 @@ final class ReachabilityTracker {
     }
     for (String service : services.keySet()) {
       String[] names = service.split("/", 2);
-      List<Instance> instances = snapshot.view().instances(names[0], names[1]);
+      List<Instance> instances = snapshot.allZones().instances(names[0], names[1]);
       if (instances != targetsOf(service).instances()) {
         replaceTargets(service, instances, snapshot, now);
       }

@@ -584,6 +584,7 @@ public final class ClusterMonitor
         List.of(
             snapshot.catalog(),
             snapshot.view().retained(),
+            snapshot.unreachable(),
             why,
             known,
             status,

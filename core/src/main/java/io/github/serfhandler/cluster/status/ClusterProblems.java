@@ -1,6 +1,7 @@
 package io.github.serfhandler.cluster.status;
 
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
@@ -446,10 +447,19 @@ public final class ClusterProblems {
   }
 
   /**
-   * Adds a problem for the instances that are retained because their nodes are unreachable. Other
-   * retained instances return or expire within seconds.
+   * Adds problems for the instances that are removed or retained because their nodes are
+   * unreachable. Other retained instances return or expire within seconds.
    */
   private void addGuard() {
+    if (!snapshot.unreachable().isEmpty()) {
+      Set<String> nodes = new TreeSet<>(NaturalOrder.INSTANCE);
+      snapshot.unreachable().forEach(one -> nodes.add(one.node()));
+      problems.add(
+          Problem.warning(ProblemCode.GUARD_ACTIVE, "unreachable instances are out of rotation")
+              .because("the mass-loss guard cannot connect to those on " + Names.of(nodes))
+              .fix("check the network; they return to rotation when they accept connections")
+              .on(List.of(snapshot.self())));
+    }
     long retained =
         snapshot.view().retained().stream().filter(one -> one.cause().isOutOfSight()).count();
     if (retained > 0) {

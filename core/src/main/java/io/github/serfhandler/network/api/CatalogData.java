@@ -95,6 +95,7 @@ final class CatalogData {
   private record Built(
       List<Instance> instances,
       List<Instance> passing,
+      List<Instance> used,
       List<Instance> down,
       List<ServiceEntry> entries,
       Map<String, Set<String>> tags) {}
@@ -192,7 +193,7 @@ final class CatalogData {
   @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
   private void addNodes(@Nullable CatalogData previous) {
     Map<String, String> retained = new HashMap<>();
-    for (RetainedInstance one : snapshot.view().retained()) {
+    for (RetainedInstance one : snapshot.allZones().retained()) {
       retained.put(one.instance().node(), note(one));
     }
     for (Node node : snapshot.nodes()) {
@@ -223,20 +224,22 @@ final class CatalogData {
       String name,
       List<Instance> instances,
       Map<String, Built> earlier) {
-    List<Instance> passing = snapshot.view().instances(product, service);
-    List<Instance> down = snapshot.view().down(product, service);
+    List<Instance> passing = snapshot.allZones().instances(product, service);
+    List<Instance> down = snapshot.allZones().down(product, service);
+    List<Instance> used = snapshot.view().instances(product, service);
     String key = product + "/" + service + "/" + name;
     Built last = earlier.get(key);
     if (last != null
         && isSame(last.instances(), instances)
         && isSame(last.passing(), passing)
+        && isSame(last.used(), used)
         && isSame(last.down(), down)
         && (hasSameNodes || hasSameNodes(last.entries()))) {
       built.put(key, last);
       return last;
     }
     List<ServiceEntry> entries = build(product, service, name, instances);
-    Built next = new Built(instances, passing, down, entries, new HashMap<>());
+    Built next = new Built(instances, passing, used, down, entries, new HashMap<>());
     Datacenter.addTags(entries, entry -> true, next.tags());
     // A reason that the registration does not give can arrive later.
     if (down.stream().allMatch(one -> !reasonOf(one).isEmpty())) {
@@ -273,8 +276,10 @@ final class CatalogData {
 
   private List<ServiceEntry> build(
       String product, String service, String name, List<Instance> instances) {
-    Set<Instance> passing = new HashSet<>(snapshot.view().instances(product, service));
-    Set<Instance> down = new HashSet<>(snapshot.view().down(product, service));
+    Set<Instance> passing = new HashSet<>(snapshot.allZones().instances(product, service));
+    Set<Instance> down = new HashSet<>(snapshot.allZones().down(product, service));
+    List<Instance> preferred = snapshot.view().instances(product, service);
+    Set<Instance> used = preferred.size() == passing.size() ? passing : new HashSet<>(preferred);
     List<ServiceEntry> entries = new ArrayList<>(instances.size());
     boolean isEven =
         instances.stream()
@@ -289,11 +294,14 @@ final class CatalogData {
         node = new NodeEntry(instance.node(), instance.addr(), true, ALIVE, Map.of());
       }
       boolean passes = passing.contains(instance);
+      boolean isBypassed = passes && !used.contains(instance);
       String note = reasonOf(instance);
       if (passes) {
         note = instance.source().down() ? ALL_DOWN : note.isEmpty() ? node.note() : note;
       } else if (!down.contains(instance)) {
         note = "failed";
+      } else if (snapshot.unreachable().contains(instance)) {
+        note = "this node has lost contact with several nodes, and cannot connect to the instance";
       } else if (note.isEmpty()) {
         Optional<Reason> reason = reasons.of(product, service, instance);
         note = reason.map(Reason::text).orElse(DOWN);
@@ -305,7 +313,9 @@ final class CatalogData {
       Weights weights = isEven ? EVEN : source.weights();
       List<Listing.Entry> listed = source.metadata().listing().entries();
       if (listed.isEmpty()) {
-        entries.add(new ServiceEntry(node, name, instance, source, null, weights, passes, note));
+        entries.add(
+            new ServiceEntry(
+                node, name, instance, source, null, weights, passes, isBypassed, note));
       }
       boolean hasLabels = listed.stream().anyMatch(one -> !one.labels().isEmpty());
       for (Listing.Entry one : listed) {
@@ -321,6 +331,7 @@ final class CatalogData {
                 withUniqueId(one, instance),
                 weights,
                 passes && !SharedInstance.isExcluded(source, one),
+                isBypassed,
                 note));
       }
     }

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The endpoints of Consul's catalog and health API. All of them support filters and blocking
@@ -72,9 +73,12 @@ final class CatalogEndpoints {
         "GET",
         "/v1/catalog/node-services/",
         node(ResponseWriter::nodeWithServiceList, "{\"Node\":null,\"Services\":null}"));
-    server.route("GET", "/v1/catalog/service/", instances(ResponseWriter::catalogService));
     server.route(
-        "GET", "/v1/health/service/", withReasonLookup(instances(ResponseWriter::healthService)));
+        "GET", "/v1/catalog/service/", instances(ResponseWriter::catalogService, all -> all));
+    server.route(
+        "GET",
+        "/v1/health/service/",
+        withReasonLookup(instances(ResponseWriter::healthService, CatalogEndpoints::preferred)));
     server.route(
         "GET",
         "/v1/health/checks/",
@@ -88,9 +92,23 @@ final class CatalogEndpoints {
     return CatalogData.part(name(request));
   }
 
-  private RequestHandler instances(ElementWriter<ServiceEntry> writer) {
+  /** Applies the zone preference, unless only bypassed instances can satisfy the request. */
+  private static List<ServiceEntry> preferred(List<ServiceEntry> matching) {
+    List<ServiceEntry> preferred = matching.stream().filter(one -> !one.isBypassed()).toList();
+    return preferred.stream().anyMatch(ServiceEntry::passing) ? preferred : matching;
+  }
+
+  private RequestHandler instances(
+      ElementWriter<ServiceEntry> writer, UnaryOperator<List<ServiceEntry>> choice) {
     RequestHandler list =
-        list(CatalogEndpoints::service, ResponseFields.INSTANCE, CatalogQuery::instances, writer);
+        answer(
+            CatalogEndpoints::service,
+            ResponseFields.INSTANCE,
+            (query, filter, out) ->
+                ResponseWriter.list(
+                    out,
+                    choice.apply(query.instances().stream().filter(filter).toList()),
+                    entry -> writer.write(out, query.in(), entry)));
     return request -> {
       var answer = list.handle(request);
       CatalogData data = present.get();

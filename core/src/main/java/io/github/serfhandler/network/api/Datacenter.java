@@ -149,6 +149,7 @@ record Datacenter(
    * @param weights the instance's share of the load relative to the other instances
    * @param passing false if the instance is out of rotation or its node has failed
    * @param note the reason for the instance's state, or the state of its node
+   * @param isBypassed whether it is passing, but this node prefers other instances for their zone
    */
   record ServiceEntry(
       NodeEntry node,
@@ -158,6 +159,7 @@ record Datacenter(
       Listing.@Nullable Entry registered,
       Weights weights,
       boolean passing,
+      boolean isBypassed,
       String note) {
     /** Returns the metadata that the application registered. */
     InstanceMetadata metadata() {

@@ -127,12 +127,17 @@ final class DnsZone {
     for (String product : snapshot.view().products().keySet()) {
       ServiceNames found = new ServiceNames();
       snapshot
-          .view()
+          .allZones()
           .services(product)
           .forEach(
               (service, instances) -> {
                 instances.forEach(this::addReverse);
-                found.add(service, () -> entries(snapshot, product + "/" + service, instances));
+                String name = product + "/" + service;
+                List<Instance> used = snapshot.view().instances(product, service);
+                found.add(service, () -> entries(snapshot, name, used));
+                if (used.size() < instances.size()) {
+                  found.addAllZones(service, () -> entries(snapshot, name, instances));
+                }
               });
       for (String datacenter : List.of(product, product + ".dc")) {
         addEmptyNonTerminal("node." + datacenter);

@@ -88,13 +88,26 @@ final class ServiceNames {
   /** The services by lower-case name. */
   private final Map<String, Service> services = new HashMap<>();
 
+  /** The services with a zone preference, with the instances of all zones. */
+  private final Map<String, Service> allZones = new HashMap<>();
+
   /**
    * Adds a service.
    *
    * @param instances called at most once, on the thread of the first query for the service
    */
   void add(String service, Supplier<List<Entry>> instances) {
-    services.merge(
+    addTo(services, service, instances);
+  }
+
+  /** Adds the instances to search for a tag that no preferred instance has. */
+  void addAllZones(String service, Supplier<List<Entry>> instances) {
+    addTo(allZones, service, instances);
+  }
+
+  private static void addTo(
+      Map<String, Service> all, String service, Supplier<List<Entry>> instances) {
+    all.merge(
         service.toLowerCase(Locale.ROOT),
         new Service(() -> Records.of(instances.get())),
         Service::with);
@@ -103,6 +116,8 @@ final class ServiceNames {
   /** Merges the services of two products whose names differ only in case. */
   ServiceNames with(ServiceNames other) {
     ServiceNames both = new ServiceNames();
+    both.allZones.putAll(allZones);
+    other.allZones.forEach((name, service) -> both.allZones.merge(name, service, Service::with));
     both.services.putAll(services);
     other.services.forEach((name, service) -> both.services.merge(name, service, Service::with));
     return both;
@@ -111,6 +126,11 @@ final class ServiceNames {
   private Records of(String name) {
     Service service = services.get(name);
     return service == null ? Records.NONE : service.records();
+  }
+
+  private Records ofAllZones(String name) {
+    Service service = allZones.get(name);
+    return service == null ? of(name) : service.records();
   }
 
   private static List<DnsZone.Data> joined(List<DnsZone.Data> first, List<DnsZone.Data> second) {
@@ -176,8 +196,15 @@ final class ServiceNames {
   }
 
   private List<DnsZone.Data> find(String service, String tag) {
+    List<DnsZone.Data> preferred = tagged(of(service), tag);
+    return preferred.isEmpty() && allZones.containsKey(service)
+        ? tagged(ofAllZones(service), tag)
+        : preferred;
+  }
+
+  private static List<DnsZone.Data> tagged(Records service, String tag) {
     List<List<DnsZone.Data>> found = new ArrayList<>();
-    of(service)
+    service
         .tagged()
         .forEach(
             (tags, instances) -> {
@@ -207,7 +234,7 @@ final class ServiceNames {
         dot = lower.indexOf('.', dot + 1)) {
       String tag = end.substring(0, dot + 1);
       isEmptyNonTerminal =
-          of(lower.substring(dot + 1)).tagged().keySet().stream()
+          ofAllZones(lower.substring(dot + 1)).tagged().keySet().stream()
               .anyMatch(tags -> hasTag(tags, tag, /* whole= */ false));
     }
     return isEmptyNonTerminal;

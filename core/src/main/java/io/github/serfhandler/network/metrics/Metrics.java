@@ -195,10 +195,10 @@ public final class Metrics implements SnapshotListener {
 
   private static void instances(Snapshot snapshot, MetricSink out) {
     Map<String, Integer> held = new HashMap<>();
-    for (RetainedInstance one : snapshot.view().retained()) {
+    for (RetainedInstance one : snapshot.allZones().retained()) {
       held.merge(one.product() + "/" + one.service(), 1, Integer::sum);
     }
-    View view = snapshot.view();
+    View view = snapshot.allZones();
     snapshot
         .withFailed()
         .products()

@@ -23,6 +23,7 @@ import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
@@ -43,6 +44,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;
+import io.github.serfhandler.testing.Sites;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.Records;
@@ -68,6 +70,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -652,6 +655,29 @@ class ConsulApiTest {
     assertThat(json("/v1/health/node/none").asArray().size()).isZero();
     assertThat(texts(json("/v1/health/state/critical"), "CheckID"))
         .containsExactly("serfHealth", "service:test3:web:8080");
+  }
+
+  @Test
+  void onlyTheHealthOfAServicePrefersTheOwnZone() throws Exception {
+    Snapshot all = Sites.of("a1 b1");
+    api.updateSnapshot(all);
+    String health = "/v1/health/service/web";
+    await().until(() -> get(health).body().contains("b1"));
+    long index = index(get(health));
+
+    api.updateSnapshot(new ZonePreference(Set.of("*"), 1).applyTo(all));
+
+    assertThat(nodesIn(health + "?index=" + index)).containsExactly("a1");
+    assertThat(nodesIn(health + "?node-meta=zone:b")).containsExactly("b1");
+    assertThat(nodesIn(health + "?passing&filter=Node.Node==b1")).containsExactly("b1");
+    assertThat(texts(json("/v1/catalog/service/web"), "Node")).containsExactly("a1", "b1");
+    assertThat(json("/v1/health/state/critical").asArray().elements()).isEmpty();
+  }
+
+  private List<String> nodesIn(String path) throws IOException, InterruptedException {
+    return json(path).asArray().elements().stream()
+        .map(entry -> entry.required("Node").required("Node").asText())
+        .toList();
   }
 
   @Test

@@ -63,6 +63,18 @@ class ServiceNamesTest {
     add(names, "plain", List.of(entry(7)));
   }
 
+  @Test
+  void findsATagInOtherZonesIfNoPreferredInstanceHasIt() throws UnknownHostException {
+    Entry local = entry(8, "replica");
+    List<Entry> all = List.of(local, entry(9, "replica"), entry(10, "primary"));
+    add(names, "pg", List.of(local));
+    names.addAllZones("pg", () -> all);
+
+    assertThat(names.find("pg")).isEqualTo(records.get(8));
+    assertThat(names.find("replica.pg")).isEqualTo(records.get(8));
+    assertThat(names.find("primary.pg")).isEqualTo(records.get(10));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "db,              1 2 3 4 6",

@@ -16,6 +16,7 @@ import io.github.serfhandler.catalog.GuardState;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
+import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.TagSecrets;
 import io.github.serfhandler.client.MemberStatus;
@@ -103,6 +104,7 @@ public final class CatalogCommands {
               .read(invocation::warn);
       Instant oldest = Instant.now().minus(settings.value(SettingsTable.GUARD_HOLD));
       List<Row> rows = rows(catalog, state, oldest);
+      markUnreachable(rows, Factories.reachability(settings));
       if (isView) {
         ProductSubscription subscription =
             Factories.products(settings)
@@ -252,6 +254,23 @@ public final class CatalogCommands {
     return rows;
   }
 
+  /** Shows the retained instances that the guard has taken out of rotation as failed. */
+  static void markUnreachable(List<Row> rows, Reachability results) {
+    Set<String> reachable = new HashSet<>();
+    for (Row row : rows) {
+      if (results.reachable().contains(row.instance().endpoint())) {
+        reachable.add(row.product() + "/" + row.service());
+      }
+    }
+    rows.replaceAll(
+        row ->
+            row.status().equals(HELD)
+                    && results.unreachable().contains(row.instance().endpoint())
+                    && reachable.contains(row.product() + "/" + row.service())
+                ? new Row(row.product(), row.service(), row.instance(), MemberStatus.FAILED.word())
+                : row);
+  }
+
   /**
    * Builds the result table. It has a reason column only if an instance is down or labels are
    * included.
@@ -346,23 +365,30 @@ public final class CatalogCommands {
    * them.
    */
   static Rows nodes(Catalog catalog, boolean isJson) {
-    Rows rows =
-        new Rows("name", "addr", "status", "roles", "products", "services", DOWN, "problems");
+    String[] names = {
+      "name", "addr", "status", "roles", "products", "services", DOWN, "problems", "zone"
+    };
+    boolean hasZones = catalog.nodes().stream().anyMatch(node -> !node.zone().isEmpty());
+    int columns = hasZones ? names.length : names.length - 1;
+    Rows rows = new Rows(Arrays.copyOf(names, columns));
     for (Node node : catalog.nodes()) {
       InetAddress addr = node.addr();
       Rows problems = new Rows("tag", "value", "reason");
       node.problems().forEach(one -> problems.add(one.tag(), one.value(), one.reason()));
       List<String> services = node.services().stream().map(Object::toString).toList();
       List<String> down = node.down().stream().map(Object::toString).toList();
-      rows.add(
-          node.name(),
-          addr == null ? "" : Addresses.text(addr),
-          node.status().word(),
-          isJson ? JsonArray.ofTexts(node.roles()) : String.join(":", node.roles()),
-          isJson ? JsonArray.ofTexts(node.products()) : String.join(":", node.products()),
-          isJson ? JsonArray.ofTexts(services) : services.size(),
-          isJson ? JsonArray.ofTexts(down) : down.size(),
-          isJson ? problems.json() : node.problems().size());
+      Object[] cells = {
+        node.name(),
+        addr == null ? "" : Addresses.text(addr),
+        node.status().word(),
+        isJson ? JsonArray.ofTexts(node.roles()) : String.join(":", node.roles()),
+        isJson ? JsonArray.ofTexts(node.products()) : String.join(":", node.products()),
+        isJson ? JsonArray.ofTexts(services) : services.size(),
+        isJson ? JsonArray.ofTexts(down) : down.size(),
+        isJson ? problems.json() : node.problems().size(),
+        node.zone()
+      };
+      rows.add(Arrays.copyOf(cells, columns));
     }
     return rows;
   }

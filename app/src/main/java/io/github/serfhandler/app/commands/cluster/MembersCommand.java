@@ -36,7 +36,8 @@ public final class MembersCommand implements Command.Work {
 
   public static Command command() {
     return new Command("members", "updates the generated files once", new MembersCommand())
-        .settings("rpc conf_dir products observe files hosts guard");
+        .settings(
+            "rpc conf_dir products observe prefer_zone prefer_zone_minimum files hosts guard");
   }
 
   @Override

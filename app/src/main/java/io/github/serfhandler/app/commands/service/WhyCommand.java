@@ -92,7 +92,7 @@ public final class WhyCommand {
         .arguments("SERVICE [NODE]")
         .options(Rows.FORMAT)
         .settings(
-            "rpc conf_dir products observe files hosts guard dns.listen dns.bridge api.listen api.socket");
+            "rpc conf_dir products observe prefer_zone prefer_zone_minimum files hosts guard dns.listen dns.bridge api.listen api.socket");
   }
 
   private static int run(Invocation invocation) throws InterruptedException {
@@ -231,6 +231,7 @@ public final class WhyCommand {
         settings.get(SettingsTable.USES).map(uses -> uses.contains(wanted)).orElse(true);
     return new Knowledge(
         snapshot,
+        Factories.zones(settings),
         reasons,
         silent,
         shown,

@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.cluster.status.RotationCount;
@@ -95,6 +96,7 @@ public record WhyInstance(String name, List<Step> steps) {
    */
   record Knowledge(
       Snapshot snapshot,
+      ZonePreference zones,
       DownReasons reasons,
       Set<String> silent,
       List<WhyFile> files,
@@ -123,12 +125,13 @@ public record WhyInstance(String name, List<Step> steps) {
     boolean isSeen = known.snapshot.subscription().sees(service.product(), service.service());
     steps.add(ofProduct(service, isSeen, known.snapshot));
     if (isSeen) {
+      WhySelection.step(instance, known.snapshot, known.zones).ifPresent(steps::add);
       addOutputSteps(steps, service, instance, known);
     }
     return new WhyInstance(service + " on " + node.name(), steps);
   }
 
-  private static Step condition(Result result, String subject, String finding, String remedy) {
+  static Step condition(Result result, String subject, String finding, String remedy) {
     return new Step(result, false, subject, finding, remedy, /* namesSubject= */ false);
   }
 
@@ -153,7 +156,7 @@ public record WhyInstance(String name, List<Step> steps) {
         seesOthers
             ? "check that " + node.name() + " is running, and its Serf agent: systemctl status serf"
             : "this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY;
-    for (RetainedInstance one : snapshot.view().retained()) {
+    for (RetainedInstance one : snapshot.allZones().retained()) {
       if (one.instance().equals(instance)) {
         String until = one.until().truncatedTo(ChronoUnit.SECONDS).toString();
         return condition(

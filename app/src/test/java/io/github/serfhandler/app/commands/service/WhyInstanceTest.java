@@ -11,6 +11,7 @@ import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.RetainedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.discovery.PassResult;
@@ -76,7 +77,15 @@ class WhyInstanceTest {
     return WhyInstance.of(
         node,
         node.services().get(0),
-        new Knowledge(snapshot, reasons, Set.of(), List.of(files), servers, refusals, agentFault));
+        new Knowledge(
+            snapshot,
+            ZonePreference.NONE,
+            reasons,
+            Set.of(),
+            List.of(files),
+            servers,
+            refusals,
+            agentFault));
   }
 
   private static Instance web1() {

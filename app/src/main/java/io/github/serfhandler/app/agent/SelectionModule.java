@@ -1,0 +1,93 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.agent.Workload.Mode;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.catalog.GuardState;
+import io.github.serfhandler.catalog.Reachability;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.cluster.reachability.ReachabilityMonitor;
+import io.github.serfhandler.discovery.Discovery;
+import io.github.serfhandler.discovery.ReachabilityFile;
+import io.github.serfhandler.discovery.ZoneProblems;
+import io.github.serfhandler.render.ServiceName;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Selects the instances that this node uses: those that it can reach during a mass loss, and of
+ * these, those in its own zone. Confined to the main thread.
+ */
+final class SelectionModule implements AgentModule, Discovery.Selector {
+  private final Context context;
+  private final Runnable refresh;
+  private final ZonePreference zones;
+  private final ReachabilityMonitor monitor;
+  private final ReachabilityFile file;
+  private final boolean isChecking;
+  private final Optional<Set<String>> uses;
+  private Reachability results;
+  private boolean hasLateProbes;
+
+  /**
+   * Creates the module.
+   *
+   * @param refresh requests a discovery pass; any thread may call it
+   */
+  SelectionModule(Context context, Runnable refresh) {
+    Settings settings = context.settings();
+    this.context = context;
+    this.refresh = refresh;
+    zones = Factories.zones(settings);
+    monitor = context.state().cluster().reach();
+    file = new ReachabilityFile(context.store(), context.confDir(), Clock.systemUTC());
+    isChecking = settings.value(SettingsTable.GUARD) && context.workload().mode() != Mode.WATCH;
+    uses =
+        settings
+            .get(SettingsTable.USES)
+            .map(all -> all.stream().map(ServiceName::toString).collect(Collectors.toSet()));
+    results = file.read();
+  }
+
+  @Override
+  public void register(Registry registry) {
+
+    ZoneProblems problems = new ZoneProblems(zones);
+    registry.listen(Stage.COMPLETENESS, problems);
+    registry.report(Duration.ZERO, problems::failovers);
+    registry.report(context.timing().restartGrace(), problems::unused);
+    registry.housekeeping.add(this::update);
+  }
+
+  /** Starts to request discovery passes. */
+  void start() {
+    monitor.attachGuard(results, refresh);
+  }
+
+  private void update() {
+    file.write(results);
+    // An isolated Serf agent notices late probes long before it reports the first failure.
+    boolean hadLateProbes = hasLateProbes;
+    hasLateProbes = context.state().budget().hasLateProbes();
+    if (hasLateProbes && !hadLateProbes && isChecking) {
+      refresh.run();
+    }
+  }
+
+  @Override
+  public Snapshot select(Snapshot guarded, List<GuardState.Loss> losses, boolean isMassLoss) {
+    results = monitor.checkForGuard(guarded, losses, isMassLoss || hasLateProbes, this::mayCheck);
+    return zones.applyTo(results.applyTo(guarded));
+  }
+
+  private boolean mayCheck(String service) {
+    return isChecking && uses.map(all -> all.contains(service)).orElse(true);
+  }
+}

@@ -1,0 +1,111 @@
+package io.github.serfhandler.discovery;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Names;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+
+/**
+ * Reports failovers to other zones, and a {@link ZonePreference} that has no effect. Thread-safe.
+ *
+ * <p>With the preference {@code *}, a service that runs only in other zones is not a failover.
+ */
+public final class ZoneProblems implements SnapshotListener {
+  private final ZonePreference preference;
+  private volatile List<Problem> failovers = List.of();
+  private volatile List<Problem> unused = List.of();
+
+  public ZoneProblems(ZonePreference preference) {
+    this.preference = preference;
+  }
+
+  @Override
+  public void read(Snapshot snapshot) {
+    if (!preference.services().isEmpty()) {
+      failovers = findFailovers(snapshot);
+      unused = findUnused(snapshot);
+    }
+  }
+
+  /** Returns a note if this node uses other zones for some services. */
+  public List<Problem> failovers() {
+    return failovers;
+  }
+
+  /** Returns a problem if this node has no zone, or does not see a listed service. */
+  public List<Problem> unused() {
+    return unused;
+  }
+
+  private List<Problem> findFailovers(Snapshot snapshot) {
+    SortedMap<String, ZonePreference.Choice> choices = preference.choices(snapshot);
+    choices.values().removeIf(choice -> !choice.isFailover());
+    if (choices.isEmpty()) {
+      return List.of();
+    }
+    List<String> names = new ArrayList<>();
+    snapshot
+        .withFailed()
+        .forEachService(
+            (name, all) -> {
+              if (choices.containsKey(name)
+                  && (preference.services().contains(name)
+                      || all.stream().anyMatch(one -> ZonePreference.isInOwnZone(one, snapshot)))) {
+                names.add(name);
+              }
+            });
+    return names.isEmpty()
+        ? List.of()
+        : List.of(
+            Problem.of(
+                    Problem.Severity.NOTE,
+                    ProblemCode.ZONE_FAILOVER,
+                    "other zones serve requests for " + Names.of(names))
+                .because(failoverReason(preference, snapshot)));
+  }
+
+  /** Returns why a node uses other zones. */
+  public static String failoverReason(ZonePreference preference, Snapshot snapshot) {
+    return "zone %s has %s"
+        .formatted(
+            SafeText.escape(snapshot.zoneOf(snapshot.self())),
+            preference.minimum() == 1
+                ? "no healthy instance"
+                : "fewer than " + preference.minimum() + " healthy instances");
+  }
+
+  private List<Problem> findUnused(Snapshot snapshot) {
+    if (snapshot.zoneOf(snapshot.self()).isEmpty()) {
+      return List.of(
+          Problem.warning(ProblemCode.ZONE_PREFERENCE_UNUSED, "prefer_zone has no effect")
+              .because("the node has no zone, so it uses the instances of all zones")
+              .fix(
+                  "set its Serf tag zone; after init or join, run there: serf-handler invite | serf-handler join - --zone NAME"));
+    }
+    List<String> unknown =
+        preference.services().stream()
+            .filter(name -> !name.equals(ZonePreference.ALL) && !isKnown(name, snapshot))
+            .sorted()
+            .toList();
+    return unknown.isEmpty()
+        ? List.of()
+        : List.of(
+            Problem.of(
+                    Problem.Severity.NOTE,
+                    ProblemCode.ZONE_PREFERENCE_UNUSED,
+                    "prefer_zone has no effect for " + Names.of(unknown))
+                .because("the node sees no such service")
+                .fix("correct the name, or add the product to the node's products"));
+  }
+
+  private static boolean isKnown(String name, Snapshot snapshot) {
+    String[] parts = name.split("/", 2);
+    return snapshot.subscription().sees(parts[0], parts[1])
+        && snapshot.catalog().services(parts[0]).contains(parts[1]);
+  }
+}
