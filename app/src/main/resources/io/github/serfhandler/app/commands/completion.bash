@@ -61,6 +61,8 @@ _serf_handler() {
 |agent|doctor|;--docker-socket=;
 |agent|doctor|;--watch-ports=;on off
 |agent|doctor|;--uses=;
+|agent|event|members|render|why|doctor|;--prefer-zone=;
+|agent|event|members|render|why|doctor|;--prefer-zone-minimum=;
 |agent|event|members|render|why|doctor|;--default-files=;on off
 |agent|event|members|render|why|doctor|;--file=;
 |agent|event|members|render|why|doctor|;--hosts-slots=;

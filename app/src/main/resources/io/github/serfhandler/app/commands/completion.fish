@@ -47,6 +47,8 @@ complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l services-
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l docker-socket -x -d 'socket of Docker, whose containers are registered by their labels'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l watch-ports -x -a 'on off' -d 'run a service\'s checks as soon as its port closes or opens (default on)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "doctor"' -l uses -x -d 'services that this node consumes (default: detected automatically)'
+complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l prefer-zone -x -d 'services for which this node prefers the instances in its own zone; * for all'
+complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l prefer-zone-minimum -x -d 'number of healthy instances in the own zone below which all zones are used (default 1)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l default-files -x -a 'on off' -d 'generate services.json, services.yml and fakedhosts.txt (default on)'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l file -x -d 'file to generate, such as haproxy, nginx or template; may be repeated'
 complete -c serf-handler -n '__serf_handler_typed "agent" "event" "members" "render" "why" "doctor"' -l hosts-slots -x -d 'number of host names per service in fakedhosts.txt (default 4)'

@@ -83,6 +83,10 @@ _serf-handler() {
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--uses=[services that this node consumes (default\: detected automatically)]:PRODUCT/SERVICE\[,...\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
+    flags+=('*--prefer-zone=[services for which this node prefers the instances in its own zone; * for all]:PRODUCT/SERVICE\[,...\]:()')
+  [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
+    flags+=('*--prefer-zone-minimum=[number of healthy instances in the own zone below which all zones are used (default 1)]:N:()')
+  [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--default-files=[generate services.json, services.yml and fakedhosts.txt (default on)]:on|off:(on off)')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--file=[file to generate, such as haproxy, nginx or template; may be repeated]:FORMAT\[=PATH\]:()')
