@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  *
  * <p>A free slot first receives the address of a new server. The next plan, which is computed from
  * what HAProxy then reports, puts the slot in rotation. A slot is therefore never used with a wrong
- * address, and servers are drained only when their replacements are ready.
+ * address, and servers are drained or disabled only when their replacements are ready.
  *
  * <p>Servers that serf-handler takes out of rotation are marked in HAProxy itself: their weight is
  * set to 0 before they are drained or put into maintenance, and spare servers have weight 0 in the
@@ -79,15 +79,24 @@ final class UpdatePlan {
       }
       (!server.isMaint() && mayFinish.test(server) ? leaving : free).add(server);
     }
-    free.forEach(this::disable);
-    boolean filled = false;
-    for (Map.Entry<String, Backend.Server> server : wanted.entrySet()) {
-      RunningServer running = present.get(server.getKey());
+    List<Backend.Server> absent = new ArrayList<>();
+    List<RunningServer> down = new ArrayList<>();
+    for (Backend.Server server : wanted.values()) {
+      RunningServer running = present.get(server.endpoint());
       if (running == null) {
-        filled |= !server.getValue().down() && fill(free, server.getValue());
-      } else if (!running.isOutOfRotation() || running.weight() == 0) {
-        keep(running, server.getValue());
+        absent.add(server);
+      } else if (running.isOutOfRotation() && running.weight() != 0) {
+        continue; // An operator controls this server.
+      } else if (server.down()) {
+        down.add(running);
+      } else {
+        keep(running, server);
       }
+    }
+    free.forEach(this::disable);
+    boolean filled = fillAll(free, absent);
+    if (!filled) {
+      down.forEach(this::disable);
     }
     draining.addAll(leaving);
     for (RunningServer server : leaving) {
@@ -117,10 +126,7 @@ final class UpdatePlan {
   }
 
   private void keep(RunningServer server, Backend.Server wanted) {
-    if (wanted.down()) {
-      disable(server);
-      return;
-    }
+
     if (wanted.checked() && !server.hasCheck()) {
       missing++;
     }
@@ -133,6 +139,23 @@ final class UpdatePlan {
       set(server, "state ready");
     }
     setWeight(server, wanted.weight());
+  }
+
+  /**
+   * Assigns slots to the servers that must enter rotation, and returns whether any got one. A
+   * healthy server in another zone then gets a slot too, so that a failover needs no reload.
+   */
+  private boolean fillAll(List<RunningServer> free, List<Backend.Server> absent) {
+    boolean filled = false;
+    for (Backend.Server server : absent) {
+      filled |= !server.down() && fill(free, server);
+    }
+    for (Backend.Server server : absent) {
+      if (server.down() && !server.instance().source().down()) {
+        boolean unused = fill(free, server);
+      }
+    }
+    return filled;
   }
 
   /** Assigns a server's address to a free slot. Returns false if no slot is suitable. */

@@ -71,6 +71,36 @@ class UpdatePlanPropertyTest {
     assertThat(new UpdatePlan(List.of(wanted), haproxy.servers(), mayFinish).commands).isEmpty();
   }
 
+  /** Switches between the servers of three zones, of which only the first has a slot at first. */
+  @Property
+  void neverEmptiesTheBackendWhenTheZoneChanges(@ForAll long seed) {
+    Random random = new Random(seed);
+    FakeHaproxy haproxy = new FakeHaproxy();
+    haproxy.put(new RunningServer("shop_web", "s0", "10.0.0.0", 80, 0, 100, 6, false));
+    haproxy.put(new RunningServer("shop_web", "s1", "127.0.0.1", 1, 5, 0, 6, true));
+    haproxy.put(new RunningServer("shop_web", "s2", "127.0.0.1", 1, 5, 0, 6, true));
+    for (int change = 0; change < 4; change++) {
+      int used = random.nextInt(3);
+      List<Backend.Server> servers = new ArrayList<>();
+      for (int i = 0; i < 3; i++) {
+        Instance instance = Fixtures.instance("n" + i, "10.0.0." + i, 80);
+        servers.add(new Backend.Server(instance, "name", i == used ? 100 : 0, true, i != used));
+      }
+      Backend wanted = new Backend(new ServiceName("shop", "web"), Optional.empty(), true, servers);
+      UpdatePlan plan;
+      do {
+        plan = new UpdatePlan(List.of(wanted), haproxy.servers(), server -> true);
+        for (String command : plan.commands) {
+          haproxy.take(command);
+          assertThat(haproxy.inUse()).as("after " + command).isNotEmpty();
+        }
+      } while (!plan.addresses.isEmpty());
+
+      assertThat(haproxy.inUse()).extracting(RunningServer::addr).containsExactly("10.0.0." + used);
+      assertThat(haproxy.servers()).map(RunningServer::endpoint).hasSameElementsAs(places(wanted));
+    }
+  }
+
   /** Returns the addresses of wanted servers that an operator has disabled. */
   private static Set<String> operators(FakeHaproxy haproxy, Backend wanted) {
     Set<String> out = new HashSet<>();
