@@ -40,6 +40,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -265,8 +266,11 @@ public final class Discovery {
       Duration left = Duration.between(now, one.until());
       nextChange = nextChange == null || left.compareTo(nextChange) < 0 ? left : nextChange;
     }
+    Set<Instance> unreachable = snapshot.unreachable();
+    List<RetainedInstance> added = new ArrayList<>(guard.added());
+    added.removeIf(one -> unreachable.contains(one.instance()));
     return new PassResult(
-        snapshot, guard.added(), updated, failures, withoutInput, Optional.ofNullable(nextChange));
+        snapshot, added, updated, failures, withoutInput, Optional.ofNullable(nextChange));
   }
 
   /**

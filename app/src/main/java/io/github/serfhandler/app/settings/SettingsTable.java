@@ -106,10 +106,10 @@ public final class SettingsTable {
 
   public static final Setting<List<String>> PREFER_ZONE =
       setting("prefer_zone", ValueTypes.serviceNamesOrAll(), null)
-          .help("services for which this node prefers the instances in its own zone; * for all");
+          .help("services for which this node prefers its own zone; * for all");
   public static final Setting<Integer> PREFER_ZONE_MINIMUM =
       setting("prefer_zone_minimum", integer(1, 100_000), "1")
-          .help("number of healthy instances in the own zone below which all zones are used");
+          .help("healthy instances that the own zone needs to be preferred");
 
   public static final Setting<Boolean> FILES_DEFAULTS =
       setting("files.defaults --default-files", onOff(), "on")

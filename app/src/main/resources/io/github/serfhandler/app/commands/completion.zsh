@@ -83,9 +83,9 @@ _serf-handler() {
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--uses=[services that this node consumes (default\: detected automatically)]:PRODUCT/SERVICE\[,...\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
-    flags+=('*--prefer-zone=[services for which this node prefers the instances in its own zone; * for all]:PRODUCT/SERVICE\[,...\]:()')
+    flags+=('*--prefer-zone=[services for which this node prefers its own zone; * for all]:PRODUCT/SERVICE\[,...\]:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
-    flags+=('*--prefer-zone-minimum=[number of healthy instances in the own zone below which all zones are used (default 1)]:N:()')
+    flags+=('*--prefer-zone-minimum=[healthy instances that the own zone needs to be preferred (default 1)]:N:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--default-files=[generate services.json, services.yml and fakedhosts.txt (default on)]:on|off:(on off)')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&

@@ -161,7 +161,7 @@ class SettingsTableTest {
     List<String> byKey =
         switch (setting.key()) {
           case "api.names" -> List.of("plain", "joined", "plain");
-          case "uses" -> List.of("a/b", "c/d", "e/f");
+          case "uses", "prefer_zone" -> List.of("a/b", "c/d", "e/f");
           case "metrics.file" -> List.of("/a.prom", "/b.prom", "/c.prom");
           case "watch.values" -> List.of("json", "yaml", "text");
           case "watch.deletes" -> List.of("on", "off", "all");
