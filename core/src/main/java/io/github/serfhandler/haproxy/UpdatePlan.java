@@ -85,12 +85,12 @@ final class UpdatePlan {
       RunningServer running = present.get(server.endpoint());
       if (running == null) {
         absent.add(server);
-      } else if (running.isOutOfRotation() && running.weight() != 0) {
-        continue; // An operator controls this server.
-      } else if (server.down()) {
-        down.add(running);
-      } else {
-        keep(running, server);
+      } else if (!running.isOutOfRotation() || running.weight() == 0) {
+        if (server.down()) {
+          down.add(running);
+        } else {
+          keep(running, server);
+        }
       }
     }
     free.forEach(this::disable);
