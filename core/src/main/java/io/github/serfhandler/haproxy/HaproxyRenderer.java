@@ -6,6 +6,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.haproxy.HaproxySettings.Mode;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.render.RetainedSections;
@@ -20,6 +21,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -56,6 +58,8 @@ public final class HaproxyRenderer implements Renderer {
   private final boolean isGraceful;
   private final Set<ServiceName> declared;
   private final Optional<RetainedSections> written;
+  private final UserDefaults defaults;
+  private volatile List<FileFingerprint> defaultsRead = List.of();
   private volatile FileFingerprint headRead = FileFingerprint.MISSING;
 
   /** Creates a renderer. */
@@ -71,6 +75,17 @@ public final class HaproxyRenderer implements Renderer {
    *     because it would discard the user's defaults.
    */
   public HaproxyRenderer(HaproxySettings settings, boolean isGraceful) {
+    this(settings, isGraceful, List.of());
+  }
+
+  /**
+   * Creates a renderer for a file that HAProxy loads after files of the user.
+   *
+   * @param check the check command, whose {@code -f} options name those files. The graceful options
+   *     do not override their {@code defaults}.
+   */
+  public HaproxyRenderer(HaproxySettings settings, boolean isGraceful, List<String> check) {
+    this.defaults = new UserDefaults(settings.head(), check);
     this.settings = settings;
     this.isGraceful = isGraceful;
     this.declared = settings.declared();
@@ -79,7 +94,7 @@ public final class HaproxyRenderer implements Renderer {
 
   @Override
   public Renderer at(Path file) {
-    return new HaproxyRenderer(settings.at(file), isGraceful);
+    return new HaproxyRenderer(settings.at(file), isGraceful, defaults.check());
   }
 
   @Override
@@ -115,6 +130,9 @@ public final class HaproxyRenderer implements Renderer {
 
   @Override
   public boolean isStale() {
+    if (isGraceful && !defaultsRead.equals(defaults.fingerprints())) {
+      return true;
+    }
     return settings.head().isPresent()
         && !headRead.equals(FileFingerprint.of(settings.head().get()));
   }
@@ -157,9 +175,10 @@ public final class HaproxyRenderer implements Renderer {
             .filter(path -> !hasSocket(globalSections, path))
             .map(path -> "    stats socket " + path + " mode 600 level admin\n")
             .orElse("");
+    Map<Mode, String> options = gracefulOptions();
     List<String> fixed = new ArrayList<>(List.of(globalSections, socket));
     for (Backend backend : backends) {
-      fixed.add(head(backend));
+      fixed.add(head(backend, options));
       fixed.add(spares(backend));
     }
     Iterator<String> parts = fixed.listIterator(2);
@@ -183,6 +202,15 @@ public final class HaproxyRenderer implements Renderer {
       }
       out.ascii(parts.next());
     }
+  }
+
+  private Map<Mode, String> gracefulOptions() {
+    if (!isGraceful) {
+      return Map.of();
+    }
+    defaultsRead = defaults.fingerprints();
+    GracefulOptions options = new GracefulOptions(defaults.read());
+    return Map.of(Mode.TCP, options.lines(Mode.TCP), Mode.HTTP, options.lines(Mode.HTTP));
   }
 
   /**
@@ -230,7 +258,7 @@ public final class HaproxyRenderer implements Renderer {
     """
         .formatted(
             settings.mode().word(),
-            settings.mode() == HaproxySettings.Mode.HTTP ? "    timeout http-request 10s\n" : "");
+            settings.mode() == Mode.HTTP ? "    timeout http-request 10s\n" : "");
   }
 
   /** Reads the user's {@code head} file as ISO 8859-1, so that each byte becomes one character. */
@@ -269,7 +297,7 @@ public final class HaproxyRenderer implements Renderer {
    * {@code listen} section, because HAProxy 3.3 and newer reject a frontend and a backend with the
    * same name.
    */
-  private String head(Backend backend) {
+  private String head(Backend backend, Map<Mode, String> options) {
     StringBuilder out = new StringBuilder(160);
     List<Bind> binds =
         settings.binds().stream().filter(bind -> bind.service().equals(backend.service())).toList();
@@ -284,8 +312,8 @@ public final class HaproxyRenderer implements Renderer {
       out.append("    hash-type consistent\n");
     }
     if (isGraceful) {
-      out.append("    option redispatch\n");
-      if (!binds.isEmpty() && settings.mode(backend.service()) == HaproxySettings.Mode.HTTP) {
+      out.append(options.get(settings.mode(backend.service())));
+      if (!binds.isEmpty() && settings.mode(backend.service()) == Mode.HTTP) {
         out.append("    option idle-close-on-response\n");
       }
     }

@@ -28,6 +28,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -58,7 +59,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   private static final long ADDRESS_POLL_MILLIS = 10;
   private static final int MAX_LOGGED = 500;
 
-  /** The update interval while a server is draining or failing its check. */
+  /** The update interval while a server is draining, failing its check or being probed. */
   private static final Duration SHORT_DELAY = Duration.ofSeconds(1);
 
   /**
@@ -98,6 +99,11 @@ public final class HaproxyUpdater implements LiveUpdate {
   private final Map<String, Long> failingSince = new HashMap<>();
 
   private boolean hasPolled;
+  private final Optional<UserDefaults> defaults;
+  private final LostServers lost;
+
+  /** The number of connections per {@link RunningServer#path} at the last update. */
+  private Map<String, Integer> lastConnections = Map.of();
 
   /**
    * Creates an updater.
@@ -108,7 +114,27 @@ public final class HaproxyUpdater implements LiveUpdate {
     this(settings, TIMEOUT, System::nanoTime);
   }
 
+  /**
+   * Creates an updater for the file of a {@link HaproxyRenderer} with the same arguments. If {@code
+   * isGraceful}, it also closes HAProxy's connections to lost machines.
+   */
+  public HaproxyUpdater(HaproxySettings settings, boolean isGraceful, List<String> check) {
+    this(
+        settings,
+        TIMEOUT,
+        System::nanoTime,
+        isGraceful ? Optional.of(new UserDefaults(settings.head(), check)) : Optional.empty());
+  }
+
   HaproxyUpdater(HaproxySettings settings, Duration timeout, LongSupplier nanoTime) {
+    this(settings, timeout, nanoTime, Optional.empty());
+  }
+
+  private HaproxyUpdater(
+      HaproxySettings settings,
+      Duration timeout,
+      LongSupplier nanoTime,
+      Optional<UserDefaults> defaults) {
     Path path =
         settings
             .socket()
@@ -117,11 +143,16 @@ public final class HaproxyUpdater implements LiveUpdate {
     this.timeout = timeout;
     this.socket = new RuntimeSocket(path, timeout);
     this.nanoTime = nanoTime;
+    this.defaults = defaults;
+    this.lost =
+        new LostServers(
+            () -> new GracefulOptions(defaults.flatMap(UserDefaults::read)),
+            LostServers.backgroundProbe());
   }
 
   @Override
   public HaproxyUpdater at(Path file) {
-    return new HaproxyUpdater(settings.at(file), timeout, nanoTime);
+    return new HaproxyUpdater(settings.at(file), timeout, nanoTime, defaults);
   }
 
   @Override
@@ -133,11 +164,16 @@ public final class HaproxyUpdater implements LiveUpdate {
     boolean current = runsCurrentFile();
     Set<String> done = new LinkedHashSet<>();
     String state;
+    List<RunningServer> actual;
     UpdatePlan plan;
     long waitedMillis = 0;
     do {
       state = socket.send("show servers state");
-      List<RunningServer> actual = RuntimeResponses.servers(state);
+      // Slots with connections are filled last, because LostServers judges them by their address.
+      actual =
+          RuntimeResponses.servers(state).stream()
+              .sorted(Comparator.comparing(this::hasConnections))
+              .toList();
       plan = new UpdatePlan(desired, actual, mayDrain(snapshot, actual));
       Optional<String> unapplied = plan.addresses.stream().filter(done::contains).findFirst();
       if (unapplied.isEmpty()) {
@@ -158,12 +194,40 @@ public final class HaproxyUpdater implements LiveUpdate {
     String problem = save(RuntimeResponses.stateToKeep(state, desired));
     boolean isNew = !problem.isEmpty() && !problem.equals(saveProblem);
     saveProblem = problem;
-    List<Unreached> unreached = unreached(desired, RuntimeResponses.servers(state));
+    String statistics = socket.send("show stat -1 4 -1");
+    List<Unreached> unreached = unreached(desired, actual, RuntimeResponses.checks(statistics));
+    if (defaults.isPresent()) {
+      lastConnections = RuntimeResponses.connections(statistics);
+      done.addAll(closeLostConnections(snapshot, desired, actual));
+    }
+    boolean isSteady = plan.draining.isEmpty() && failingSince.isEmpty() && !lost.isProbing();
     return new Result(
         !current || plan.needsReload(),
-        Optional.of(plan.draining.isEmpty() && failingSince.isEmpty() ? DELAY : SHORT_DELAY),
+        Optional.of(isSteady ? DELAY : SHORT_DELAY),
         isNew ? problem : SafeText.shorten(String.join(", ", done), MAX_LOGGED),
         unreached);
+  }
+
+  /** Closes the connections that wait for a lost machine, and returns the commands that ran. */
+  private List<String> closeLostConnections(
+      Snapshot snapshot, List<Backend> desired, List<RunningServer> actual)
+      throws LiveUpdateException, InterruptedException {
+    Set<String> generated = new HashSet<>();
+    desired.forEach(backend -> generated.add(backend.name()));
+    List<RunningServer> connected =
+        actual.stream()
+            .filter(server -> generated.contains(server.backend()) && hasConnections(server))
+            .toList();
+    List<String> commands =
+        lost.find(snapshot, connected, nanoTime.getAsLong()).stream()
+            .map(server -> "shutdown sessions server " + server.path())
+            .toList();
+    socket.run(commands);
+    return commands;
+  }
+
+  private boolean hasConnections(RunningServer server) {
+    return lastConnections.getOrDefault(server.path(), 0) > 0;
   }
 
   /**
@@ -171,9 +235,8 @@ public final class HaproxyUpdater implements LiveUpdate {
    * A failure is reported only after a grace period, in which the instance's node would detect a
    * failure of the service itself.
    */
-  private List<Unreached> unreached(List<Backend> desired, List<RunningServer> actual)
-      throws LiveUpdateException, InterruptedException {
-    Map<String, String> checks = RuntimeResponses.checks(socket.send("show stat -1 4 -1"));
+  private List<Unreached> unreached(
+      List<Backend> desired, List<RunningServer> actual, Map<String, String> checks) {
     long now = nanoTime.getAsLong();
     Set<String> stopped = new HashSet<>();
     List<Unreached> unreached = new ArrayList<>();
@@ -361,7 +424,7 @@ public final class HaproxyUpdater implements LiveUpdate {
         drains ? RuntimeResponses.connections(socket.send("show stat -1 4 -1")) : Map.of();
     long now = nanoTime.getAsLong();
     return server -> {
-      long since = drainedSince.getOrDefault(key(server), now);
+      long since = drainedSince.getOrDefault(server.key(), now);
       boolean isOver =
           Integer.valueOf(0).equals(connections.get(server.path()))
               || now - since >= settings.drain().toNanos();
@@ -375,13 +438,9 @@ public final class HaproxyUpdater implements LiveUpdate {
    */
   private void rememberDraining(UpdatePlan plan) {
     Set<String> keys = new HashSet<>();
-    plan.draining.forEach(server -> keys.add(key(server)));
+    plan.draining.forEach(server -> keys.add(server.key()));
     drainedSince.keySet().retainAll(keys);
     long now = nanoTime.getAsLong();
     keys.forEach(key -> drainedSince.putIfAbsent(key, now));
-  }
-
-  private static String key(RunningServer server) {
-    return server.path() + ' ' + server.endpoint();
   }
 }

@@ -68,6 +68,11 @@ record RunningServer(
     return backend + "/" + name;
   }
 
+  /** Returns a key that identifies the server until its slot gets another address. */
+  String key() {
+    return path() + ' ' + endpoint();
+  }
+
   /** Returns the address and port, separated by a space. */
   String endpoint() {
     return addr + ' ' + port;

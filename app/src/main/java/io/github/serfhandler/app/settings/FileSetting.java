@@ -206,7 +206,7 @@ public final class FileSetting {
       String unused = NginxRenderer.checkFrame(path.toAbsolutePath());
       spec.checkFrame(NginxRenderer::checkFrame);
     } else if (format == Format.HAPROXY && haproxy.socket().isPresent()) {
-      spec.live(new HaproxyUpdater(complete));
+      spec.live(new HaproxyUpdater(complete, isGraceful(), checkCommand()));
     }
     check().ifPresent(spec::check);
     program(FileFields.RELOAD)
@@ -241,6 +241,14 @@ public final class FileSetting {
     } catch (StoreException e) {
       return ""; // The error is reported when the file is written.
     }
+  }
+
+  private boolean isGraceful() {
+    return fields.get(FileFields.GRACEFUL).orElse(false);
+  }
+
+  private List<String> checkCommand() {
+    return check().map(Program::argv).orElse(List.of());
   }
 
   private Optional<Program> check() {
@@ -278,7 +286,7 @@ public final class FileSetting {
               product
                   .map(name -> HostsRenderer.block(slots, name))
                   .orElseGet(() -> HostsRenderer.block(slots)));
-      case HAPROXY -> new HaproxyRenderer(complete, fields.get(FileFields.GRACEFUL).orElse(false));
+      case HAPROXY -> new HaproxyRenderer(complete, isGraceful(), checkCommand());
       case NGINX ->
           product
               .map(NginxRenderer::new)

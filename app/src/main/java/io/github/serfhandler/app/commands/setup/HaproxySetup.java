@@ -133,7 +133,9 @@ final class HaproxySetup {
       throws IOException, InterruptedException {
     HaproxySettings haproxy = settings(binds, protocol);
     Utf8Buffer text = new Utf8Buffer();
-    new HaproxyRenderer(haproxy, true).at(machine.path(GENERATED)).render(snapshot, text);
+    new HaproxyRenderer(haproxy, true, unit.checkCommand(Program.FILE))
+        .at(machine.path(GENERATED))
+        .render(snapshot, text);
     SystemFile generated = SystemFile.of(GENERATED, new String(text.toByteArray(), UTF_8));
     for (Bind bind : binds) {
       HaproxyBinds.requireNotConfigured(bind, machine, unit.configuration());

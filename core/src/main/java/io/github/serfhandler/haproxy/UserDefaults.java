@@ -1,0 +1,94 @@
+package io.github.serfhandler.haproxy;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.util.FileFingerprint;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Finds the user's {@code defaults} section that the generated sections inherit. It is in the
+ * {@code head}, or in a file that the check command loads before the generated one. Immutable.
+ *
+ * @param check the check command, such as {@code haproxy -c -f haproxy.cfg -f {}}; may be empty
+ */
+record UserDefaults(Optional<Path> head, List<String> check) {
+  /** The other sections that may contain timeouts or options for servers. */
+  private static final Set<String> SECTIONS =
+      Set.of(
+          "frontend", "backend", "listen", "peers", "resolvers", "ring", "mailers", "log-forward");
+
+  UserDefaults {
+    check = List.copyOf(check);
+  }
+
+  /**
+   * Returns the lines of the section, without comments and with single spaces. Empty if the section
+   * cannot be found or read; an empty list if serf-handler generates the section.
+   */
+  Optional<List<String>> read() {
+    if (head.isEmpty()) {
+      return Optional.of(List.of());
+    }
+    List<String> lines = new ArrayList<>();
+    try {
+      for (Path file : files()) {
+        lines.addAll(Files.readAllLines(file, ISO_8859_1));
+      }
+    } catch (IOException e) {
+      return Optional.empty(); // The generated file says so.
+    }
+    return lastSection(lines);
+  }
+
+  /** Returns a value that changes when the user edits one of the files. */
+  List<FileFingerprint> fingerprints() {
+    return files().stream().map(FileFingerprint::of).toList();
+  }
+
+  private List<Path> files() {
+    List<String> words = Program.isShell(check) ? List.of(check.get(2).split("[\\s'\"]+")) : check;
+    List<Path> files = new ArrayList<>();
+    for (int i = 1; i < words.size() && !words.get(i).contains(Program.FILE); i++) {
+      if (words.get(i - 1).equals("-f")) {
+        File file = new File(words.get(i));
+        File[] entries = file.listFiles((directory, name) -> name.matches("[^.].*\\.cfg"));
+        Stream<File> loaded = entries == null ? Stream.of(file) : Stream.of(entries).sorted();
+        loaded.map(File::toPath).forEach(files::add);
+      }
+    }
+    head.filter(Files::isRegularFile).ifPresent(files::add);
+    return files;
+  }
+
+  private static Optional<List<String>> lastSection(List<String> lines) {
+    List<String> section = new ArrayList<>();
+    boolean isFound = false;
+    boolean isInside = false;
+    for (String raw : lines) {
+      String line = raw.split("#", 2)[0].strip().replaceAll("\\s+", " ");
+      String keyword = line.split(" ", 2)[0];
+      if (keyword.equals("defaults")) {
+        isFound = true;
+        isInside = true;
+        // If any section inherits or is conditional, the earlier ones may apply as well.
+        if (lines.stream().noneMatch(one -> one.matches("\\s*(defaults\\b.*\\sfrom|\\.if)\\s.*"))) {
+          section.clear();
+        }
+      } else if (SECTIONS.contains(keyword)) {
+        isInside = false;
+      } else if (isInside && !line.isEmpty()) {
+        section.add(line);
+      }
+    }
+    return isFound ? Optional.of(section) : Optional.empty();
+  }
+}
