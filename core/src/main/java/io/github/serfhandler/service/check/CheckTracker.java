@@ -79,6 +79,12 @@ public final class CheckTracker {
   /** Start time of the last successful run; null if there has been none. */
   private @Nullable Long passedAt;
 
+  /**
+   * Whether a run or report has made the check pass since the service started. Unlike the phase,
+   * this ignores a restored or initial status, and applies to passive checks too.
+   */
+  private boolean hasSucceeded;
+
   /** The user who reported last; null before the first report. */
   private @Nullable Owner reporter;
 
@@ -138,6 +144,7 @@ public final class CheckTracker {
   public void adopt(CheckResult announced, Instant time, long now) {
     record(announced, time, now);
     passedAt = null; // A restored state does not count as a successful run.
+    hasSucceeded = false;
     if (spec.isActive() && status == HealthStatus.PASSING) {
       output = ""; // Passing runs replace the output only if it is empty.
     }
@@ -146,9 +153,10 @@ public final class CheckTracker {
 
   /**
    * Re-enters the startup phase and schedules an immediate run, because the service may have been
-   * restarted. Has no effect on a passive check.
+   * restarted. A passive check keeps its status and its deadline.
    */
   void restart(long now) {
+    hasSucceeded = false;
     if (spec.isActive()) {
       phase = Phase.UNKNOWN;
       startupBackoff.reset();
@@ -171,6 +179,11 @@ public final class CheckTracker {
    */
   boolean isStarting() {
     return phase != Phase.SETTLED && (problem.isEmpty() || hasNeverRun());
+  }
+
+  /** Returns whether the check is critical, and has not succeeded since the service started. */
+  boolean failsBeforeFirstSuccess() {
+    return !hasSucceeded && status() == HealthStatus.CRITICAL;
   }
 
   /**
@@ -382,6 +395,7 @@ public final class CheckTracker {
       set(HealthStatus.WARNING, result.output(), time, now);
       oppositeResults = failures;
     }
+    hasSucceeded |= !fails && status != HealthStatus.CRITICAL;
   }
 
   private void set(HealthStatus next, String reason, Instant time, long now) {

@@ -27,9 +27,14 @@ final class FlapDamper {
     isHealthy = false;
   }
 
-  /** Records whether the service is currently failing, and returns whether it counts as down. */
-  boolean update(boolean fails, long now) {
-    if (fails && !isDown) {
+  /**
+   * Records whether the service is currently failing, and returns whether it counts as down.
+   *
+   * @param isExpected whether the failure may be due to a start or restart. Such a failure does not
+   *     begin an outage, but prolongs one that has begun
+   */
+  boolean update(boolean fails, boolean isExpected, long now) {
+    if (fails && !isExpected && !isDown) {
       isDown = true;
       delay = 0;
       if (hasReturned && now - returned < STABLE_NANOS) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a drain, the service stays out of rotation until each of its checks has succeeded again,
  * because the previous results predate the drain. Failures during that time do not count as
- * flapping.
+ * flapping. Neither does a slow start, in which a check fails before its first success.
  */
 public final class ServiceChecks {
   /**
@@ -179,7 +179,11 @@ public final class ServiceChecks {
       isRestarting = isOut || fails;
       return false;
     }
-    return isDamped && damper.update(fails && !mayBeRestarting(), now) && !fails;
+    boolean isExpected =
+        fails
+            && (mayBeRestarting()
+                || checks.values().stream().anyMatch(CheckTracker::failsBeforeFirstSuccess));
+    return isDamped && damper.update(fails, isExpected, now) && !fails;
   }
 
   /** Returns the nanoseconds until {@link #updateHoldDown} may change without a new result. */

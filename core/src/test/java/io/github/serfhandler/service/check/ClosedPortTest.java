@@ -164,6 +164,42 @@ class ClosedPortTest {
     assertThat(isHeldDown()).isTrue();
   }
 
+  private void stayClosed() {
+    while (check.mayBeRestarting()) {
+      run(REFUSED);
+    }
+  }
+
+  @Test
+  void anOutageThatTwoChecksSeeCountsOnce() {
+    CheckSpec spec = Services.ttl("ttl", Duration.ofHours(1), Duration.ZERO);
+    CheckTracker ttl = new CheckTracker(spec, "web", PASSING, Instant.EPOCH, now);
+    service.add(ttl);
+    crash();
+    for (CheckResult report : List.of(SUCCESS, ERROR, SUCCESS)) {
+      boolean unused = service.record(ttl, report, Instant.EPOCH, now);
+      assertThat(isHeldDown()).isFalse();
+    }
+    stayClosed();
+    recover();
+    assertThat(isHeldDown()).isFalse();
+  }
+
+  @Test
+  void aDelayDoesNotElapseWhileThePortIsClosed() {
+    for (CheckResult result : List.of(ERROR, SUCCESS, ERROR, SUCCESS)) {
+      while (check.status() != result.status()) {
+        run(result);
+      }
+    }
+    assertThat(isHeldDown()).isTrue();
+    long delay = service.holdDownRemaining(now);
+    crash();
+    stayClosed();
+    recover();
+    assertThat(service.holdDownRemaining(now)).isEqualTo(delay);
+  }
+
   @Test
   void anExplicitFallKeepsItsTiming() {
     service = new ServiceChecks(Instant.EPOCH, null, /* isDamped= */ true);

@@ -1396,6 +1396,7 @@ class LocalServicesTest {
     services.configure(
         List.of(
             service("web", "shop", 8080, true, ttl("ttl", Duration.ofHours(1), Duration.ZERO))));
+    assertThat(services.registrar().report("ttl", PASSING, "")).isTrue();
     List<Long> delays = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       assertThat(services.registrar().report("ttl", CRITICAL, "")).isTrue();

@@ -200,7 +200,7 @@ class SharedAddressTest {
   void aFlappingIdIsHeldBackAlone() {
     define("primary", "replica");
     report("replica", PASSING);
-    for (HealthStatus status : List.of(CRITICAL, PASSING, CRITICAL, PASSING)) {
+    for (HealthStatus status : List.of(PASSING, CRITICAL, PASSING, CRITICAL, PASSING)) {
       report("primary", status);
     }
     assertThat(idsInRotation()).containsExactly("replica");
