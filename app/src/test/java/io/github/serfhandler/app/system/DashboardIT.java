@@ -382,6 +382,22 @@ class DashboardIT {
   }
 
   @Test
+  void showsZonesOnlyWhereNodesHaveThem() {
+    List<SerfNode> nodes =
+        serf.startJoined(List.of(node("web1").withTag("timezone", "UTC"), node("web2")));
+    open(nodes.get(0).rpcAddr());
+    browser.awaitText("2 of 2 in rotation web1 web2");
+    assertThat(browser.eval("document.querySelectorAll('.zone').length")).isEqualTo("0");
+
+    nodes.get(1).setTag("zone", "ams");
+    browser.awaitText("2 of 2 in rotation web1 web2 ams", "web1 web:8080", "web2 ams web:8080");
+    browser.eval("document.querySelector('.service').click()");
+    browser.awaitText("web2 ams " + nodes.get(1).host() + ":8080");
+    browser.eval("document.querySelector('.tile .zone').click()");
+    browser.awaitText("Zone ams Products shop");
+  }
+
+  @Test
   void countsProblemsAndNotes() throws IOException {
     String note = problem("note", "node", "a note", "", "web1");
     show(section("problems", problem("warning", "node", "a warning", "", "web2"), note));
@@ -571,11 +587,12 @@ class DashboardIT {
     try (FakeAgent fake = FakeAgent.start()) {
       fake.members(
           FakeMember.named("a").withTag("products", "shop"),
-          FakeMember.named(name).withTag("svc", "shop/web:80"),
+          FakeMember.named(name).withTag("svc", "shop/web:80").withTag("zone", "<img src=z>\u202e"),
           FakeMember.named("rtl\u202eon"),
           FakeMember.named("javascript:alert(1)//").withStatus("failed").withTag("role", name));
       open(fake.rpcAddr());
-      browser.awaitText(name, "rtl\\u{202e}on", "javascript:alert(1)//: node failed");
+      browser.awaitText(
+          name + " <img src=z>\\u{202e}", "rtl\\u{202e}on", "javascript:alert(1)//: node failed");
       assertThat(browser.eval("document.images.length")).isEqualTo("0");
       Waiting.until(
           "the title", () -> assertThat(browser.eval("document.title")).contains("1 problem"));
@@ -765,11 +782,13 @@ class DashboardIT {
   @Test
   void canBeReadOnEachScreen() throws IOException {
     String name = "a".repeat(100);
+    String zone = section("tags", "\"zone=" + "z".repeat(63) + '"');
     show(
         section(
             "nodes",
-            row(name, 1, "alive", "shop/web:80", "shop/" + "b".repeat(60)),
-            web(2, "failed"),
+            row(name, 1, "alive", "shop/web:80", "shop/" + "b".repeat(60))
+                .replace("\"tags\": []", zone),
+            web(2, "failed").replace("\"tags\": []", zone),
             web(3, "left")),
         section("uses", use(name, "HAProxy", "c".repeat(100), name), use("lb2", "", "")),
         section(

@@ -5,6 +5,8 @@
 
 const LEVELS = ['critical', 'warning', 'note', '']
 
+const ZONE_TAG = 'zone='
+
 const UNSAFE = /[\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu
 
 /** The instance states for the reason codes that are not failures. */
@@ -64,6 +66,7 @@ export function derive(rows, { problems, reasons, reasonCodes, kept, uses }) {
     const isReplaced = row.state === 'failed' && alive.get(place(row))?.length === 1 && own.length === 0
     const node = { ...row, name: safe(row.key), state: isReplaced ? 'replaced' : row.state, problems: own, uses: usesOn.get(row.key) ?? [] }
     const stay = (keptOn.get(row.key) ?? []).map(([, text]) => text)
+    node.zone = safe(row.tags.find(tag => tag.startsWith(ZONE_TAG))?.slice(ZONE_TAG.length) ?? '')
     node.isAway = ['failed', 'missing'].includes(node.state)
     node.isGone = node.state !== 'alive' && !node.isAway
     node.instances = [...new Set([...row.services, ...stay])].map(text => instance(node, text, stay.includes(text), reasons, reasonCodes))

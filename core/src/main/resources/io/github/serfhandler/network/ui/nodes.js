@@ -5,7 +5,7 @@ import { isProblem, safe, worstFirst } from './model.js'
 import { AsOf, isUnknown, ProblemsOf } from './problems.js'
 import { InstanceDetails, UseDetails } from './services.js'
 import { state, useData } from './state.js'
-import { First, link, list, Mark, number, plural, Since } from './text.js'
+import { First, link, list, Mark, number, plural, Since, Zone } from './text.js'
 
 const { useLayoutEffect, useMemo, useRef, useState } = preactHooks
 
@@ -60,18 +60,18 @@ function ServiceList({ node, product, words }) {
 const markOf = node => (isUnknown(node) ? 'critical' : node.level || (node.state === 'alive' ? 'fine' : 'out'))
 const wordOf = node => (isUnknown(node) ? 'no response' : node.state)
 
-const line = ({ name, state, instances }) =>
-  `${name} ${state} ${instances.map(({ text, word }) => (word && state === 'alive' ? `${text} (${word})` : text)).join(' ')}`
+const line = ({ name, zone, state, instances }) =>
+  `${name}${zone && ` (${zone})`} ${state} ${instances.map(({ text, word }) => (word && state === 'alive' ? `${text} (${word})` : text)).join(' ')}`
 
 function Tile({ node, product, words, first, brief }) {
   const mark = markOf(node)
   return html`<li><a class=${'tile ' + mark} href=${link('node', node.key)} tabindex=${first ? 0 : -1}>
-    <${Mark} of=${mark}/><b>${node.name}</b> ${wordOf(node) !== 'alive' && html`<span class=${'state ' + mark}>${wordOf(node)}</span>`}
+    <${Mark} of=${mark}/><span><b>${node.name}</b><${Zone} of=${node}/></span> ${wordOf(node) !== 'alive' && html`<span class=${'state ' + mark}>${wordOf(node)}</span>`}
     ${!brief && html`<${ServiceList} ...${{ node, product, words }}/>`}</a></li>`
 }
 
 function Tiles({ nodes, ...rest }) {
-  const longest = Math.max(0, ...nodes.map(node => node.name.length))
+  const longest = Math.max(0, ...nodes.map(node => node.name.length + (node.zone ? node.zone.length + 3 : 0)))
   return nodes.length > 0 && html`<ol class=${rest.brief ? 'tiles brief' : 'tiles'} style=${{ '--name': `${longest}ch` }} onKeyDown=${moveFocus}>
     ${nodes.map((node, i) => html`<${Tile} key=${node.key} node=${node} ...${rest} first=${i === 0}/>`)}</ol>`
 }
@@ -175,7 +175,8 @@ export function NodeDetails({ name }) {
   const uses = state.services.flatMap(service => service.users.filter(use => use.node === name)).sort(worstFirst)
   return html`<h2>${node.name}</h2><p class="quiet">${wordOf(node)} <${Since} time=${node.since}/></p>
     <${ProblemsOf} name=${name}/>
-    <dl><dt>Address</dt><dd>${node.address}</dd><dt>Products</dt><dd>${node.products.join(', ') || 'none'}</dd></dl>
+    <dl><dt>Address</dt><dd>${node.address}</dd>${node.zone && html`<dt>Zone</dt><dd>${node.zone}</dd>`}
+      <dt>Products</dt><dd>${node.products.join(', ') || 'none'}</dd></dl>
     ${instances.length > 0 && html`<h3>Instances</h3><ul class="instances"><${First} of=${instances} count=${MAX_ROWS} as=${one =>
       html`<${InstanceDetails} instance=${one}><a href=${link('service', one.service)}>${one.service}</a></>`}/></ul>`}
     ${uses.length > 0 && html`<h3>Consumed services</h3><ul class="instances"><${First} of=${uses} count=${MAX_ROWS} as=${use =>

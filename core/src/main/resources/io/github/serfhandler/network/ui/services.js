@@ -5,7 +5,7 @@ import { Checks } from './local.js'
 import { grouped, isOfService, OWN_ADDRESS, safe, worstFirst } from './model.js'
 import { AsOf, ProblemsOf } from './problems.js'
 import { state } from './state.js'
-import { Command, explanation, First, link, list, Mark, NodeLink, number, plural } from './text.js'
+import { Command, explanation, First, link, list, Mark, NodeLink, number, plural, Zone } from './text.js'
 
 const FEW = 8
 const MAX_USERS = 3 // In a row; the details have all of them.
@@ -56,7 +56,7 @@ function Instances({ service: { name, instances } }) {
   const more = text => html`<a class="rest" href=${link('service', name)}>${text}</a>`
   const Line = ([text, some]) => {
     const count = some.length > MAX_NAMES + 1 ? MAX_NAMES : some.length
-    return html`<li>${some.slice(0, count).map(one => html`<${NodeLink} name=${one.node.key} mark=${markOf(one)}/> `)}
+    return html`<li>${some.slice(0, count).map(one => html`<${NodeLink} name=${one.node.key} mark=${markOf(one)}><${Zone} of=${one.node}/></> `)}
       ${count < some.length && more(`+${number(some.length - count)} more`)}
       ${text && html` <span class="finding">${text}</span>`}</li>`
   }
@@ -115,5 +115,5 @@ export function ServiceDetails({ name }) {
     ${service.users.length > 0 && html`<h3>Consumers</h3><ul class="instances"><${First} of=${[...service.users].sort(worstFirst)} count=${FEW} as=${use =>
       html`<${UseDetails} use=${use}><a href=${link('node', use.node)}>${safe(use.node)}</a></>`}/></ul>`}
     <h3>Instances</h3><ul class="instances"><${First} of=${instances} count=${MAX_ROWS} as=${one =>
-      html`<${InstanceDetails} instance=${one}><a href=${link('node', one.node.key)}>${one.node.name}</a></>`}/></ul>`
+      html`<${InstanceDetails} instance=${one}><a href=${link('node', one.node.key)}>${one.node.name}</a><${Zone} of=${one.node}/></>`}/></ul>`
 }

@@ -70,7 +70,10 @@ export function Mark({ of: kind }) {
     <path d=${outline}/></svg>`
 }
 
-export const NodeLink = ({ name, mark }) => html`<a class=${'chip ' + mark} href=${link('node', name)}><${Mark} of=${mark}/>${safe(name)}</a>`
+export const NodeLink = ({ name, mark, children }) => html`<a class=${'chip ' + mark} href=${link('node', name)}><${Mark} of=${mark}/>${safe(name)}${children}</a>`
+
+/** The zone of a node, to follow its name; nothing if the node has none. */
+export const Zone = ({ of: { zone } }) => zone !== '' && html` <span class="zone" title=${'zone ' + zone}>${zone}</span>`
 
 /** A command to copy: one click selects it. */
 export const Command = ({ text }) => html`<code class="command">${safe(text)}</code>`
