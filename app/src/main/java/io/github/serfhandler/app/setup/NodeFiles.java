@@ -72,13 +72,16 @@ public final class NodeFiles {
     } else {
       json.put("bind", Addresses.text(new InetSocketAddress(binding.ip(), SERF_PORT)));
     }
+    JsonObject.Builder tags =
+        JsonObject.builder().put("products", String.join(":", setup.products()));
+    if (!setup.zone().isEmpty()) {
+      tags.put("zone", setup.zone());
+    }
     json.put("keyring_file", KEYRING)
         .put("rpc_auth", rpcKey)
         // A restart of Serf must not take the node's instances out of rotation.
         .put("skip_leave_on_interrupt", true)
-        .put(
-            "tags",
-            JsonObject.builder().put("products", String.join(":", setup.products())).build());
+        .put("tags", tags.build());
     return new SystemFile(SERF_CONFIG, json.build().indented() + "\n", Access.ROOT);
   }
 

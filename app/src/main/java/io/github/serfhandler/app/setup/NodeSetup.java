@@ -20,9 +20,15 @@ import java.util.Optional;
  * @param isFounder whether {@code init} created the cluster here; this gives no special role
  * @param advertise the address or interface for cluster traffic, see {@link NetworkInterfaces}
  * @param name the node name; empty for the host name
+ * @param zone the value of the Serf tag {@code zone}; empty for none
  */
 public record NodeSetup(
-    long clusterId, boolean isFounder, String advertise, String name, List<String> products) {
+    long clusterId,
+    boolean isFounder,
+    String advertise,
+    String name,
+    List<String> products,
+    String zone) {
   /** The name of the file. */
   public static final String FILE = "cluster.json";
 
@@ -39,7 +45,8 @@ public record NodeSetup(
               json.required("founder").asBoolean(),
               json.required("advertise").asText(),
               json.required("name").asText(),
-              NameRules.parts(json.required("products").asText())));
+              NameRules.parts(json.required("products").asText()),
+              json.member("zone").map(JsonValue::asText).orElse("")));
     } catch (JsonException | IllegalArgumentException e) {
       throw new FailedException(
           "%s is damaged: %s; delete it, and run serf-handler join with a new token"
@@ -49,14 +56,16 @@ public record NodeSetup(
   }
 
   String json() {
-    return JsonObject.builder()
+    JsonObject.Builder json =
+        JsonObject.builder()
             .put("cluster_id", HexFormat.of().toHexDigits(clusterId))
             .put("founder", isFounder)
             .put("advertise", advertise)
             .put("name", name)
-            .put("products", String.join(":", products))
-            .build()
-            .indented()
-        + "\n";
+            .put("products", String.join(":", products));
+    if (!zone.isEmpty()) {
+      json.put("zone", zone);
+    }
+    return json.build().indented() + "\n";
   }
 }

@@ -52,7 +52,8 @@ class FrozenNodeFilesTest {
     NodeInstaller node = new NodeInstaller(machine);
     assertThat(node.setup())
         .contains(
-            new NodeSetup(CLUSTER_ID, /* isFounder= */ true, "eth0", "", List.of("shop", "blog")));
+            new NodeSetup(
+                CLUSTER_ID, /* isFounder= */ true, "eth0", "", List.of("shop", "blog"), ""));
     assertThat(node.hasDocker()).isTrue();
     assertThat(node.settings().get(SettingsTable.DOCKER_SOCKET))
         .contains(Path.of("/run/docker.sock"));
@@ -68,7 +69,7 @@ class FrozenNodeFilesTest {
     assertThat(new NodeInstaller(machine).setup())
         .contains(
             new NodeSetup(
-                CLUSTER_ID, /* isFounder= */ false, "192.0.2.12", "second", List.of("shop")));
+                CLUSTER_ID, /* isFounder= */ false, "192.0.2.12", "second", List.of("shop"), ""));
     assertCommonFiles(machine, new Binding(InetAddress.getByName("192.0.2.12"), Optional.empty()));
   }
 

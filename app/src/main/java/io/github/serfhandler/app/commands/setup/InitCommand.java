@@ -40,6 +40,7 @@ public final class InitCommand {
             SetupOptions.PRODUCT,
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
+            SetupOptions.ZONE,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN);
   }
@@ -61,6 +62,7 @@ public final class InitCommand {
                     new UsageException(
                         "--product is missing; a product is a namespace for services, for example: serf-handler init --product shop"));
     String name = node.nameToSave(options.name());
+    String zone = options.zone();
     node.requireUsable();
     Optional<DockerSocket> docker = options.docker(node);
     Keyring keyring = keyring(node, machine);
@@ -69,7 +71,8 @@ public final class InitCommand {
     Binding binding = interfaces.resolve(advertise);
     long clusterId =
         node.setup().map(NodeSetup::clusterId).orElseGet(() -> new SecureRandom().nextLong());
-    NodeSetup setup = new NodeSetup(clusterId, /* isFounder= */ true, advertise, name, products);
+    NodeSetup setup =
+        new NodeSetup(clusterId, /* isFounder= */ true, advertise, name, products, zone);
     boolean hasChanges =
         Transaction.run(
             machine,
@@ -85,7 +88,7 @@ public final class InitCommand {
       invocation.print(
           "The cluster is running. This node is %s at %s, in %s."
               .formatted(
-                  node.nodeName(name), Addresses.text(binding.ip()), String.join(", ", products)));
+                  node.nodeName(name), Addresses.text(binding.ip()), SetupOptions.describe(setup)));
       if (!node.isMember() && node.lastSetup().isPresent()) {
         invocation.print("Any configuration that it stored in its previous cluster was kept.");
       }

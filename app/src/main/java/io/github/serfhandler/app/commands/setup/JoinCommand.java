@@ -50,6 +50,7 @@ public final class JoinCommand {
             SetupOptions.PRODUCT,
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
+            SetupOptions.ZONE,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN)
         .settings("rpc")
@@ -124,6 +125,7 @@ public final class JoinCommand {
             SetupOptions.PRODUCT,
             SetupOptions.ADVERTISE,
             SetupOptions.NAME,
+            SetupOptions.ZONE,
             SetupOptions.DOCKER,
             SetupOptions.DRY_RUN)) {
       if (invocation.given(option).isPresent()) {

@@ -39,6 +39,13 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
   static final Setting<String> NAME =
       Setting.option("--name", ValueTypes.text("NAME"), null, "node name (default: the host name)");
 
+  static final Setting<String> ZONE =
+      Setting.option(
+          "--zone",
+          ValueTypes.freeText("NAME"),
+          null,
+          "zone of this node, such as its site; an empty value removes it");
+
   static final Setting<Boolean> DOCKER =
       Setting.ofSwitch("--docker", "discover containers; gives the service root-equivalent access");
 
@@ -73,6 +80,22 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
               .formatted(SafeText.quote(given.get())));
     }
     return given.or(() -> earlier.map(NodeSetup::name)).orElse("");
+  }
+
+  /** Returns the zone; an empty string for none. */
+  String zone() {
+    Optional<String> given = invocation.given(ZONE);
+    if (given.isPresent() && !given.get().isEmpty() && !NameRules.isLegal(given.get())) {
+      throw new UsageException(
+          "--zone: %s is %s".formatted(SafeText.quote(given.get()), NameRules.RULE));
+    }
+    return given.or(() -> earlier.map(NodeSetup::zone)).orElse("");
+  }
+
+  /** Returns the products and the zone for the summary, such as {@code shop (zone fra)}. */
+  static String describe(NodeSetup setup) {
+    return String.join(", ", setup.products())
+        + (setup.zone().isEmpty() ? "" : " (zone " + setup.zone() + ")");
   }
 
   /** Returns the address or interface; empty if none is given and the earlier one is gone. */

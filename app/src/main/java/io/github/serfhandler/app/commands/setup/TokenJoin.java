@@ -77,6 +77,7 @@ final class TokenJoin {
       throw new UsageException("--product is missing, and the inviting node belongs to no product");
     }
     String name = node.nameToSave(options.name());
+    String zone = options.zone();
     node.requireUsable();
     Optional<DockerSocket> docker = options.docker(node);
     NetworkInterfaces interfaces = NetworkInterfaces.local();
@@ -99,7 +100,7 @@ final class TokenJoin {
           handover.get().serfPort());
     }
     boolean isFounder = node.setup().filter(NodeSetup::isFounder).isPresent();
-    NodeSetup setup = new NodeSetup(token.clusterId(), isFounder, advertise, name, products);
+    NodeSetup setup = new NodeSetup(token.clusterId(), isFounder, advertise, name, products, zone);
     boolean hasChanges =
         Transaction.run(
             machine,
@@ -121,7 +122,7 @@ final class TokenJoin {
       invocation.print(
           "This node is a member of the cluster as %s at %s, in %s."
               .formatted(
-                  node.nodeName(name), Addresses.text(binding.ip()), String.join(", ", products)));
+                  node.nodeName(name), Addresses.text(binding.ip()), SetupOptions.describe(setup)));
       options.printNextSteps(machine);
     }
   }

@@ -36,6 +36,7 @@ public final class UnknownVariables {
           "JOIN_TOKEN_FILE",
           "NODE_PRODUCTS",
           "NODE_NAME",
+          "NODE_ZONE",
           "NODE_ADVERTISE");
 
   private UnknownVariables() {}

@@ -132,6 +132,12 @@ class SetupRefusalsTest {
   }
 
   @Test
+  void acceptAnEmptyZone() throws IOException {
+    write(NodeFiles.SETTINGS, "rpc.auth: hunter2\n"); // This is checked after the options.
+    run("join", TOKEN, "--zone=").assertFailed(1, "rpc.auth conflicts");
+  }
+
+  @Test
   void refuseAMemberOfAnotherCluster() throws IOException {
     write(NodeFiles.KEYRING, Keyring.generate().json());
     write(
@@ -189,6 +195,9 @@ class SetupRefusalsTest {
     run("init").assertFailed(2, "--product is missing");
     run("init", "--product=../a").assertFailed(2, "--product", "../a");
     run("init", "--product=shop", "--name=a b").assertFailed(2, "--name");
+    run("init", "--product=shop", "--zone=a b").assertFailed(2, "--zone", "not a valid name");
+    run("join", TOKEN, "--zone=a,b").assertFailed(2, "--zone", "not a valid name");
+    run("join", "[::1]:1", "--zone=a").assertFailed(2, "--zone needs a token");
     run("join").assertFailed(2, "serf-handler invite");
     run("join", TOKEN, "--token-file=a").assertFailed(2, "not both");
     run("join", TOKEN, "--rpc-addr=127.0.0.1:1").assertFailed(2, "--rpc-addr needs an address");
