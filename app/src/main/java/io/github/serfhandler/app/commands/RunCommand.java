@@ -9,6 +9,7 @@ import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeySelector;
@@ -145,9 +146,16 @@ final class RunCommand {
         invocation.value(ONCE));
   }
 
-  private static ServiceName service(String name, KeySelector first) {
-    return ServiceName.parse(
-            !name.contains("/") && first instanceof Key key ? key.product() + "/" + name : name)
+  /** Parses an entry of {@code --services}. Without a product, that of the first key applies. */
+  static ServiceName service(String name, KeySelector first) {
+    String full =
+        !name.contains("/") && first instanceof Key key ? key.product() + "/" + name : name;
+    String[] parts = full.split("/", -1);
+    if (parts.length == 2 && NameRules.isLegal(parts[0]) && NameRules.isLegal(parts[1])) {
+      return new ServiceName(parts[0], parts[1]);
+    }
+    // Earlier releases accepted the form shop_web.
+    return ServiceName.parse(full)
         .orElseThrow(
             () ->
                 new UsageException(
