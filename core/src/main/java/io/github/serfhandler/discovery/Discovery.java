@@ -306,7 +306,7 @@ public final class Discovery {
     View view = by.pass(catalog, subscription, isOnce ? Own.UNKNOWN : own(self), isOnce, now);
     // The guard's state file does not store the data that applications registered.
     if (!view.retained().isEmpty()) {
-      view = view.with(sources.ofLost());
+      view = view.with(one -> withRecordedMetadata(sources.ofLost().apply(one), catalog));
     }
     Map<String, Node> lost = new HashMap<>();
     for (RetainedInstance one : view.retained()) {
@@ -322,6 +322,24 @@ public final class Discovery {
             : Map.of();
     Snapshot guarded = new Snapshot(agentName, catalog, view, times, lost, subscription);
     return sources.selector().select(guarded, by.state().losses(), by.suspectsMassLoss(now));
+  }
+
+  /** Returns an instance of a failed node with the metadata in that node's last service record. */
+  private static Instance withRecordedMetadata(Instance instance, Catalog catalog) {
+    Node node = catalog.node(instance.node()).orElse(null);
+    if (node == null || node.status() != MemberStatus.FAILED || !node.isRecorded()) {
+      return instance;
+    }
+    ServiceRegistration source = instance.source();
+    for (ServiceRegistration one : node.services()) {
+      if (one.service().equals(source.service())
+          && one.product().equals(source.product())
+          && node.instance(one).equals(instance)) {
+        return new Instance(
+            node.name(), instance.addr(), instance.port(), source.with(one.metadata()));
+      }
+    }
+    return instance;
   }
 
   /**

@@ -8,6 +8,7 @@ import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.catalog.GuardSettings;
 import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -329,6 +331,32 @@ class DiscoveryTest {
     discovery.pass("node1", Catalog.of(List.of(started)), List.of());
     // Even the last instance is removed immediately.
     assertThat(text("services.json")).doesNotContain("node1");
+  }
+
+  @Test
+  void anotherProcessShowsRetainedInstancesWithTheTagsOfTheirRecords() {
+    InstanceMetadata metadata = new InstanceMetadata(new ServiceMetadata(List.of("v2"), Map.of()));
+    UnaryOperator<Node> recorded =
+        node -> node.withRecorded(node.with(one -> one.with(metadata)).services());
+    Discovery.Sources sources =
+        new Discovery.Sources(
+            tags -> tags.with(tags.nodes().stream().map(recorded).toList()),
+            UnaryOperator.identity(),
+            null,
+            null,
+            Discovery.Selector.ALL);
+    Function<MemberStatus, List<Member>> members =
+        status -> List.of(SELF, web("node2", "10.0.0.2", status), web("node3", "10.0.0.3", status));
+    Discovery daemon = discovery(OWN_TAGS, sources);
+    daemon.pass("node1", members.apply(MemberStatus.ALIVE));
+    daemon.pass("node1", members.apply(MemberStatus.FAILED));
+
+    Snapshot preview =
+        discovery(OWN_TAGS, sources).preview("node1", members.apply(MemberStatus.FAILED));
+
+    assertThat(preview.view().instances("p1", "web"))
+        .extracting(one -> one.source().metadata())
+        .containsExactly(metadata, metadata, metadata);
   }
 
   /**
