@@ -12,15 +12,15 @@ import java.util.stream.Collectors;
 /**
  * Chooses the instances that a node uses if it prefers its own zone. Immutable.
  *
- * <p>The candidates are the healthy instances of a service or, if there are none, those that are
- * retained or fail open. The node uses the candidates in its own zone if there are enough, and
- * otherwise all of them. With a minimum of 2, for example, a zone with one healthy instance shares
- * the load with all other zones. Instances with weight 0 do not count.
+ * <p>The node uses the healthy instances in its own zone if there are enough, and otherwise all
+ * healthy ones. If none is healthy, it keeps all that are retained or fail open. With a minimum of
+ * 2, for example, a zone with one healthy instance shares the load with all other zones. Instances
+ * with weight 0 do not count.
  *
  * <p>Nothing is chosen for an active/standby service, or on a node without a zone.
  *
  * @param services names such as {@code shop/web}, or {@link #ALL}
- * @param minimum how many candidates the own zone needs
+ * @param minimum how many healthy instances the own zone needs
  */
 public record ZonePreference(Set<String> services, int minimum) {
   public static final String ALL = "*";
@@ -73,10 +73,11 @@ public record ZonePreference(Set<String> services, int minimum) {
   private Choice choose(List<Instance> instances, Set<Instance> retained, Snapshot snapshot) {
     List<Instance> loaded = Instance.withLoad(instances);
     Predicate<Instance> isHealthy = one -> !one.source().down() && !retained.contains(one);
-    Predicate<Instance> isCandidate = loaded.stream().anyMatch(isHealthy) ? isHealthy : any -> true;
-    Predicate<Instance> isLocal = isCandidate.and(one -> isInOwnZone(one, snapshot));
-    boolean hasEnough = loaded.stream().filter(isLocal).count() >= minimum;
-    Predicate<Instance> isUsed = hasEnough ? isLocal : isCandidate;
+    Predicate<Instance> isLocal = one -> isInOwnZone(one, snapshot);
+    Predicate<Instance> isUsed = isHealthy.and(isLocal);
+    if (loaded.stream().filter(isUsed).count() < minimum) {
+      isUsed = loaded.stream().anyMatch(isHealthy) ? isHealthy : any -> true;
+    }
     return new Choice(
         instances.stream().filter(isUsed.negate()).collect(Collectors.toUnmodifiableSet()),
         loaded.stream().anyMatch(isUsed.and(isLocal.negate())));

@@ -30,8 +30,9 @@ class ZonePreferenceTest {
     "a1:retained b1,          1, b1,       true",
     "a1 a2:retained b1,       1, a1,       false",
     "a1:idle b1:retained,     1, a1 b1,    true",
-    "a1:retained b1:retained, 1, a1,       false",
-    "a1:down b1:down,         1, a1,       false",
+    "a1:retained b1:retained, 1, a1 b1,    true",
+    "a1:down b1:down,         1, a1 b1,    true",
+    "a1:down a2:down b1:retained, 1, a1 a2 b1, true",
     "b1:down b2:down,         1, b1 b2,    true",
   })
   void choosesInstances(String instances, int minimum, String used, boolean isFailover) {

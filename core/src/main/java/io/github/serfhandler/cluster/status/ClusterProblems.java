@@ -456,7 +456,9 @@ public final class ClusterProblems {
       snapshot.unreachable().forEach(one -> nodes.add(one.node()));
       problems.add(
           Problem.warning(ProblemCode.GUARD_ACTIVE, "unreachable instances are out of rotation")
-              .because("the mass-loss guard cannot connect to those on " + Names.of(nodes))
+              .because(
+                  "the mass-loss guard cannot connect to those on %s, and their services have reachable instances"
+                      .formatted(Names.of(nodes)))
               .fix("check the network; they return to rotation when they accept connections")
               .on(List.of(snapshot.self())));
     }

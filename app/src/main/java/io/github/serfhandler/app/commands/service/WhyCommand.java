@@ -280,7 +280,9 @@ public final class WhyCommand {
   }
 
   private int print(String service, List<WhyInstance> instances) {
-    boolean isUsed = instances.stream().allMatch(WhyInstance::isUsed);
+    boolean isUsed =
+        instances.stream().allMatch(WhyInstance::isUsable)
+            && instances.stream().anyMatch(WhyInstance::isUsed);
     if (invocation.value(Rows.FORMAT)) {
       Rows rows = new Rows("instance", "used", "answer", "remedy", "steps");
       for (WhyInstance one : instances) {
@@ -309,6 +311,9 @@ public final class WhyCommand {
           if (faults.isEmpty()) {
             print("");
             print("in rotation: " + names);
+            same.get(0).steps().stream()
+                .filter(step -> step.subject().equals(WhySelection.ZONE))
+                .forEach(step -> print("  ok    " + step.text()));
           } else {
             print("");
             explain(names, same);

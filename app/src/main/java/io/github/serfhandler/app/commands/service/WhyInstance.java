@@ -157,7 +157,7 @@ public record WhyInstance(String name, List<Step> steps) {
             ? "check that " + node.name() + " is running, and its Serf agent: systemctl status serf"
             : "this node cannot reach any other node; " + PassResult.CUT_OFF_REMEDY;
     for (RetainedInstance one : snapshot.allZones().retained()) {
-      if (one.instance().equals(instance)) {
+      if (one.instance().equals(instance) && one.service().equals(instance.source().service())) {
         String until = one.until().truncatedTo(ChronoUnit.SECONDS).toString();
         return condition(
             Result.WARN,
@@ -370,6 +370,12 @@ public record WhyInstance(String name, List<Step> steps) {
   /** Returns whether the instance is in rotation in every output of this node. */
   boolean isUsed() {
     return worst() != Result.FAIL;
+  }
+
+  /** Returns whether nothing but the zone preference keeps the instance out of rotation. */
+  boolean isUsable() {
+    return steps.stream()
+        .noneMatch(step -> step.result == Result.FAIL && !step.subject.equals(WhySelection.ZONE));
   }
 
   Result worst() {

@@ -11,6 +11,9 @@ import java.util.Optional;
 
 /** Explains this node's own choice of an instance: its reachability and its zone. Stateless. */
 final class WhySelection {
+  /** The subject of the step about the zone. */
+  static final String ZONE = "zone";
+
   private WhySelection() {}
 
   /** Returns the step of {@link WhyInstance}; empty if this node has made no choice. */
@@ -42,13 +45,13 @@ final class WhySelection {
     if (isBypassed && (isLocal || choice.isFailover())) {
       finding = "this node prefers the instances that are known to be healthy";
     } else if (isBypassed) {
-      finding = "this node prefers its own zone %s to nodes with %s".formatted(own, place);
-    } else if (isLocal) {
-      finding = "it is in zone " + own + ", which this node prefers";
+      finding = "the instance is in %s, and this node prefers zone %s".formatted(place, own);
+    } else if (!choice.isFailover() && isLocal) {
+      finding = "this node uses its own zone " + own;
     } else {
       finding = "this node uses all zones, because " + ZoneProblems.failoverReason(zones, snapshot);
     }
     return WhyInstance.condition(
-        isBypassed ? Result.FAIL : Result.OK, "zone", finding + " (prefer_zone)", "");
+        isBypassed ? Result.FAIL : Result.OK, ZONE, finding + " (prefer_zone)", "");
   }
 }

@@ -97,6 +97,27 @@ class WhyCommandTest {
   }
 
   @Test
+  void aWorkingZonePreferenceIsNoFailure() throws Exception {
+    String service = port("shop/web:80");
+    agent.members(
+        FakeMember.named("fake").withTag("products", "shop").withTag("zone", "a"),
+        FakeMember.named("web1").withAddr("127.0.0.2").withTag("svc", service).withTag("zone", "a"),
+        FakeMember.named("web2")
+            .withAddr("127.0.0.3")
+            .withTag("svc", service)
+            .withTag("zone", "b"));
+    assertThat(run("members --prefer-zone=*").status()).isZero();
+    try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {
+      assertThat(lock).isNotNull();
+      assertThat(out("why shop/web --prefer-zone=*", 0))
+          .contains("1 of 2 in rotation", "uses its own zone a");
+      assertThat(out("why shop/web web2 --prefer-zone=*", 1)).contains("is in zone b");
+    }
+    assertThat(Run.of("nodes", "--rpc-addr=" + agent.rpcAddr(), "--conf-dir=" + conf).out())
+        .containsPattern("ZONE\n(?s).*web2.* b\n");
+  }
+
+  @Test
   void showsTheWayOfAnInstance() throws Exception {
     assertThat(run("members").status()).isZero();
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false)) {

@@ -30,9 +30,9 @@ class WhySelectionTest {
 
   @ParameterizedTest
   @CsvSource({
-    "'',       a1, OK,   it is in zone a",
-    "'',       b1, FAIL, prefers its own zone a to nodes with zone b",
-    "'',       x1, FAIL, to nodes with no zone",
+    "'',       a1, OK,   uses its own zone a",
+    "'',       b1, FAIL, is in zone b",
+    "'',       x1, FAIL, is in no zone",
     "shop/web, b1, OK,   zone a has no healthy instance",
     "'',       c1, FAIL, cannot connect to it",
   })
