@@ -1,4 +1,4 @@
-"""Clusters of real processes on loopback addresses, each node with five services."""
+"""Clusters of real processes. By default, each node has five services."""
 
 import base64
 import json
@@ -9,13 +9,11 @@ import sys
 import urllib.request
 from collections.abc import Iterable
 
+from network import Loopback, Routed
+
 LAUNCHER = pathlib.Path(__file__).resolve().parents[2] / "serf-handler"
 SERVICES_PER_NODE = 5
 SERVICE_NAMES = 20
-
-
-def address(node: int) -> str:
-    return f"127.1.{node // 200}.{node % 200 + 1}"
 
 
 def services(node: int, prefix: str) -> list[dict]:
@@ -28,12 +26,20 @@ def services(node: int, prefix: str) -> list[dict]:
 class Cluster:
     """The processes and files of all nodes."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
-        self.folder = folder
+    def __init__(self, folder: pathlib.Path, network: Loopback | Routed) -> None:
+        self.folder, self.network = folder, network
         self.key = base64.b64encode(os.urandom(32)).decode()
         self.processes: dict[tuple[int, str], subprocess.Popen] = {}
 
     def boot(self, node: int) -> None:
+        raise NotImplementedError
+
+    def workload(self, node: int) -> dict:
+        """Returns the settings that depend on the benchmark, such as the services of a node."""
+        raise NotImplementedError
+
+    def join_command(self, node: int) -> list[str]:
+        """Returns the command that makes a node contact the first one."""
         raise NotImplementedError
 
     def shows(self, observer: int, nodes: int) -> bool:
@@ -43,6 +49,9 @@ class Cluster:
     def broadcasts(self) -> int | None:
         """Returns the number of events and queries so far, if it is known."""
         return None
+
+    def address(self, node: int) -> str:
+        return self.network.address(node)
 
     def file(self, node: int, name: str) -> pathlib.Path:
         return self.folder / f"n{node}" / name
@@ -56,7 +65,7 @@ class Cluster:
 
     def start(self, node: int, name: str, *command: str) -> None:
         with self.file(node, name + ".log").open("a") as log:
-            self.processes[node, name] = subprocess.Popen(command, stdout=log, stderr=log)
+            self.processes[node, name] = subprocess.Popen(self.network.command(node, *command), stdout=log, stderr=log)
 
     def of(self, nodes: Iterable[int]) -> list[subprocess.Popen]:
         wanted = set(nodes)
@@ -71,15 +80,24 @@ class Cluster:
 class SerfHandler(Cluster):
     """Serf agents and daemons with the settings that init and join write."""
 
+    def tags(self, node: int) -> dict[str, str]:
+        return {"products": "shop"}
+
+    def workload(self, node: int) -> dict:
+        return {"services": services(node, "shop/")}
+
+    def join_command(self, node: int) -> list[str]:
+        return ["serf", "join", f"-rpc-addr={self.address(node)}:7373", self.address(0)]
+
     def start_serf(self, node: int) -> None:
         settings = {
             "node_name": f"n{node}",
-            "bind": address(node),
-            "rpc_addr": f"{address(node)}:7373",
+            "bind": self.address(node),
+            "rpc_addr": f"{self.address(node)}:7373",
             "keyring_file": self.write(node, "keyring.json", [self.key]),
-            "retry_join": [address(0)] if node else [],
+            "retry_join": [self.address(0)] if node else [],
             "retry_interval": "1s",
-            "tags": {"products": "shop"},
+            "tags": self.tags(node),
         }
         self.start(node, "serf", "serf", "agent", "-config-file", self.write(node, "serf.json", settings))
 
@@ -87,12 +105,17 @@ class SerfHandler(Cluster):
         settings = {
             "conf_dir": str(self.file(node, "conf")),
             "keyring_file": str(self.file(node, "keyring.json")),
-            "rpc.addr": f"{address(node)}:7373",
-            "peer.listen": f"{address(node)}:7947",
-            "api.listen": f"{address(node)}:8500",
-            "services": services(node, "shop/"),
+            "rpc.addr": f"{self.address(node)}:7373",
+            "peer.listen": f"{self.address(node)}:7947",
+            "api.listen": f"{self.address(node)}:8500",
+            **self.workload(node),
         }
         self.start(node, "daemon", str(LAUNCHER), "agent", "--config", self.write(node, "settings.yml", settings))
+
+    def restart_daemon(self, node: int) -> None:
+        self.processes[node, "daemon"].terminate()
+        self.processes[node, "daemon"].wait()
+        self.start_daemon(node)
 
     def boot(self, node: int) -> None:
         self.start_serf(node)
@@ -105,7 +128,7 @@ class SerfHandler(Cluster):
     def broadcasts(self) -> int:
         if not self.processes:
             return 0
-        info = subprocess.check_output(["serf", "info", "-format=json", f"-rpc-addr={address(0)}:7373"], timeout=60)
+        info = subprocess.check_output(["serf", "info", "-format=json", f"-rpc-addr={self.address(0)}:7373"], timeout=60)
         clocks = json.loads(info)["serf"]
         return int(clocks["event_time"]) + int(clocks["query_time"]) - 2  # Both start at 1.
 
@@ -120,25 +143,31 @@ class SerfHandler(Cluster):
 class Consul(Cluster):
     """Consul agents, of which three are servers."""
 
+    def workload(self, node: int) -> dict:
+        return {"services": services(node, "")}
+
+    def join_command(self, node: int) -> list[str]:
+        return ["consul", "join", f"-http-addr={self.address(node)}:8500", self.address(0)]
+
     def boot(self, node: int) -> None:
         settings = {
             "node_name": f"n{node}",
-            "bind_addr": address(node),
-            "client_addr": address(node),
+            "bind_addr": self.address(node),
+            "client_addr": self.address(node),
             "data_dir": str(self.file(node, "data")),
             "encrypt": self.key,
-            "retry_join": [address(0)],
+            "retry_join": [self.address(0)],
             "retry_interval": "1s",
             "disable_update_check": True,
             "disable_host_node_id": True,
             "log_level": "err",
-            "services": services(node, ""),
+            **self.workload(node),
         } | ({"server": True, "bootstrap_expect": 3} if node < 3 else {})
         self.start(node, "consul", "consul", "agent", "-config-file", self.write(node, "consul.json", settings))
 
     def shows(self, observer: int, nodes: int) -> bool:
         if observer:  # All nodes read the servers' catalog.
             return True
-        url = f"http://{address(0)}:8500/v1/health/service/s%d?passing"
+        url = f"http://{self.address(0)}:8500/v1/health/service/s%d?passing"
         found = sum(len(json.load(urllib.request.urlopen(url % i, timeout=20))) for i in range(SERVICE_NAMES))
         return found == nodes * SERVICES_PER_NODE

@@ -2,6 +2,8 @@
 
   measure.py FOLDER NODES SECONDS_BETWEEN_STARTS SECONDS_OF_EACH_FAULT
 
+If SECONDS_BETWEEN_STARTS is "auto", each node starts as soon as there is idle CPU time.
+
 It runs itself in private network and PID namespaces, and therefore needs root. Consul is measured
 too if it is in the PATH.
 """
@@ -18,10 +20,13 @@ import time
 from collections.abc import Iterator
 
 from clusters import Cluster, Consul, SerfHandler
+from network import Loopback, isolate
 
 CONVERGENCE_SECONDS = 300
 IDLE_SECONDS = 30
 TIME_SLICES = 20
+MIN_IDLE_SHARE = 0.15
+MAX_PAUSE_SECONDS = 30
 
 
 def udp_packets() -> int:
@@ -39,10 +44,29 @@ def cpu_millis(cluster: Cluster) -> dict[int, int]:
     return times
 
 
+def cpu_ticks() -> tuple[int, int]:
+    """Returns the idle time, including I/O wait, and the total time of all cores."""
+    ticks = [int(field) for field in pathlib.Path("/proc/stat").read_text().split()[1:9]]
+    return ticks[3] + ticks[4], sum(ticks)
+
+
+def pause_after_start(spacing: str) -> None:
+    """Waits for a number of seconds or, with "auto", for a second with enough idle CPU time."""
+    if spacing != "auto":
+        time.sleep(float(spacing))
+        return
+    for _ in range(MAX_PAUSE_SECONDS):
+        idle_before, total_before = cpu_ticks()
+        time.sleep(1)
+        idle, total = cpu_ticks()
+        if idle - idle_before > MIN_IDLE_SHARE * (total - total_before):
+            return
+
+
 class Run:
     """The steps that both systems can take."""
 
-    def __init__(self, cluster: Cluster, prefix: str, size: int, spacing: float) -> None:
+    def __init__(self, cluster: Cluster, prefix: str, size: int, spacing: str) -> None:
         self.cluster, self.prefix, self.size, self.spacing = cluster, prefix, size, spacing
 
     @contextlib.contextmanager
@@ -79,7 +103,7 @@ class Run:
         with self.step(name):
             for node in nodes:
                 self.cluster.boot(node)
-                time.sleep(self.spacing)
+                pause_after_start(self.spacing)
             self.converge(self.size)
 
     def idle(self, name: str) -> None:
@@ -129,9 +153,7 @@ def lose_packets(seconds: float) -> None:
 def further_steps(run: Run, cluster: SerfHandler, fault_seconds: float) -> None:
     cluster.run("status", "--wait")
     with run.step("One daemon restarts"):
-        cluster.processes[2, "daemon"].terminate()
-        cluster.processes[2, "daemon"].wait()
-        cluster.start_daemon(2)
+        cluster.restart_daemon(2)
         time.sleep(IDLE_SECONDS)
     with run.step("A member without serf-handler joins"):
         cluster.start_serf(run.size)
@@ -151,18 +173,15 @@ def further_steps(run: Run, cluster: SerfHandler, fault_seconds: float) -> None:
 
 
 def main() -> None:
-    if os.getpid() != 1:
-        isolated = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        os.execvp("unshare", [*isolated, sys.executable, "-B", *sys.argv])
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    folder, size, spacing = pathlib.Path(sys.argv[1]), int(sys.argv[2]), float(sys.argv[3])
-    cluster = SerfHandler(folder / "serf-handler")
+    isolate()
+    folder, size, spacing = pathlib.Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
+    cluster = SerfHandler(folder / "serf-handler", Loopback())
     run = Run(cluster, "", size, spacing)
     run.common_steps()
     further_steps(run, cluster, float(sys.argv[4]))
     cluster.kill(range(size + 1))
     if shutil.which("consul"):
-        Run(Consul(folder / "consul"), "Consul: ", size, spacing).common_steps()
+        Run(Consul(folder / "consul", Loopback()), "Consul: ", size, spacing).common_steps()
 
 
 if __name__ == "__main__":

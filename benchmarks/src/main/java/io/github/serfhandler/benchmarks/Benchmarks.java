@@ -66,6 +66,7 @@ public final class Benchmarks {
       all.put("containers", (folder, report) -> new ContainerFigures(folder, report).run());
       all.put("scale", (folder, report) -> new Fleetwide(folder, report, 50, 5).run());
       all.put("nodes", RealNodes::run);
+      all.put("sites", RealNodes::sites);
       all.put("instances", (folder, report) -> new LargeCluster(folder, report).run());
       all.put("config", (folder, report) -> new ConfigFigures(folder, report).run());
       all.put("etcd", (folder, report) -> new EtcdFigures(folder, report).run());

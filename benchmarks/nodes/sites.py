@@ -1,0 +1,198 @@
+"""Measures what DNS clients see when nodes are cut off, and prints one JSON object per figure for ./bench sites.
+
+  sites.py FOLDER
+
+Each of 12 nodes runs a web server. Nine are in one zone, including Consul's servers, and three in another. The script
+runs itself in private namespaces, and therefore needs root. Consul is measured too if it is in the PATH.
+"""
+
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import pathlib
+import random
+import shutil
+import socket
+import statistics
+import struct
+import subprocess
+import sys
+import time
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from clusters import Cluster, Consul, SerfHandler
+from network import Routed, isolate
+
+NODES, LARGE_SITE, SMALL_SITE = range(12), range(9), range(9, 12)
+WEB_PORT, DNS_PORT = 8080, 8600
+CHECKS = [{"http": f"http://127.0.0.1:{WEB_PORT}/", "interval": "10s"}]
+FAULT_SECONDS = 60
+SETTLE_SECONDS = 10
+CONVERGENCE_SECONDS = 120
+TIMEOUT_SECONDS = 2
+REQUESTS_PER_SECOND = 10
+CRASHES = 5
+
+
+class SerfHandlerSites(SerfHandler):
+    prefer_zone = False
+
+    def tags(self, node: int) -> dict[str, str]:
+        return super().tags(node) | {"zone": "small" if node in SMALL_SITE else "large"}
+
+    def workload(self, node: int) -> dict:
+        return {
+            "services": [{"name": "shop/web", "port": WEB_PORT, "checks": CHECKS}],
+            "api.listen": "127.0.0.1:8500",
+            "dns.listen": f"{self.address(node)}:{DNS_PORT}",
+        } | ({"prefer_zone": ["shop/web"]} if self.prefer_zone else {})
+
+
+class ConsulSites(Consul):
+    def workload(self, node: int) -> dict:
+        return {
+            "services": [{"name": "web", "port": WEB_PORT, "checks": CHECKS}],
+            "domain": "serf",
+            # The cache lets an agent respond while it cannot reach any server.
+            "dns_config": {"allow_stale": True, "use_cache": True},
+        }
+
+
+def resolve(server: str) -> list[str]:
+    """Returns the addresses of the service, or none on an error. Over UDP, Consul would return only three."""
+    query = struct.pack(">6H", 1, 0, 1, 0, 0, 0) + b"\3web\7service\4serf\0" + struct.pack(">2H", 1, 1)
+    try:
+        with socket.create_connection((server, DNS_PORT), TIMEOUT_SECONDS) as connection, connection.makefile("rb") as stream:
+            connection.sendall(struct.pack(">H", len(query)) + query)
+            response = stream.read(int.from_bytes(stream.read(2), "big"))
+    except OSError:
+        return []
+    # An A record with a compressed name has 16 bytes, and ends with the address.
+    records = response[len(query) :][: 16 * int.from_bytes(response[6:8], "big")]
+    return [socket.inet_ntoa(address) for (address,) in struct.iter_unpack("12x4s", records)]
+
+
+def responds(address: str) -> bool:
+    try:
+        with contextlib.closing(http.client.HTTPConnection(address, WEB_PORT, TIMEOUT_SECONDS)) as connection:
+            connection.request("HEAD", "/")
+            return connection.getresponse().status == 200
+    except (OSError, http.client.HTTPException):
+        return False
+
+
+class Request(NamedTuple):
+    node: int
+    seconds_after_cut: float
+    addresses: set[str]
+    succeeded: bool
+
+
+class Run:
+    """The steps that both systems can take."""
+
+    def __init__(self, cluster: Cluster, network: Routed, prefix: str) -> None:
+        self.cluster, self.network, self.prefix = cluster, network, prefix
+
+    def report(self, what: str, values: list[float], unit: str, goal: float | None = None) -> None:
+        row = {"group": "", "what": f"{self.prefix}{what}, 12 real nodes", "unit": unit, "n": len(values)}
+        figures = {"median": statistics.median(values), "p95": max(values), "max": max(values)}
+        print(json.dumps(row | figures | ({"limit": goal} if goal and not self.prefix else {})), flush=True)
+
+    def start_web(self, node: int) -> None:
+        empty = self.cluster.file(node, "www")
+        empty.mkdir(parents=True, exist_ok=True)
+        self.cluster.start(node, "web", sys.executable, "-m", "http.server", "-d", str(empty), str(WEB_PORT))
+
+    def await_dns(self, observer: int, nodes: Iterable[int]) -> None:
+        expected, deadline = set(map(self.network.address, nodes)), time.monotonic() + CONVERGENCE_SECONDS
+        while (found := set(resolve(self.network.address(observer)))) != expected:
+            if time.monotonic() > deadline:
+                sys.exit(f"{self.prefix}DNS on n{observer} returns {sorted(found)} instead of {sorted(expected)}")
+            time.sleep(0.01)
+
+    def settle(self) -> None:
+        for node in NODES:
+            self.await_dns(node, NODES)
+        time.sleep(SETTLE_SECONDS)
+
+    def request(self, node: int, cut: float) -> Request:
+        """Resolves the service on a node and tries the first address, without a cache or a retry."""
+        self.network.enter(node)
+        sent, addresses = time.monotonic(), resolve(self.network.address(node))
+        return Request(node, sent - cut, set(addresses), bool(addresses) and responds(addresses[0]))
+
+    def partition(self, cut_off: range, clients: range) -> list[Request]:
+        """Sends requests during a partition at a steady rate, whether or not earlier ones have ended."""
+        self.settle()
+        self.network.cut_off(cut_off)
+        cut, requests = time.monotonic(), []
+        with concurrent.futures.ThreadPoolExecutor(2 * TIMEOUT_SECONDS * REQUESTS_PER_SECOND * len(clients)) as pool:
+            for tick in range(FAULT_SECONDS * REQUESTS_PER_SECOND):
+                time.sleep(max(0, cut + tick / REQUESTS_PER_SECOND - time.monotonic()))
+                requests += [pool.submit(self.request, node, cut) for node in clients]
+        self.network.heal()
+        for node in cut_off:  # Without this, the nodes try to reconnect only every 30 s.
+            subprocess.run(self.cluster.join_command(node), stdout=subprocess.DEVNULL, timeout=60, check=True)
+        return [request.result() for request in requests]
+
+    def report_side(self, name: str, side: range, requests: list[Request], goal: float | None = None) -> None:
+        """Reports what the clients on one side saw. The time is FAULT_SECONDS if DNS was wrong until the end."""
+        reachable = set(map(self.network.address, side))
+        own = [request for request in requests if request.node in side]
+        wrong = [r.seconds_after_cut for r in own if not r.addresses or r.addresses - reachable]
+        seconds = min(FAULT_SECONDS, max(wrong, default=0) + 1 / REQUESTS_PER_SECOND)
+        self.report(f"{name}: until DNS has only reachable instances", [seconds], "s", goal)
+        self.report(f"{name}: failed requests", [100 * sum(not r.succeeded for r in own) / len(own)], "%")
+
+    def common_steps(self) -> None:
+        for node in NODES:
+            self.start_web(node)
+            self.cluster.boot(node)
+            time.sleep(0.7)
+        # To the other nodes, a node that is cut off is a lost machine.
+        requests = self.partition(NODES[-1:], clients=NODES[-4:])
+        self.report_side("A machine is lost", NODES[:-1], requests)
+        self.report_side("One node is cut off", NODES[-1:], requests)
+        requests = self.partition(SMALL_SITE, clients=SMALL_SITE)
+        self.report_side("Three nodes are cut off", SMALL_SITE, requests, goal=30)
+
+
+def zone_failover(run: Run, cluster: SerfHandlerSites) -> None:
+    observer, *others = SMALL_SITE
+    run.settle()
+    cluster.prefer_zone = True
+    cluster.restart_daemon(observer)
+    run.await_dns(observer, SMALL_SITE)
+    for node in SMALL_SITE:
+        cluster.processes[node, "web"].kill()
+    run.await_dns(observer, LARGE_SITE)
+    millis = []
+    for crash in range(CRASHES):
+        node = others[crash % len(others)]
+        run.start_web(node)
+        run.await_dns(observer, [node])
+        time.sleep(random.uniform(2, 3))
+        begin = time.monotonic()
+        cluster.processes[node, "web"].kill()
+        run.await_dns(observer, LARGE_SITE)
+        millis.append((time.monotonic() - begin) * 1000)
+    run.report("last local instance crashes -> DNS returns the other zone", millis, "ms", goal=1000)
+
+
+def main() -> None:
+    isolate()
+    folder, network = pathlib.Path(sys.argv[1]), Routed(len(NODES))
+    cluster = SerfHandlerSites(folder / "serf-handler", network)
+    run = Run(cluster, network, "")
+    run.common_steps()
+    zone_failover(run, cluster)
+    cluster.kill(NODES)
+    if shutil.which("consul"):
+        Run(ConsulSites(folder / "consul", network), network, "Consul: ").common_steps()
+
+
+if __name__ == "__main__":
+    main()
