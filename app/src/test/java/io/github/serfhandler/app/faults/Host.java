@@ -25,6 +25,7 @@ final class Host {
   private String address;
   private String nodeName;
   private String serfSettings = "";
+  private String moreTags = "";
   private final Namespaces enclosure;
   private final Programs programs;
   private final Path folder;
@@ -81,10 +82,10 @@ final class Host {
           "retry_join": ["10.99.0.1", "10.99.0.2"],
           "retry_interval": "5s",
           "skip_leave_on_interrupt": true,
-          "tags": {"products": "shop"}
+          "tags": {"products": "shop"%s}
         }
         """
-            .formatted(serfSettings, nodeName, address));
+            .formatted(serfSettings, nodeName, address, moreTags));
   }
 
   /**
@@ -94,6 +95,12 @@ final class Host {
   void configureSerf(String node, String more) {
     nodeName = node;
     serfSettings = more;
+    writeSerf();
+  }
+
+  /** Adds a tag for the next start of the Serf agent. */
+  void addTag(String key, String value) {
+    moreTags += ", \"%s\": \"%s\"".formatted(key, value);
     writeSerf();
   }
 

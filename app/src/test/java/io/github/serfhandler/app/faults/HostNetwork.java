@@ -1,5 +1,7 @@
 package io.github.serfhandler.app.faults;
 
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -41,6 +43,21 @@ final class HostNetwork implements AutoCloseable {
             """,
             bridge,
             other);
+  }
+
+  /**
+   * Connects two bridges through {@code scripts/slow-link}.
+   *
+   * @param dropped an existing file that selects the packets to drop, as that script describes
+   */
+  void linkWithDelay(String bridge, String other, Duration roundTrip, Path dropped) {
+    String script = Path.of("../scripts/slow-link").toAbsolutePath().toString();
+    bridges
+        .where("true </dev/net/tun", "may not make TAP devices here")
+        .start(
+            dropped.resolveSibling("link.log"),
+            List.of(script, bridge, other, "" + roundTrip.toMillis(), dropped.toString()));
+    bridges.runUntilDone("ip link show up master \"$1\" | grep -q \"link-$1\"", other);
   }
 
   /** Adds a host, which has the address {@code 10.99.0.NUMBER}; the first one has number 1. */

@@ -388,6 +388,11 @@ final class RoutineFleet implements AutoCloseable {
 
   /** Returns the last lines of all logs, for failure messages. */
   String logs() {
+    return logs(hosts);
+  }
+
+  /** Returns the last lines of the logs of these machines. */
+  static String logs(List<Host> hosts) {
     StringBuilder logs = new StringBuilder();
     for (Host host : hosts) {
       for (Unit unit : Arrays.asList(host.agent(), host.serf())) {
