@@ -99,7 +99,8 @@ class SerfHandler(Cluster):
             "retry_interval": "1s",
             "tags": self.tags(node),
         }
-        self.start(node, "serf", "serf", "agent", "-config-file", self.write(node, "serf.json", settings))
+        priority = ["nice", "-n", "-10"]  # As in the unit that init writes.
+        self.start(node, "serf", *priority, "serf", "agent", "-config-file", self.write(node, "serf.json", settings))
 
     def start_daemon(self, node: int) -> None:
         settings = {
