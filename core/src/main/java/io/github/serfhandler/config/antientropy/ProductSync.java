@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>After a start or a network partition, the node asks a few nodes directly for their digests
- * instead of broadcasting its own. If they differ, it pulls from one of them and asks again, so
- * that only a remaining difference is broadcast.
+ * instead of broadcasting its own. If one of them may be ahead, it pulls from that node and asks
+ * again, so that only a remaining difference is broadcast.
  *
  * <p>If a tombstone is missing from the list of a node that has too many keys, this node archives
  * it too instead of sending it, so that all nodes agree again.
@@ -292,6 +292,7 @@ final class ProductSync {
         trickle.settle(sender.delays(), now);
       }
     } else if (directPull == DirectPull.ALLOWED
+        && digest.items().stream().anyMatch(this::mayBeAhead)
         && !digest.node().isEmpty()
         && sender.network.canPull(digest.node())) {
       directPull = DirectPull.STARTED;
@@ -304,6 +305,20 @@ final class ProductSync {
       receivedDigest(digest, now);
     }
     directAttempts = -1;
+  }
+
+  /** Returns whether another node's keys suggest that it has a version which this node lacks. */
+  private boolean mayBeAhead(Item theirs) {
+    if (theirs.lines().isEmpty()) {
+      return theirs.sum().count() >= keys.sum(theirs.prefix()).count();
+    }
+    for (KeyDigest line : theirs.lines().get()) {
+      LocalKey mine = keys.find(line.key());
+      if (mine == null || line.isNewerThan(mine.line)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Records an update from the network; returns whether this node sent it. */

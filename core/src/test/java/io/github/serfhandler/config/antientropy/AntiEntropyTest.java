@@ -85,6 +85,16 @@ class AntiEntropyTest implements GossipNetwork {
   }
 
   @Test
+  void doesNotPullFromANodeThatIsBehind() {
+    holds("a", revision(2, "y"));
+    holds("b", revision(1, "x"));
+    respondToNextRequest(direct(line("a", revision(1, "x"))));
+
+    assertThat(pulls).isEmpty();
+    assertThat(isOutOfSync()).isTrue();
+  }
+
+  @Test
   void learnsFromADirectRequestThatAnotherNodeHasCaughtUp() {
     holds("a", revision(2, "y"));
     receive(list());
