@@ -125,7 +125,8 @@ public enum ProblemCode {
   CONTAINER_CRASHING(110, Kind.SERVICE),
   GOSSIP_OVERLOADED(111, Kind.NODE),
   ZONE_FAILOVER(112, Kind.SERVICE),
-  ZONE_PREFERENCE_UNUSED(113, Kind.MACHINE);
+  ZONE_PREFERENCE_UNUSED(113, Kind.MACHINE),
+  NODE_ADDRESS_LOST(114, Kind.NODE);
 
   private final int number;
   private final Kind kind;
