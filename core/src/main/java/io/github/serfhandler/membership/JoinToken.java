@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
@@ -43,7 +44,10 @@ public final class JoinToken {
 
   private static final int KEY_BYTES = 16;
   private static final byte[] KEY_LABEL = "serf-handler join token 1".getBytes(UTF_8);
-  private static final Pattern TEXT = Pattern.compile(Pattern.quote(PREFIX) + "([\\w-]*)");
+
+  /** Matches a token and the words after it, which are its rest if the line was wrapped. */
+  private static final Pattern TEXT =
+      Pattern.compile(Pattern.quote(PREFIX) + "(?=([\\w\\s\\h-]{0,8192}))");
 
   private final long clusterId;
   private final Instant expiry;
@@ -85,7 +89,8 @@ public final class JoinToken {
   }
 
   /**
-   * Parses the first token in a text, such as the line that {@code invite} prints.
+   * Parses the first valid token in a text, such as the line that {@code invite} prints. The token
+   * may contain spaces and line breaks.
    *
    * @throws IllegalArgumentException if there is no valid token; the message does not quote it
    */
@@ -94,15 +99,28 @@ public final class JoinToken {
     if (!found.find()) {
       throw new IllegalArgumentException("a join token starts with " + PREFIX);
     }
+    do {
+      StringBuilder joined = new StringBuilder();
+      for (String word : found.group(1).split("[\\s\\h]+", -1)) {
+        Optional<JoinToken> token = decode(joined.append(word).toString());
+        if (token.isPresent()) {
+          return token.get();
+        }
+      }
+    } while (found.find());
+    throw new IllegalArgumentException("the token is incomplete or mistyped");
+  }
+
+  private static Optional<JoinToken> decode(String base64) {
     try {
-      byte[] bytes = Base64.getUrlDecoder().decode(found.group(1));
+      byte[] bytes = Base64.getUrlDecoder().decode(base64);
       int length = bytes.length - Integer.BYTES;
       if (length < 0 || ByteBuffer.wrap(bytes).getInt(length) != checksum(bytes, length)) {
-        throw new IOException("wrong checksum");
+        return Optional.empty();
       }
-      return read(new DataInputStream(new ByteArrayInputStream(bytes, 0, length)));
+      return Optional.of(read(new DataInputStream(new ByteArrayInputStream(bytes, 0, length))));
     } catch (IOException | IllegalArgumentException | DateTimeException e) {
-      throw new IllegalArgumentException("the token is incomplete or mistyped", e);
+      return Optional.empty();
     }
   }
 

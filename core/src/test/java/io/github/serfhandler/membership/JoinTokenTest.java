@@ -32,6 +32,18 @@ class JoinTokenTest {
     assertThat(read.isIssuedBy(Keyring.generate())).isFalse();
   }
 
+  @Test
+  void isFoundIfItWasWrappedOrPastedTwice() {
+    String text = token.text();
+    for (int i = JoinToken.PREFIX.length(); i < text.length(); i++) {
+      for (String gap : List.of(" ", "\r\n  ", "\u00a0")) {
+        String pasted = text.substring(0, i) + gap + text.substring(i) + "\nKeep the token";
+        assertThat(JoinToken.parse(pasted).text()).isEqualTo(text);
+      }
+    }
+    assertThat(JoinToken.parse(("serf-handler join " + text).repeat(2)).text()).isEqualTo(text);
+  }
+
   /** Tokens are stored in launch templates for up to a year, so upgrades must accept them. */
   @Test
   void keepsItsFormat() {

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Arguments {
   private final Command command;
+  private final String[] args;
 
   /**
    * Unparsed setting values by flag. They are validated later, together with the other settings.
@@ -45,6 +46,7 @@ final class Arguments {
    */
   Arguments(Command command, String[] args, int from) {
     this.command = command;
+    this.args = args;
     boolean flagsEnded = false;
     for (int i = from; i < args.length; i++) {
       String arg = args[i];
@@ -88,11 +90,25 @@ final class Arguments {
     String[] names = command.arguments().isEmpty() ? new String[0] : command.arguments().split(" ");
     boolean isOpen = command.arguments().endsWith(" ...");
     if (rest.size() > names.length && !isOpen) {
+      if (takesToken()) {
+        throw splitToken();
+      }
       throw new UsageException("unexpected argument " + SafeText.quote(rest.get(names.length)));
     }
     if (rest.size() < names.length && !names[rest.size()].matches("\\[.*|\\.\\.\\.")) {
       throw new UsageException(names[rest.size()] + " is missing");
     }
+  }
+
+  private boolean takesToken() {
+    return command.arguments().contains("TOKEN");
+  }
+
+  private UsageException splitToken() {
+    return new UsageException(
+        takesToken()
+            ? "expected one token or address, but found several arguments; paste the token once, without spaces or line breaks"
+            : command.name() + " takes no join token");
   }
 
   /** Parses one flag and returns whether it consumed the next argument as its value. */
@@ -169,6 +185,9 @@ final class Arguments {
   }
 
   private UsageException unknown(String flag) {
+    if (new TokenRedactor(args).isSecret(flag)) {
+      return splitToken();
+    }
     if (find(flag, SettingsTable.ALL) != null) {
       return new UsageException(flag + " is not an option of " + command.name());
     }

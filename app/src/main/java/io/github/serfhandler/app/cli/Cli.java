@@ -51,6 +51,9 @@ public final class Cli {
   private final PrintStream err;
   private final Path defaultFile;
 
+  /** The arguments of the current run. */
+  private String[] typed = {};
+
   /**
    * Creates a dispatcher for a table of commands.
    *
@@ -71,6 +74,7 @@ public final class Cli {
 
   /** Runs the command that the arguments name, and returns its exit status. */
   public int run(String[] args) {
+    typed = args.clone();
     int status = dispatch(args);
     out.flush();
     err.flush();
@@ -180,7 +184,7 @@ public final class Cli {
       return command.isOptional(environment) ? ExitStatus.DONE : status;
     } catch (SettingsException e) {
       for (String problem : e.problems()) {
-        err.println(problem);
+        err.println(redact(problem));
       }
       return command.isOptional(environment) ? ExitStatus.DONE : ExitStatus.USAGE;
     } catch (InterruptedException e) {
@@ -197,9 +201,9 @@ public final class Cli {
         | RejectedException
         | TooLongException
         | UncheckedIOException e) {
-      return failed(String.valueOf(e.getMessage()), e, traces);
+      return failed(redact(String.valueOf(e.getMessage())), e, traces);
     } catch (IOException e) {
-      return failed(FailedException.describe(e), e, traces);
+      return failed(redact(FailedException.describe(e)), e, traces);
     } catch (RuntimeException | Error e) {
       if (isOutOfMemory(e)) {
         boolean isThread =
@@ -293,8 +297,13 @@ public final class Cli {
 
   private int usageError(String command, String message) {
     String help = command.isEmpty() ? PROGRAM + " --help" : PROGRAM + " " + command + " --help";
-    err.println(PROGRAM + ": " + message + (message.endsWith("?") ? " see " : "; see ") + help);
+    err.println(
+        PROGRAM + ": " + redact(message) + (message.endsWith("?") ? " see " : "; see ") + help);
     return ExitStatus.USAGE;
+  }
+
+  private String redact(String message) {
+    return new TokenRedactor(typed).redact(message);
   }
 
   private int failed(String message, Throwable e, boolean traces) {
