@@ -45,6 +45,8 @@ id serf-handler >/dev/null 2>&1 ||
 /usr/libexec/serf-handler/scripts/make-archive /usr/libexec/serf-handler >/dev/null 2>&1 </dev/null || :
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || :
+  # Updates the Serf agent of init or join for its next start, without restarting it.
+  [ ! -e /etc/serf/serf-handler.json ] || serf-handler prepare-serf >/dev/null || :
   # See %%preun.
   if /usr/libexec/serf-handler/scripts/local-serf info 2>/dev/null | grep -q serf_handler; then /usr/libexec/serf-handler/scripts/local-serf tags -delete serf_handler >/dev/null || :; fi
   systemctl try-restart serf-handler.service 'serf-handler-watch*' 'serf-handler-directory*' || :

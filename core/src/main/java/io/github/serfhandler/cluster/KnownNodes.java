@@ -43,8 +43,9 @@ import java.util.function.BiPredicate;
  * uninstalled, the node has the tag {@value #REMOVED_TAG}.
  *
  * @param self the name of this node
- * @param address the address of this node, so that another machine with a copy of the file ignores
- *     its content
+ * @param address the address of this node. If both the name and the address change, the two fields
+ *     keep their values until the node meets other members. If it knows none of them, the file was
+ *     copied to another cluster, and its content is discarded
  * @param nodes the other nodes by name, at most {@value #MAX_NODES}
  */
 public record KnownNodes(String self, String address, SortedMap<String, Known> nodes) {
@@ -264,7 +265,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   public KnownNodes next(String agent, Catalog catalog, boolean mayHaveRestarted, long now) {
     String here = catalog.node(agent).map(KnownNodes::addressOf).orElse("");
     SortedMap<String, Known> next = new TreeMap<>();
-    if (agent.equals(self) || (!here.isEmpty() && here.equals(address))) {
+    boolean isSame = agent.equals(self) || (!here.isEmpty() && here.equals(address));
+    List<String> others =
+        catalog.nodes().stream().map(Node::name).filter(name -> !name.equals(agent)).toList();
+    boolean isUndecided = !isSame && others.isEmpty() && !nodes.isEmpty() && !isLoopback(here);
+    if (isSame || isUndecided || others.stream().anyMatch(nodes::containsKey)) {
       nodes.forEach(
           (name, known) -> {
             if (catalog.node(name).isPresent()) {
@@ -291,7 +296,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
                 known.address.isEmpty()
                     || (known.isOutdated(now) && !(isAlone && known.isLost()))
                     || (isLoopback(known.address) && !isLoopback(here)));
-    if (next.values().stream().anyMatch(Known::isAbsent)) {
+    // A node that is alone may have received the address of the only member that it knows.
+    if (next.values().stream().anyMatch(Known::isAbsent) && !isAlone) {
       Set<String> used = new HashSet<>();
       for (Node node : catalog.nodes()) {
         if (!Known.of(node, now).hasLeft()) {
@@ -301,7 +307,8 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
       // Another member has the same address, so the node was renamed.
       next.values().removeIf(known -> known.isAbsent() && used.contains(known.address));
     }
-    KnownNodes result = new KnownNodes(agent, here, next);
+    KnownNodes result =
+        isUndecided ? new KnownNodes(self, address, next) : new KnownNodes(agent, here, next);
     return result.equals(this) ? this : result;
   }
 
@@ -426,6 +433,11 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** Returns the addresses, by name, of a random sample of the nodes that have been lost. */
   public Map<String, InetSocketAddress> addressesToRejoin() {
     return socketAddresses((name, known) -> known.isLost());
+  }
+
+  /** Returns the addresses, by name, of a random sample of the nodes that have not left. */
+  public Map<String, InetSocketAddress> addressesOfMembers() {
+    return socketAddresses((name, known) -> !known.hasLeft() || known.isLost());
   }
 
   /** Returns a copy without a node. */

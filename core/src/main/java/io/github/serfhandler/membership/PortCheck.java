@@ -2,7 +2,12 @@ package io.github.serfhandler.membership;
 
 import io.github.serfhandler.service.replication.SerfPing;
 import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,5 +39,33 @@ public final class PortCheck {
       blocked.add(serf.getPort() + "/udp");
     }
     return new ArrayList<>(blocked);
+  }
+
+  /**
+   * Responds to another node's check at an address where Serf does not run yet.
+   *
+   * @param check asks the other node, and returns its result
+   */
+  @SuppressWarnings("try") // The kernel accepts the TCP connections.
+  public static <T, E extends Exception> T standIn(
+      InetSocketAddress serf, WorkerThread.Call<T, E> check)
+      throws E, IOException, InterruptedException {
+    try (ServerSocket unused = new ServerSocket(serf.getPort(), 0, serf.getAddress());
+        DatagramSocket udp = new DatagramSocket(serf)) {
+      new Thread(() -> echo(udp)).start();
+      return check.run();
+    }
+  }
+
+  private static void echo(DatagramSocket socket) {
+    DatagramPacket packet = new DatagramPacket(new byte[1], 1);
+    try {
+      while (true) {
+        socket.receive(packet);
+        socket.send(packet);
+      }
+    } catch (IOException e) {
+      // The socket was closed, or the response cannot be sent, which the check then reports.
+    }
   }
 }

@@ -1,24 +1,30 @@
 package io.github.serfhandler.membership;
 
+import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.service.replication.RemoteMembers;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.ConnectProbe;
 import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
+import java.net.ProtocolException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the Serf agent to former members that it no longer knows. Thread-safe.
@@ -29,7 +35,8 @@ import java.util.function.Supplier;
  * and the two halves merge as soon as the network allows it.
  *
  * <p>A node that is alone tries every two seconds. Other nodes back off, and the more so the larger
- * their cluster is, because one success is enough for all of them.
+ * their cluster is, because one success is enough for all of them. The {@link IdentityGuard}
+ * approves each join.
  */
 public final class Rejoiner implements SnapshotListener, AutoCloseable {
   private static final Duration FIRST_DELAY = Duration.ofSeconds(2);
@@ -41,71 +48,134 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
 
   private static final int MAX_JOINS = 3;
 
+  /**
+   * How often the name is claimed without backing off, while members detect the old address's
+   * failure.
+   */
+  private static final int PROMPT_CLAIMS = 15;
+
+  /** The local Serf agent, and the number of alive members including that agent. */
+  private record View(Member self, long alive) {}
+
   private final Supplier<KnownNodes> known;
   private final Supplier<SerfClient> clients;
+  private final Supplier<Keyring> keyring;
+  private final IdentityGuard guard;
   private final Logger log;
   private final WorkerThread worker = new WorkerThread();
 
-  /** The number of alive members, including this node; 0 while the Serf agent is unavailable. */
-  private volatile long alive;
+  /** Null while the Serf agent is unavailable. */
+  private volatile @Nullable View view;
 
   // Confined to the worker thread.
   private final Backoff backoff = new Backoff(FIRST_DELAY, MAX_DELAY);
   private long due = System.nanoTime();
+  private int refusedClaims;
 
   /**
-   * Creates a rejoiner, whose thread starts when a node is missing.
+   * Creates a rejoiner, whose thread starts with the first pass.
    *
    * @param known supplies the nodes, which must be updated before this listener is called
    * @param clients opens a new connection, because a join can block one for many seconds
    */
-  public Rejoiner(Supplier<KnownNodes> known, Supplier<SerfClient> clients, Logger log) {
+  public Rejoiner(
+      Supplier<KnownNodes> known,
+      Supplier<SerfClient> clients,
+      Supplier<Keyring> keyring,
+      IdentityGuard guard,
+      Logger log) {
     this.known = known;
     this.clients = clients;
+    this.keyring = keyring;
+    this.guard = guard;
     this.log = log;
   }
 
   @Override
   public void lost(SerfException reason, boolean wasReachable) {
-    alive = 0;
+    view = null;
     worker.signal();
   }
 
   @Override
   public void passed(PassResult result) {
-    alive = result.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).count();
-    if (!known.get().isComplete()) {
-      worker.start("rejoin", this::step, log);
-      worker.signal();
-    }
+    List<Member> alive =
+        result.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).toList();
+    view =
+        alive.stream()
+            .filter(one -> one.name().equals(result.agentName()))
+            .findAny()
+            .map(self -> new View(self, alive.size()))
+            .orElse(null);
+    worker.start("rejoin", this::step, log);
+    worker.signal();
   }
 
   private long step() throws InterruptedException {
-    Map<String, InetSocketAddress> missing = new HashMap<>(known.get().addressesToRejoin());
-    if (missing.isEmpty() || alive == 0) {
-      backoff.reset();
-      due = System.nanoTime();
-      return WorkerThread.NEVER;
+    View current = view;
+    if (current == null) {
+      return reset(WorkerThread.NEVER);
+    }
+    NameClaim claim = new NameClaim(current.self, keyring.get());
+    boolean isAlone = current.alive == 1;
+    KnownNodes nodes = known.get();
+    if (!guard.review(claim, !isAlone, !nodes.nodes().isEmpty()) || nodes.isComplete()) {
+      return reset(FIRST_DELAY.toNanos());
     }
     if (due - System.nanoTime() <= 0) {
+      Map<String, InetSocketAddress> missing = new HashMap<>(nodes.addressesToRejoin());
+      // If this node has received another node's address, the two may have swapped addresses.
+      InetSocketAddress own = NameClaim.gossipPort(current.self);
+      missing.replaceAll((name, address) -> address.equals(own) ? guard.formerAddress() : address);
+      missing.values().removeIf(own::equals);
       // Probe first, because Serf would wait 10 s for each machine that is switched off.
-      Set<String> closed = ConnectProbe.failures(missing, PROBE_TIMEOUT).keySet();
-      missing.keySet().removeAll(closed);
-      missing.entrySet().stream().limit(MAX_JOINS).forEach(this::join);
+      missing.keySet().removeAll(ConnectProbe.failures(missing, PROBE_TIMEOUT).keySet());
+      boolean isWaiting =
+          missing.isEmpty() || (!joinSome(missing, claim) && ++refusedClaims <= PROMPT_CLAIMS);
       Duration delay =
-          alive == 1 && missing.isEmpty()
+          isAlone && isWaiting
               ? FIRST_DELAY
-              : backoff.nextWithJitter().multipliedBy(1 + alive / MEMBERS_PER_DELAY);
+              : backoff.nextWithJitter().multipliedBy(1 + current.alive / MEMBERS_PER_DELAY);
       due = System.nanoTime() + delay.toNanos();
     }
-    return Math.max(0, due - System.nanoTime());
+    return Math.max(0, Math.min(FIRST_DELAY.toNanos(), due - System.nanoTime()));
   }
 
-  private void join(Map.Entry<String, InetSocketAddress> node) {
-    String address = Addresses.text(node.getValue());
+  private long reset(long delay) {
+    backoff.reset();
+    refusedClaims = 0;
+    due = System.nanoTime();
+    return delay;
+  }
+
+  /** Joins a few of the nodes; false if one of them lists this node's name at another address. */
+  private boolean joinSome(Map<String, InetSocketAddress> nodes, NameClaim claim)
+      throws InterruptedException {
+    List<InetSocketAddress> remaining = new ArrayList<>(nodes.values());
+    Collections.shuffle(remaining);
+    for (int i = 0; i < MAX_JOINS && !remaining.isEmpty(); i++) {
+      InetSocketAddress address = remaining.remove(0);
+      try {
+        RemoteMembers members = RemoteMembers.read(address, claim.keyring().decoded());
+        if (!guard.admits(claim, members)) {
+          return false;
+        }
+        members.alive().forEach(member -> remaining.remove(NameClaim.gossipPort(member)));
+        join(address);
+      } catch (ProtocolException e) {
+        join(address); // The Serf agent may understand the member, although this process does not.
+      } catch (IOException e) {
+        log.log(Level.DEBUG, "cannot read the members at " + Addresses.text(address) + ": " + e);
+      }
+    }
+    return true;
+  }
+
+  private void join(InetSocketAddress member) {
+    String address = Addresses.text(member);
     try (SerfClient client = clients.get()) {
       int unused = client.join(List.of(address), /* replay= */ false);
-      log.log(Level.INFO, "reconnected to %s at %s".formatted(node.getKey(), address));
+      log.log(Level.INFO, "reconnected to the member at " + address);
     } catch (SerfException e) {
       // status reports a node whose Serf agent runs but has not joined.
       log.log(Level.DEBUG, "cannot reconnect to " + address + ": " + e.getMessage());

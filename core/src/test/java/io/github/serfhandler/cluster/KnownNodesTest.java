@@ -137,10 +137,14 @@ class KnownNodesTest {
   }
 
   @Test
-  void belongsToOneMachine() {
+  void belongsToOneClusterWhateverTheNameAndAddress() {
     look(node(2, ALIVE));
     KnownNodes copy = known.next("web9", Catalog.of(List.of(node(9, ALIVE))), true, now);
-    assertThat(copy.nodes()).isEmpty();
+    assertThat(copy.addressesToRejoin()).containsOnlyKeys("web2");
+    Catalog otherCluster = Catalog.of(List.of(node(9, ALIVE), node(8, ALIVE)));
+    assertThat(copy.next("web9", otherCluster, false, now).nodes()).containsOnlyKeys("web8");
+    Catalog swapped = Catalog.of(List.of(member("web1", "10.0.0.2", ALIVE)));
+    assertThat(known.next("web1", swapped, true, now).lost()).containsOnlyKeys("web2");
     Member renamed = member("shop1", "10.0.0.1", ALIVE);
     assertThat(known.next("shop1", Catalog.of(List.of(renamed)), true, now).nodes())
         .containsOnlyKeys("web2");

@@ -21,8 +21,7 @@ import java.util.Optional;
 
 /**
  * Forgets removed nodes, and deletes outdated tags. If {@code keyring_file} is set, it also admits
- * new machines and reconnects to lost nodes. It must be added after {@link ClusterModule}, which
- * updates the known nodes.
+ * new machines. It must be added after {@link ClusterModule}, which updates the known nodes.
  *
  * @param sync the owner of the peer port; empty if this node receives no configuration
  */
@@ -39,9 +38,6 @@ record MembershipModule(Context context, Optional<ConfigSync> sync) implements A
     Factories.keyringFile(context.settings())
         .ifPresent(
             keyring -> {
-              Rejoiner rejoiner = new Rejoiner(cluster::known, this::newClient, log());
-              registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
-              registry.listen(Stage.CLUSTER, rejoiner);
               registry.housekeeping.add(keyring::current);
               registry.report(context.timing().retryGrace(), keyring::readProblems);
               registry.report(Duration.ZERO, keyring::rotationProblems);

@@ -53,6 +53,7 @@ final class Modules {
     modules.add(
         new ClusterModule(context, files.files, Optional.of(config.replica), replication.peers));
     modules.add(new MembershipModule(context, config.sync));
+    modules.add(new RejoinModule(context));
     modules.add(new CompletenessModule(context, replication::causeOfMissingRecords));
     config.replica.addListener(context.state().configuration().metadata(context.settings()));
   }
@@ -64,6 +65,7 @@ final class Modules {
     modules.add(NetworkModule.withoutEvents(context, files));
     modules.add(new ClusterModule(context, files.files, Optional.empty(), PeerMessages.none()));
     modules.add(new MembershipModule(context, Optional.empty()));
+    modules.add(new RejoinModule(context));
     modules.add(new CompletenessModule(context, () -> Cause.NOT_REQUESTED));
   }
 

@@ -19,6 +19,7 @@ import io.github.serfhandler.app.commands.setup.InitCommand;
 import io.github.serfhandler.app.commands.setup.InviteCommand;
 import io.github.serfhandler.app.commands.setup.JoinCommand;
 import io.github.serfhandler.app.commands.setup.LeaveCommand;
+import io.github.serfhandler.app.commands.setup.PrepareSerfCommand;
 import io.github.serfhandler.app.commands.setup.RemoveCommand;
 import io.github.serfhandler.app.commands.setup.RotateKeysCommand;
 import io.github.serfhandler.handler.HandlerProvider;
@@ -39,6 +40,7 @@ public final class Commands implements CommandTable {
           "leave",
           "remove",
           "rotate-keys",
+          "prepare-serf",
           "agent",
           "event",
           "members",
@@ -151,6 +153,7 @@ public final class Commands implements CommandTable {
           case "leave" -> LeaveCommand.command(this);
           case "remove" -> RemoveCommand.command();
           case "rotate-keys" -> RotateKeysCommand.command();
+          case "prepare-serf" -> PrepareSerfCommand.command();
           case "agent" -> AgentCommand.command(providers);
           case "event" -> EventCommand.command(providers);
           case "members" -> MembersCommand.command();

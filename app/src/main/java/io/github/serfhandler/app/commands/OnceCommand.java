@@ -165,7 +165,7 @@ final class OnceCommand {
     SortedSet<String> lost = new TreeSet<>(NaturalOrder.INSTANCE);
     KnownNodes known = ClusterReport.knownNodes(invocation.settings());
     // Use the saved node list, because a restarted Serf agent knows no other members.
-    if (known.self().equals(self)) {
+    if (known.self().equals(self) || members.size() == 1) {
       known
           .nodes()
           .forEach(

@@ -1,30 +1,37 @@
 package io.github.serfhandler.app.setup;
 
-import io.github.serfhandler.app.cli.FailedException;
-import io.github.serfhandler.client.SafeText;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.net.DatagramSocket;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * The addresses of this machine, from which one is chosen for cluster traffic. Immutable.
+ * The addresses of this machine, from which {@link AddressChoice} selects one. Immutable.
  *
- * <p>A choice is an address or the name of an interface. An interface is preferred, because the
- * choice then survives a new address from DHCP. If a machine has 10.0.0.1 on eth0 and 172.17.0.1 on
- * docker0, the choice is eth0. If it also has an address on eth1, the user has to choose.
- *
- * @param addresses all addresses except loopback and link-local ones
+ * @param addresses all addresses except loopback and link-local ones, each interface's primary
+ *     address first
  */
 public record NetworkInterfaces(List<Address> addresses) {
   /** Matches the interfaces that connect only the containers and virtual machines of this host. */
@@ -32,10 +39,47 @@ public record NetworkInterfaces(List<Address> addresses) {
       Pattern.compile(
           "(docker|podman|cni|veth|virbr|lxcbr|lxdbr|incusbr|vboxnet|flannel|cali).*|br-\\p{XDigit}{12}");
 
-  /** An address of an interface. */
-  public record Address(String device, InetAddress ip, boolean isUp) {
-    private boolean isV4() {
+  /** The flags of IPv6 addresses that are temporary, duplicate, deprecated or tentative. */
+  private static final int UNSTABLE_FLAGS = 0x01 | 0x08 | 0x20 | 0x40;
+
+  /**
+   * An address of an interface.
+   *
+   * @param mac the interface's MAC address; empty if it has none or it is unknown
+   * @param prefix the length of the subnet's prefix in bits; 0 if it is unknown
+   * @param isStable false if the interface is down, the address has a label such as {@code eth0:1},
+   *     or IPv6 does not prefer it for long
+   */
+  public record Address(String device, String mac, InetAddress ip, int prefix, boolean isStable) {
+    boolean isV4() {
       return ip instanceof Inet4Address;
+    }
+
+    boolean isHostOnly() {
+      return HOST_ONLY.matcher(device).matches();
+    }
+
+    /** Returns whether the address has no subnet, which is usual for a floating address. */
+    boolean isSingle() {
+      return prefix == bits();
+    }
+
+    private int bits() {
+      return ip.getAddress().length * Byte.SIZE;
+    }
+
+    boolean sharesSubnetWith(Address other) {
+      BigInteger difference =
+          new BigInteger(1, ip.getAddress()).xor(new BigInteger(1, other.ip.getAddress()));
+      return isV4() == other.isV4()
+          && difference.bitLength() <= bits() - Math.max(prefix, other.prefix);
+    }
+
+    /** Returns whether the address is in a range of RFC 1918, RFC 6598 or RFC 4193. */
+    boolean isPrivate() {
+      byte[] bytes = ip.getAddress();
+      return ip.isSiteLocalAddress()
+          || (isV4() ? bytes[0] == 100 && (bytes[1] & 0xc0) == 64 : (bytes[0] & 0xfe) == 0xfc);
     }
 
     @Override
@@ -44,22 +88,27 @@ public record NetworkInterfaces(List<Address> addresses) {
     }
   }
 
-  /**
-   * Where Serf listens.
-   *
-   * @param device the interface, if Serf is to look up the address there at each start
-   */
-  public record Binding(InetAddress ip, Optional<String> device) {}
-
   /** Reads the interfaces of this machine. */
   public static NetworkInterfaces local() throws IOException {
     List<Address> found = new ArrayList<>();
-    for (NetworkInterface device : Collections.list(NetworkInterface.getNetworkInterfaces())) {
-      List<InetAddress> all = Collections.list(device.getInetAddresses());
+    List<NetworkInterface> devices = NetworkInterface.networkInterfaces().toList();
+    Set<InetAddress> unstable = unstableV6();
+    for (NetworkInterface device : devices) {
+      device.subInterfaces().flatMap(NetworkInterface::inetAddresses).forEach(unstable::add);
+      List<InterfaceAddress> all = new ArrayList<>(device.getInterfaceAddresses());
       Collections.reverse(all); // Java lists the primary address last.
-      for (InetAddress ip : all) {
-        if (!device.isLoopback() && !ip.isLoopbackAddress() && !ip.isLinkLocalAddress()) {
-          found.add(new Address(device.getName(), ip, device.isUp()));
+      for (InterfaceAddress one : all) {
+        InetAddress ip =
+            InetAddress.getByAddress(one.getAddress().getAddress()); // Without a scope.
+        if (!ip.isLoopbackAddress() && !ip.isLinkLocalAddress() && !device.isLoopback()) {
+          byte[] mac = Objects.requireNonNullElse(device.getHardwareAddress(), new byte[0]);
+          found.add(
+              new Address(
+                  device.getName(),
+                  HexFormat.ofDelimiter(":").formatHex(mac),
+                  ip,
+                  one.getNetworkPrefixLength(),
+                  device.isUp() && !unstable.contains(ip)));
         }
       }
     }
@@ -67,72 +116,61 @@ public record NetworkInterfaces(List<Address> addresses) {
     return new NetworkInterfaces(found);
   }
 
-  /** Returns the only plausible choice, and fails if there is none or several. */
-  public String choose() {
-    List<Address> usable =
-        addresses.stream()
-            .filter(one -> one.isUp && !HOST_ONLY.matcher(one.device).matches())
-            .toList();
-    List<Address> v4 = usable.stream().filter(Address::isV4).toList();
-    List<Address> candidates = v4.isEmpty() ? usable : v4;
-    if (candidates.isEmpty()) {
-      throw new FailedException(
-          "this machine has no network address that other machines could reach; connect it to the network, or choose an address with --advertise");
+  private static Set<InetAddress> unstableV6() throws IOException {
+    Set<InetAddress> found = new HashSet<>();
+    Path table = Path.of("/proc/net/if_inet6");
+    for (String line :
+        Files.exists(table) ? Files.readAllLines(table, ISO_8859_1) : List.<String>of()) {
+      String[] fields = line.split(" +", -1); // Address, index, prefix, scope, flags, interface.
+      if ((Integer.parseInt(fields[4], 16) & UNSTABLE_FLAGS) != 0) {
+        found.add(InetAddress.getByAddress(HexFormat.of().parseHex(fields[0])));
+      }
     }
-    if (candidates.size() > 1) {
-      throw new FailedException(
-          "this machine has several addresses (%s); choose the one for cluster traffic, for example: --advertise %s"
-              .formatted(list(candidates), Addresses.text(candidates.get(0).ip)));
-    }
-    return choiceOf(candidates.get(0).ip);
+    return found;
   }
 
-  /** Returns the choice for the address from which this machine reaches another one. */
-  public String chooseRouteTo(InetSocketAddress other) throws IOException {
+  /** Returns the address from which this machine reaches another one; empty without a route. */
+  public static Optional<InetAddress> routeTo(InetSocketAddress other) {
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(other); // Only looks up the route; nothing is sent.
-      return choiceOf(socket.getLocalAddress());
+      return Optional.of(socket.getLocalAddress());
+    } catch (IOException | UncheckedIOException e) {
+      return Optional.empty();
     }
   }
 
-  private String choiceOf(InetAddress ip) {
+  /** Returns the entry of an address; empty if this machine does not have the address. */
+  public Optional<Address> find(InetAddress ip) {
+    return addresses.stream().filter(one -> one.ip.equals(ip)).findFirst();
+  }
+
+  /** Returns the MAC addresses of the interfaces that lead to other machines. */
+  public Set<String> hardware() {
     return addresses.stream()
-        .filter(one -> one.ip.equals(ip))
-        .map(Address::device)
-        .filter(device -> find(device).map(Binding::ip).equals(Optional.of(ip)))
-        .findFirst()
-        .orElse(Addresses.text(ip));
+        .filter(one -> !one.isHostOnly() && !one.mac.isEmpty())
+        .map(Address::mac)
+        .collect(Collectors.toSet());
   }
 
-  /** Returns the binding for a choice; empty if this machine has no such address or interface. */
-  public Optional<Binding> find(String choice) {
-    InetAddress ip = Addresses.parse(choice);
-    if (ip != null) {
-      return addresses.stream()
-          .filter(one -> one.ip.equals(ip))
-          .findFirst()
-          .map(one -> new Binding(ip, Optional.empty()));
-    }
-    List<Address> own = addresses.stream().filter(one -> one.device.equals(choice)).toList();
-    // Of several addresses, Serf would take whichever is configured first during the boot.
-    return own.stream()
-        .min(Comparator.comparing(one -> !one.isV4()))
-        .map(one -> new Binding(one.ip, Optional.of(choice).filter(any -> own.size() == 1)));
+  /**
+   * Returns the stable addresses, except IPv4 addresses without a subnet beside one with a subnet.
+   */
+  Stream<Address> permanent() {
+    Set<String> withSubnet =
+        addresses.stream()
+            .filter(one -> one.isV4() && !one.isSingle())
+            .map(Address::device)
+            .collect(Collectors.toSet());
+    return addresses.stream()
+        .filter(
+            one ->
+                one.isStable && !(one.isV4() && one.isSingle() && withSubnet.contains(one.device)));
   }
 
-  /** Like {@link #find}, but fails for an unknown choice. */
-  public Binding resolve(String choice) {
-    return find(choice)
-        .orElseThrow(
-            () ->
-                new FailedException(
-                    "cannot advertise %s: other machines must reach it, and it must be an address or interface of this machine, which has %s; choose one with --advertise"
-                        .formatted(
-                            SafeText.quote(choice),
-                            addresses.isEmpty() ? "none" : list(addresses))));
-  }
-
-  private static String list(List<Address> addresses) {
-    return addresses.stream().map(Address::toString).collect(Collectors.joining(", "));
+  @Override
+  public String toString() {
+    return addresses.isEmpty()
+        ? "none"
+        : addresses.stream().map(Address::toString).collect(Collectors.joining(", "));
   }
 }

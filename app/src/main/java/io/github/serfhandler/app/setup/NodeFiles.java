@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.setup;
 
-import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
 import io.github.serfhandler.app.setup.SystemFile.Access;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.util.Addresses;
@@ -62,16 +61,12 @@ public final class NodeFiles {
     return new SystemFile(RPC_KEY, key + "\n", Access.SERVICE);
   }
 
-  static SystemFile serfConfig(NodeSetup setup, Binding binding, String rpcKey) {
+  static SystemFile serfConfig(NodeSetup setup, String rpcKey) {
     JsonObject.Builder json = JsonObject.builder();
     if (!setup.name().isEmpty()) {
       json.put("node_name", setup.name());
     }
-    if (binding.device().isPresent()) {
-      json.put("interface", binding.device().get());
-    } else {
-      json.put("bind", Addresses.text(new InetSocketAddress(binding.ip(), SERF_PORT)));
-    }
+    json.put("bind", bind(setup.advertise()));
     JsonObject.Builder tags =
         JsonObject.builder().put("products", String.join(":", setup.products()));
     if (!setup.zone().isEmpty()) {
@@ -82,13 +77,21 @@ public final class NodeFiles {
         // A restart of Serf must not take the node's instances out of rotation.
         .put("skip_leave_on_interrupt", true)
         .put("tags", tags.build());
-    return new SystemFile(SERF_CONFIG, json.build().indented() + "\n", Access.ROOT);
+    return serfConfig(json.build());
+  }
+
+  static SystemFile serfConfig(JsonObject json) {
+    return new SystemFile(SERF_CONFIG, json.indented() + "\n", Access.ROOT);
+  }
+
+  /** Returns the address and port at which Serf listens. */
+  public static String bind(AddressChoice choice) {
+    return Addresses.text(new InetSocketAddress(choice.address().ip(), SERF_PORT));
   }
 
   /** Returns a unit that overrides that of a Serf package, so that the binary alone is enough. */
   static SystemFile serfUnit(Path program) {
-    return SystemFile.of(
-        SERF_UNIT_FILE,
+    return upgradedSerfUnit(
         """
         %s
         [Unit]
@@ -102,13 +105,25 @@ public final class NodeFiles {
         # Serf exits if its interface has no address yet.
         Restart=always
         RestartSec=2
-        # Other nodes declare this one failed if a busy CPU delays Serf's responses.
-        Nice=-10
 
         [Install]
         WantedBy=multi-user.target
         """
             .formatted(MARK, program, SERF_DIRECTORY));
+  }
+
+  /** Adds the lines that the unit of an earlier release lacks, and keeps all others. */
+  static SystemFile upgradedSerfUnit(String unit) {
+    String added = "";
+    if (!unit.contains("\nNice=")) {
+      added +=
+          "# Other nodes declare this one failed if a busy CPU delays Serf's responses.\nNice=-10\n";
+    }
+    if (!unit.contains("prepare-serf")) {
+      added +=
+          "# Chooses the address. If this fails, Serf tries its last one.\nExecStartPre=-serf-handler prepare-serf\n";
+    }
+    return SystemFile.of(SERF_UNIT_FILE, unit.replace("[Service]\n", "[Service]\n" + added));
   }
 
   static SystemFile dockerDropIn(DockerSocket socket) {

@@ -10,7 +10,6 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
@@ -22,13 +21,15 @@ import io.github.serfhandler.discovery.GuardStateFile;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.dispatch.MembersFile;
 import io.github.serfhandler.membership.Keyring;
-import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.membership.NodeIdentity;
 import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -111,15 +112,18 @@ public final class NodeInstaller {
   }
 
   private Settings settings(List<Setting<?>> used) {
-    Settings settings =
+    return ofService(
         SettingsLoader.load(
             // In a container, the daemon has the same environment as this process.
             machine.isContainer() ? System.getenv() : Map.of(),
             Map.of(),
             machine.path(NodeFiles.SETTINGS),
             used,
-            /* acceptsInsecureFile= */ false);
-    // The service resolves a relative directory against its working directory.
+            /* acceptsInsecureFile= */ false));
+  }
+
+  /** Resolves a relative {@code conf_dir} as the service does, against its working directory. */
+  Settings ofService(Settings settings) {
     Path confDir = machine.path(NodeFiles.CONF_DIR);
     if (settings.origin(SettingsTable.CONF_DIR).source() != Origin.Source.DEFAULT) {
       confDir = confDir.resolve(settings.value(SettingsTable.CONF_DIR));
@@ -134,13 +138,31 @@ public final class NodeInstaller {
 
   /** Returns whether the Serf agent runs and sees another alive member. */
   public boolean hasPeers() {
+    return !peers().isEmpty();
+  }
 
+  /** Returns the other alive members in random order; none if the Serf agent cannot be queried. */
+  public List<Member> peers() {
     try (SerfClient client = client()) {
-      return client.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).count()
-          > 1;
+      String name = client.stats().agentName();
+      List<Member> peers = new ArrayList<>(client.members());
+      peers.removeIf(one -> one.status() != MemberStatus.ALIVE || one.name().equals(name));
+      Collections.shuffle(peers);
+      return peers;
     } catch (SerfException | SettingsException e) {
-      return false;
+      return List.of();
     }
+  }
+
+  /** Returns the other nodes as the daemon has saved them. */
+  public KnownNodes knownNodes() {
+    return new AgentClient(settings()).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
+  }
+
+  /** Returns the identity that the daemon has saved. */
+  public Optional<NodeIdentity> identity() {
+    return new AgentClient(settings())
+        .saved(NodeIdentity.FILE, Optional.empty(), json -> Optional.of(NodeIdentity.parse(json)));
   }
 
   /**
@@ -179,14 +201,11 @@ public final class NodeInstaller {
    * @param docker the socket for container discovery; empty to leave that as it is
    */
   public void install(
-      Transaction transaction,
-      NodeSetup setup,
-      Binding binding,
-      Keyring keyring,
-      Optional<DockerSocket> docker)
+      Transaction transaction, NodeSetup setup, Keyring keyring, Optional<DockerSocket> docker)
       throws IOException, InterruptedException {
     if (!isMember) {
-      Preflight.requireNoCluster(machine, settings().value(SettingsTable.RPC_ADDR), binding.ip());
+      Preflight.requireNoCluster(
+          machine, settings().value(SettingsTable.RPC_ADDR), setup.advertise().address().ip());
       transaction.stop(NodeFiles.DAEMON_UNIT);
       if (!transaction.isDryRun()) {
         int peerPort =
@@ -194,13 +213,12 @@ public final class NodeInstaller {
                 .get(SettingsTable.PEER_LISTEN)
                 .map(InetSocketAddress::getPort)
                 .orElse(NodeFiles.PEER_PORT);
-        Preflight.requireFreeTcp(binding.ip(), peerPort);
+        Preflight.requireFreeTcp(setup.advertise().address().ip(), peerPort);
         forgetNodes();
         transaction.keepEmptyOnRollback(settings().value(SettingsTable.CONF_DIR));
       }
     }
-    boolean hadPeers = isMember && hasPeers();
-    Optional<String> oldName = hadPeers ? self().map(Member::name) : Optional.empty();
+
     String rpcKey =
         machine
             .read(NodeFiles.RPC_KEY)
@@ -212,7 +230,7 @@ public final class NodeInstaller {
     boolean isKeyringChanged = !keyring().equals(Optional.of(keyring));
     boolean isSerfChanged = transaction.write(keyringFile(keyring, isKeyringChanged));
     boolean isDaemonChanged = transaction.write(NodeFiles.rpcKey(rpcKey));
-    isSerfChanged |= transaction.write(NodeFiles.serfConfig(setup, binding, rpcKey));
+    isSerfChanged |= transaction.write(NodeFiles.serfConfig(setup, rpcKey));
     if (!machine.isContainer()) {
       isSerfChanged |= transaction.write(NodeFiles.serfUnit(serfProgram()));
     }
@@ -225,6 +243,9 @@ public final class NodeInstaller {
       // The unit does not start without this file.
       transaction.write(SystemFile.of(NodeFiles.SETTINGS, "# Settings of serf-handler.\n"));
     }
+    // The agent may predate its configuration, for example after a change of the host name.
+    String name = nodeName(setup.name());
+    isSerfChanged |= isMember && self().filter(running -> !running.name().equals(name)).isPresent();
     transaction.start(NodeFiles.SERF_UNIT, isSerfChanged);
     if (!transaction.isDryRun()) {
       await(NodeFiles.SERF_UNIT, "start", SERF_TIMEOUT, () -> self().isPresent());
@@ -233,14 +254,6 @@ public final class NodeInstaller {
     if (!transaction.isDryRun()) {
       Settings settings = settings();
       await(NodeFiles.DAEMON_UNIT, "start", DAEMON_TIMEOUT, () -> isDaemonReady(settings));
-      if (hadPeers && !isKeyringChanged) {
-        await(NodeFiles.DAEMON_UNIT, "reconnect to the cluster", DAEMON_TIMEOUT, this::hasPeers);
-        if (oldName.isPresent() && !oldName.get().equals(nodeName(setup.name()))) {
-          try (SerfClient client = client()) {
-            NodeRemovals.announce(client, oldName.get());
-          }
-        }
-      }
     }
   }
 
@@ -263,7 +276,13 @@ public final class NodeInstaller {
   public void forgetNodes() {
     Path confDir = settings().value(SettingsTable.CONF_DIR);
     System.Logger log = System.getLogger(NodeInstaller.class.getPackageName());
-    for (String name : List.of(KnownNodes.FILE, GuardStateFile.NAME, MembersFile.NAME)) {
+    for (String name :
+        List.of(
+            KnownNodes.FILE,
+            GuardStateFile.NAME,
+            MembersFile.NAME,
+            NodeIdentity.FILE,
+            NodeAddress.FILE)) {
       new StateFile(Factories.store(notice -> {}), confDir, name, log).remove();
     }
   }
@@ -296,16 +315,12 @@ public final class NodeInstaller {
 
   /** Waits until the daemon has saved the address of another node, with which it can rejoin. */
   public void awaitRemembered(String node) throws InterruptedException {
-    AgentClient daemon = new AgentClient(settings());
+
     await(
         NodeFiles.DAEMON_UNIT,
         "save the list of nodes",
         DAEMON_TIMEOUT,
-        () ->
-            daemon
-                .saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse)
-                .nodes()
-                .containsKey(node));
+        () -> knownNodes().nodes().containsKey(node));
   }
 
   private void await(String unit, String action, Duration timeout, BooleanSupplier isDone)

@@ -18,14 +18,14 @@ import java.util.Optional;
  *
  * @param clusterId the random number that identifies the cluster
  * @param isFounder whether {@code init} created the cluster here; this gives no special role
- * @param advertise the address or interface for cluster traffic, see {@link NetworkInterfaces}
+ * @param advertise the address for cluster traffic
  * @param name the node name; empty for the host name
  * @param zone the value of the Serf tag {@code zone}; empty for none
  */
 public record NodeSetup(
     long clusterId,
     boolean isFounder,
-    String advertise,
+    AddressChoice advertise,
     String name,
     List<String> products,
     String zone) {
@@ -43,7 +43,7 @@ public record NodeSetup(
           new NodeSetup(
               HexFormat.fromHexDigitsToLong(json.required("cluster_id").asText()),
               json.required("founder").asBoolean(),
-              json.required("advertise").asText(),
+              AddressChoice.parse(json),
               json.required("name").asText(),
               NameRules.parts(json.required("products").asText()),
               json.member("zone").map(JsonValue::asText).orElse("")));
@@ -55,14 +55,18 @@ public record NodeSetup(
     }
   }
 
+  NodeSetup with(AddressChoice choice) {
+    return new NodeSetup(clusterId, isFounder, choice, name, products, zone);
+  }
+
   String json() {
     JsonObject.Builder json =
         JsonObject.builder()
             .put("cluster_id", HexFormat.of().toHexDigits(clusterId))
             .put("founder", isFounder)
-            .put("advertise", advertise)
             .put("name", name)
             .put("products", String.join(":", products));
+    advertise.writeTo(json);
     if (!zone.isEmpty()) {
       json.put("zone", zone);
     }

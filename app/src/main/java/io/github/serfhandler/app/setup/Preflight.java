@@ -45,9 +45,9 @@ final class Preflight {
     Optional<String> found =
         unit.isPresent() && !unit.get().startsWith(NodeFiles.MARK)
             ? Optional.of(NodeFiles.SERF_UNIT_FILE)
-            : otherFile(machine, NodeFiles.SERF_DIRECTORY, ".json");
+            : otherFiles(machine, NodeFiles.SERF_DIRECTORY, ".json").stream().findFirst();
     if (found.isEmpty()) {
-      found = otherFile(machine, NodeFiles.SERF_UNIT_FILE + ".d", ".conf");
+      found = otherFiles(machine, NodeFiles.SERF_UNIT_FILE + ".d", ".conf").stream().findFirst();
     }
     if (found.isPresent()) {
       throw new FailedException(
@@ -56,17 +56,18 @@ final class Preflight {
     }
   }
 
-  private static Optional<String> otherFile(Machine machine, String directory, String suffix)
+  /** Lists the files in a directory that {@code init} and {@code join} do not write. */
+  static List<String> otherFiles(Machine machine, String directory, String suffix)
       throws IOException {
     if (!Files.isDirectory(machine.path(directory))) {
-      return Optional.empty();
+      return List.of();
     }
     try (Stream<Path> files = Files.list(machine.path(directory))) {
       return files
           .map(file -> directory + "/" + file.getFileName())
           .filter(file -> file.endsWith(suffix) && !file.equals(NodeFiles.SERF_CONFIG))
           .sorted()
-          .findFirst();
+          .toList();
     }
   }
 

@@ -4,16 +4,17 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +33,8 @@ class FrozenNodeFilesTest {
             root,
             /* isRoot= */ true,
             argv -> {
-              throw new AssertionError("must not run " + argv);
+              assertThat(argv).containsExactly("systemctl", "daemon-reload");
+              return Machine.local().programs().run(List.of("true"));
             });
     for (String line : Files.readAllLines(FROZEN.resolve(command + "/files.txt"))) {
       String[] fields = line.split(" ", 3);
@@ -47,30 +49,34 @@ class FrozenNodeFilesTest {
   }
 
   @Test
-  void readsAndWritesTheFilesOfInit() throws IOException {
+  void readsAndWritesTheFilesOfInit() throws Exception {
     Machine machine = machineAfter("init");
     NodeInstaller node = new NodeInstaller(machine);
     assertThat(node.setup())
         .contains(
             new NodeSetup(
-                CLUSTER_ID, /* isFounder= */ true, "eth0", "", List.of("shop", "blog"), ""));
+                CLUSTER_ID, /* isFounder= */ true, named("eth0"), "", List.of("shop", "blog"), ""));
     assertThat(node.hasDocker()).isTrue();
     assertThat(node.settings().get(SettingsTable.DOCKER_SOCKET))
         .contains(Path.of("/run/docker.sock"));
-    assertCommonFiles(
-        machine, new Binding(InetAddress.getByName("192.0.2.1"), Optional.of("eth0")));
+    assertCommonFiles(machine, "eth0=192.0.2.1");
     DockerSocket socket = new DockerSocket("/run/docker.sock", 990);
     assertUnchanged(machine, NodeFiles.dockerDropIn(socket), NodeFiles.dockerUnitDropIn(socket));
   }
 
   @Test
-  void readsAndWritesTheFilesOfJoin() throws IOException {
+  void readsAndWritesTheFilesOfJoin() throws Exception {
     Machine machine = machineAfter("join");
     assertThat(new NodeInstaller(machine).setup())
         .contains(
             new NodeSetup(
-                CLUSTER_ID, /* isFounder= */ false, "192.0.2.12", "second", List.of("shop"), ""));
-    assertCommonFiles(machine, new Binding(InetAddress.getByName("192.0.2.12"), Optional.empty()));
+                CLUSTER_ID,
+                /* isFounder= */ false,
+                named("192.0.2.12"),
+                "second",
+                List.of("shop"),
+                ""));
+    assertCommonFiles(machine, "eth0=192.0.2.2 eth0=192.0.2.12");
   }
 
   @Test
@@ -91,7 +97,69 @@ class FrozenNodeFilesTest {
         .containsExactlyInAnyOrder(NodeFiles.SETTINGS, NodeFiles.SETUP);
   }
 
-  private static void assertCommonFiles(Machine machine, Binding binding) throws IOException {
+  @Test
+  void followsTheAddressAfterAnUpgrade() throws Exception {
+    Machine machine = machineAfter("init");
+    assertThat(prepare(machine, "eth0=192.0.2.1")).isEmpty();
+
+    assertThat(prepare(machine, "eth0=2001:db8::1").orElseThrow().toString())
+        .contains("192.0.2.1 on eth0", "--advertise");
+    assertThat(prepare(machine, "ens3=2001:db8::1 ens3=192.0.2.7")).isEmpty();
+
+    assertThat(machine.path(NodeFiles.SERF_CONFIG))
+        .content()
+        .contains("192.0.2.7:7946")
+        .doesNotContain("interface");
+  }
+
+  @Test
+  void recoversADualStackMachineThatLostItsAddressBeforeTheUpgrade() throws Exception {
+    Machine machine = machineAfter("init");
+    edit(machine, NodeFiles.SERF_CONFIG, "\"interface\": \"eth0\"", "\"bind\": \"192.0.2.1:7946\"");
+
+    assertThat(prepare(machine, "eth0=2001:db8::1 eth0=192.0.2.7")).isEmpty();
+
+    assertThat(machine.path(NodeFiles.SERF_CONFIG)).content().contains("192.0.2.7:7946");
+  }
+
+  @Test
+  void keepsTheOperatorsOwnChanges() throws Exception {
+    Machine machine = machineAfter("init");
+    Files.writeString(machine.path("/etc/serf/site.json"), "{\"interface\": \"eth1\"}");
+    edit(machine, NodeFiles.SERF_UNIT_FILE, "RestartSec=2", "RestartSec=9\nNice=3");
+    Optional<String> before = machine.read(NodeFiles.SERF_CONFIG);
+
+    assertThat(prepare(machine, "eth0=192.0.2.7")).isEmpty();
+
+    assertThat(machine.read(NodeFiles.SERF_CONFIG)).isEqualTo(before);
+    assertThat(machine.path(NodeFiles.SERF_UNIT_FILE))
+        .content()
+        .contains("RestartSec=9")
+        .containsOnlyOnce("Nice=");
+  }
+
+  private static void edit(Machine machine, String file, String from, String to)
+      throws IOException {
+    String text = machine.read(file).orElseThrow();
+    assertThat(text).contains(from);
+    Files.writeString(machine.path(file), text.replace(from, to));
+  }
+
+  private static AddressChoice named(String advertise) {
+    return new AddressChoice(advertise, /* isAutomatic= */ false, Optional.empty());
+  }
+
+  private static Optional<Problem> prepare(Machine machine, String addresses) throws Exception {
+    return SerfPreparation.run(
+        machine,
+        AddressChoiceTest.machine(addresses),
+        SettingsLoader.load(Map.of(), Map.of()),
+        line -> {});
+  }
+
+  /** Upgrades the files as the package does, and compares them with those of a new setup. */
+  private static void assertCommonFiles(Machine machine, String addresses) throws Exception {
+    assertThat(prepare(machine, addresses)).isEmpty();
     NodeInstaller node = new NodeInstaller(machine);
     Settings settings = node.settings();
     Preflight.requireNoOverrides(settings);
@@ -104,14 +172,9 @@ class FrozenNodeFilesTest {
         NodeFiles.setup(setup),
         NodeFiles.keyring(node.keyring().orElseThrow().json()),
         NodeFiles.rpcKey(rpcKey),
-        NodeFiles.serfConfig(setup, binding, rpcKey),
-        NodeFiles.dropIn());
-    // The unit has gained a priority, and nothing else.
-    assertThat(machine.read(NodeFiles.SERF_UNIT_FILE))
-        .contains(
-            NodeFiles.serfUnit(Path.of("/usr/bin/serf"))
-                .content()
-                .replaceFirst("#.*\nNice=-10\n", ""));
+        NodeFiles.serfConfig(setup, rpcKey),
+        NodeFiles.dropIn(),
+        NodeFiles.serfUnit(Path.of("/usr/bin/serf")));
   }
 
   /** If a file differed, running the same command after an upgrade would restart a service. */

@@ -7,13 +7,15 @@ import io.github.serfhandler.client.internal.msgpack.MsgpackWriter;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.util.Optional;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Encodes Serf queries and user events in the wire format of a member's Serf port. Stateless.
+ * Encodes queries, user events and membership messages in the wire format of a member's Serf port.
+ * Stateless.
  *
  * <p>A query is a {@code messageQuery} ({@code serf/messages.go}). It has the flag "no broadcast",
  * which is "used to selectively send queries to individual members", and no timeout, so that no
@@ -102,17 +104,27 @@ final class SerfMessage {
     return start(PING, 1).string("SeqNo").unsigned(0).toByteArray();
   }
 
-  /** Encodes memberlist's UDP ping for an encrypted cluster. */
-  static byte[] pingPacket(byte[] key) {
-    return encrypted(ping(), key, new byte[0]);
+  /**
+   * Encodes memberlist's UDP ping for an encrypted cluster.
+   *
+   * @param node the only node that is to respond; empty for any
+   */
+  static byte[] pingPacket(String node, byte[] key) {
+    return memberlistPacket(start(PING, 1).string("Node").oldRaw(node.getBytes(UTF_8)), key);
+  }
+
+  /** Encrypts one of memberlist's own messages for sending as a UDP packet. */
+  static byte[] memberlistPacket(MsgpackWriter message, byte[] key) {
+    return encrypted(message.toByteArray(), key, new byte[0]);
   }
 
   /** Starts a message with its type, which takes one byte, and the head of its map. */
-  private static MsgpackWriter start(int type, int fields) {
+  static MsgpackWriter start(int type, int fields) {
     return new MsgpackWriter(Integer.MAX_VALUE).unsigned(type).map(fields);
   }
 
-  private static byte[] framed(byte[] content, byte[] key) {
+  /** Wraps one of memberlist's own messages for sending over TCP. */
+  static byte[] framed(byte[] content, byte[] key) {
     if (key.length == 0) {
       return content;
     }
@@ -126,17 +138,21 @@ final class SerfMessage {
 
   /** Returns whether the bytes that an agent sent over a connection are encrypted with a key. */
   static boolean isEncryptedWith(byte[] stream, byte[] key) {
+    return decrypt(stream, key).isPresent();
+  }
+
+  /** Decrypts the bytes that an agent sent over a connection; empty if it used another key. */
+  static Optional<byte[]> decrypt(byte[] stream, byte[] key) {
     int nonce = STREAM_HEADER + 1;
     if (stream.length < nonce + NONCE + TAG || stream[0] != ENCRYPTED) {
-      return false;
+      return Optional.empty();
     }
     try {
       Cipher cipher = cipher(Cipher.DECRYPT_MODE, key, stream, nonce);
       cipher.updateAAD(stream, 0, STREAM_HEADER);
-      byte[] unused = cipher.doFinal(stream, nonce + NONCE, stream.length - nonce - NONCE);
-      return true;
+      return Optional.of(cipher.doFinal(stream, nonce + NONCE, stream.length - nonce - NONCE));
     } catch (AEADBadTagException e) {
-      return false;
+      return Optional.empty();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("AES-GCM is missing", e);
     }

@@ -15,11 +15,17 @@ public final class SerfPing {
 
   /** Returns whether the agent responds in time to a UDP packet that is encrypted with a key. */
   public static boolean overUdp(InetSocketAddress agent, byte[] key, Duration timeout) {
+    return overUdp(agent, "", key, timeout);
+  }
+
+  /** Like the other method, but only an agent with this node name responds. */
+  public static boolean overUdp(
+      InetSocketAddress agent, String node, byte[] key, Duration timeout) {
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(agent);
       socket.setSoTimeout((int) timeout.dividedBy(ATTEMPTS).toMillis());
       for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-        if (responds(socket, SerfMessage.pingPacket(key))) {
+        if (responds(socket, SerfMessage.pingPacket(node, key))) {
           return true;
         }
       }

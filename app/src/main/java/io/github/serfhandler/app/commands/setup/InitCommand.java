@@ -5,14 +5,13 @@ import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
+import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
-import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
-import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
@@ -67,28 +66,24 @@ public final class InitCommand {
     Optional<DockerSocket> docker = options.docker(node);
     Keyring keyring = keyring(node, machine);
     NetworkInterfaces interfaces = NetworkInterfaces.local();
-    String advertise = options.advertise(interfaces).orElseGet(interfaces::choose);
-    Binding binding = interfaces.resolve(advertise);
+    AddressChoice advertise =
+        node.setup().isPresent()
+            ? options.memberAddress(interfaces, node.settings())
+            : options
+                .advertise(interfaces, node.settings())
+                .orElseGet(() -> AddressChoice.only(interfaces));
     long clusterId =
         node.setup().map(NodeSetup::clusterId).orElseGet(() -> new SecureRandom().nextLong());
     NodeSetup setup =
         new NodeSetup(clusterId, /* isFounder= */ true, advertise, name, products, zone);
-    boolean hasChanges =
-        Transaction.run(
-            machine,
-            NodeInstaller.TRANSACTION,
-            options.isDryRun(),
-            options::progress,
-            transaction -> {
-              node.install(transaction, setup, binding, keyring, docker);
-              node.enable(transaction);
-            });
-    if (options.summarize(hasChanges)) {
+    if (new NodeChange(machine, node, options, docker).apply(setup, keyring, Optional.empty())) {
       invocation.print("");
       invocation.print(
           "The cluster is running. This node is %s at %s, in %s."
               .formatted(
-                  node.nodeName(name), Addresses.text(binding.ip()), SetupOptions.describe(setup)));
+                  node.nodeName(name),
+                  Addresses.text(advertise.address().ip()),
+                  SetupOptions.describe(setup)));
       if (!node.isMember() && node.lastSetup().isPresent()) {
         invocation.print("Any configuration that it stored in its previous cluster was kept.");
       }
@@ -104,7 +99,7 @@ public final class InitCommand {
   }
 
   /** Returns the existing keys, because new ones would cut this node off from its cluster. */
-  private static Keyring keyring(NodeInstaller node, Machine machine) throws IOException {
+  static Keyring keyring(NodeInstaller node, Machine machine) throws IOException {
     Optional<Keyring> existing = node.keyring();
     if (existing.isEmpty() && node.isMember()) {
       throw new FailedException(

@@ -13,21 +13,29 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NetworkInterfaces;
+import io.github.serfhandler.app.setup.NodeAddress;
+import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
+import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfJoinException;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * {@code join}: reads its argument, and either sets up this machine with a token ({@link
- * TokenJoin}) or connects the running Serf agent to an address. Stateless.
+ * TokenJoin}), changes the options of a member, or connects the running Serf agent to an address.
+ * Stateless.
  */
 public final class JoinCommand {
   private static final Setting<Path> TOKEN_FILE =
@@ -62,14 +70,21 @@ public final class JoinCommand {
       throws IOException, InterruptedException {
     Optional<String> argument = invocation.argument(0);
     Optional<Path> file = invocation.given(TOKEN_FILE);
+    if (argument.isEmpty() && file.isEmpty() && SetupOptions.hasChange(invocation)) {
+      NodeInstaller node = new NodeInstaller(machine);
+      if (node.setup().isPresent()) {
+        changeMember(invocation, machine, node);
+        return ExitStatus.DONE;
+      }
+    }
     if (argument.isPresent() == file.isPresent()) {
       throw new UsageException(
           file.isPresent()
               ? "give either a token or --token-file, not both"
               : "the token is missing; to get one, run serf-handler invite on any node of the cluster");
     }
-    if (argument.isPresent() && isAddress(argument.get())) {
-      connect(invocation, argument.get());
+    if (argument.isPresent() && gossipPort(argument.get()).isPresent()) {
+      connect(invocation, machine, argument.get());
       return ExitStatus.DONE;
     }
     JoinToken token = token(file.isPresent() ? read(file.get()) : read(argument.orElseThrow()));
@@ -82,6 +97,27 @@ public final class JoinCommand {
     machine.requireNodeControl("join");
     new TokenJoin(invocation, machine, new NodeInstaller(machine), token).run();
     return ExitStatus.DONE;
+  }
+
+  /** Changes the options of a member, which needs no token because it has the keys. */
+  private static void changeMember(Invocation invocation, Machine machine, NodeInstaller node)
+      throws IOException, InterruptedException {
+    machine.requireNodeControl("join");
+    node.requireUsable();
+    NodeSetup earlier = node.setup().orElseThrow();
+    SetupOptions options = new SetupOptions(invocation, node.setup());
+    NodeSetup setup =
+        new NodeSetup(
+            earlier.clusterId(),
+            earlier.isFounder(),
+            options.memberAddress(NetworkInterfaces.local(), node.settings()),
+            node.nameToSave(options.name()),
+            options.products().orElseThrow(),
+            options.zone());
+    NodeChange change = new NodeChange(machine, node, options, options.docker(node));
+    if (change.apply(setup, InitCommand.keyring(node, machine), Optional.empty())) {
+      change.printMembership(setup);
+    }
   }
 
   private static String read(Path file) {
@@ -113,13 +149,20 @@ public final class JoinCommand {
     }
   }
 
-  /** Returns whether a text is an IP address, with or without a port. */
-  private static boolean isAddress(String text) {
-    String host = text.replaceFirst("^(?:\\[(.+)]|([\\d.]+))(?::\\d{1,5})?$", "$1$2");
-    return Addresses.parse(host) != null;
+  /** Parses an IP address, with or without a port; empty for any other text. */
+  private static Optional<InetSocketAddress> gossipPort(String text) {
+    Matcher parts = Pattern.compile("(?:\\[(.+)]|([\\d.]+))(?::(\\d{1,5}))?").matcher(text);
+    int port =
+        parts.matches() && parts.group(3) != null
+            ? Integer.parseInt(parts.group(3))
+            : NodeFiles.SERF_PORT;
+    return Optional.ofNullable(Addresses.parse(parts.matches() ? parts.replaceFirst("$1$2") : text))
+        .filter(any -> port <= Addresses.MAX_PORT)
+        .map(ip -> new InetSocketAddress(ip, port));
   }
 
-  private static void connect(Invocation invocation, String address) {
+  private static void connect(Invocation invocation, Machine machine, String address)
+      throws IOException, InterruptedException {
     for (Setting<?> option :
         List.of(
             SetupOptions.PRODUCT,
@@ -134,7 +177,19 @@ public final class JoinCommand {
     }
     invocation.settings().problems().forEach(invocation::warn);
     try (SerfClient client = Factories.client(invocation.settings())) {
-      int unused = client.join(List.of(address), /* replay= */ false);
+      Optional<MemberChecks> checks = Optional.empty();
+      if (NodeAddress.setup(invocation.settings()).isPresent()
+          && invocation.settings().origin(SettingsTable.RPC_ADDR).source()
+              == Origin.Source.DEFAULT) {
+        NodeInstaller node = new NodeInstaller(machine);
+        checks = node.keyring().map(keyring -> new MemberChecks(node, keyring));
+      }
+      if (checks.isPresent()) {
+        checks.get().join(gossipPort(address).orElseThrow());
+        checks.get().awaitSeen();
+      } else {
+        int unused = client.join(List.of(address), /* replay= */ false);
+      }
       invocation.print("connected to the member at " + address);
     } catch (SerfJoinException e) {
       throw new FailedException(

@@ -11,6 +11,7 @@ import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
+import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClient;
@@ -84,10 +85,15 @@ public final class LeaveCommand {
     Optional<Member> self = node.self();
     if (self.isPresent()) {
       transaction.change("drain all services", this::drain);
-    } else if (node.isMember()) {
+    }
+    String name = node.nodeName(node.setup().map(NodeSetup::name).orElse(""));
+    boolean isClone = node.identity().flatMap(saved -> saved.original(name)).isPresent();
+    boolean isCutOff =
+        self.isEmpty() || (!node.hasPeers() && !node.knownNodes().addressesOfMembers().isEmpty());
+    if (node.isMember() && isCutOff && !isClone) {
       invocation.warn(
-          "the Serf agent does not respond, so the other nodes cannot be told; if they report this node as failed, run on one of them: serf-handler remove "
-              + node.nodeName(node.setup().map(setup -> setup.name()).orElse("")));
+          "this node is not connected, so the other nodes cannot be told; if they report it as failed, run on one of them: serf-handler remove "
+              + name);
     }
     transaction.stop(NodeFiles.DAEMON_UNIT);
     transaction.disable(NodeFiles.DAEMON_UNIT);

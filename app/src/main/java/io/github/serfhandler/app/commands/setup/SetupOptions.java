@@ -1,12 +1,16 @@
 package io.github.serfhandler.app.commands.setup;
 
+import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Setting;
+import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
+import io.github.serfhandler.app.setup.NodeAddress;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.catalog.NameRules;
@@ -14,6 +18,7 @@ import io.github.serfhandler.client.SafeText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The options that {@code init} and {@code join} share. Immutable. An option that is not given
@@ -98,12 +103,34 @@ record SetupOptions(Invocation invocation, Optional<NodeSetup> earlier) {
         + (setup.zone().isEmpty() ? "" : " (zone " + setup.zone() + ")");
   }
 
-  /** Returns the address or interface; empty if none is given and the earlier one is gone. */
-  Optional<String> advertise(NetworkInterfaces interfaces) {
-    Optional<String> given = invocation.given(ADVERTISE);
-    given.ifPresent(interfaces::resolve);
-    return given.or(
-        () -> earlier.map(NodeSetup::advertise).filter(one -> interfaces.find(one).isPresent()));
+  /** Returns the address; empty if none is given and the earlier choice no longer has one. */
+  Optional<AddressChoice> advertise(NetworkInterfaces interfaces, Settings settings) {
+    Optional<AddressChoice> kept =
+        earlier.flatMap(setup -> NodeAddress.resolve(setup.advertise(), interfaces, settings));
+    return invocation
+        .given(ADVERTISE)
+        .map(
+            given ->
+                kept.filter(one -> one.address().device().equals(given))
+                    .map(one -> new AddressChoice(given, /* isAutomatic= */ false, one.last()))
+                    .orElseGet(() -> AddressChoice.named(given, interfaces)))
+        .or(() -> kept);
+  }
+
+  /** Returns the address of a member, which moves to another network only on request. */
+  AddressChoice memberAddress(NetworkInterfaces interfaces, Settings settings) {
+    return advertise(interfaces, settings)
+        .orElseThrow(
+            () ->
+                new FailedException(
+                    "%s; it has %s; choose one with --advertise"
+                        .formatted(earlier.orElseThrow().advertise().missing(), interfaces)));
+  }
+
+  /** Returns whether one of the options that change a member is given. */
+  static boolean hasChange(Invocation invocation) {
+    return Stream.<Setting<?>>of(PRODUCT, ADVERTISE, NAME, ZONE, DOCKER)
+        .anyMatch(option -> invocation.given(option).isPresent());
   }
 
   /** Returns the Docker socket, and warns about it the first time; empty without the option. */

@@ -5,23 +5,22 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.AddressChoice;
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
 import io.github.serfhandler.app.setup.NetworkInterfaces;
-import io.github.serfhandler.app.setup.NetworkInterfaces.Binding;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.app.setup.Transaction;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.membership.JoinClient;
 import io.github.serfhandler.membership.JoinClient.Handover;
 import io.github.serfhandler.membership.JoinException;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.membership.NameClaim;
 import io.github.serfhandler.membership.PortCheck;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
@@ -81,48 +80,49 @@ final class TokenJoin {
     node.requireUsable();
     Optional<DockerSocket> docker = options.docker(node);
     NetworkInterfaces interfaces = NetworkInterfaces.local();
-    Optional<String> chosen = options.advertise(interfaces);
+    Optional<AddressChoice> chosen = options.advertise(interfaces, node.settings());
     Optional<Handover> handover = requestKeys(node.nodeName(name));
     Keyring keyring =
         handover.isPresent() ? handover.get().keyring() : node.keyring().orElseThrow();
-    String advertise =
-        chosen.isPresent()
-            ? chosen.get()
-            : interfaces.chooseRouteTo(
-                handover.map(Handover::serfPort).orElse(token.members().get(0)));
-    Binding binding = interfaces.resolve(advertise);
+    InetSocketAddress contact = handover.map(Handover::serfPort).orElse(token.members().get(0));
+    AddressChoice advertise =
+        chosen
+            .or(
+                () ->
+                    NetworkInterfaces.routeTo(contact)
+                        .map(source -> AddressChoice.ofRoute(source, interfaces)))
+            .orElseThrow(
+                () ->
+                    new FailedException(
+                        "this machine has no route to the member at %s; connect it to that network, or choose an address with --advertise"
+                            .formatted(host(contact))));
     if (handover.isPresent()) {
-      handover.get().namesake().ifPresent(other -> requireSameMachine(other, binding.ip()));
+      handover
+          .get()
+          .namesake()
+          .ifPresent(other -> requireSameMachine(other, advertise.address().ip()));
       String member = handover.get().member().name();
-      requireOpen(
+      MemberChecks.requireOpen(
           PortCheck.blocked(handover.get().serfPort(), 0, keyring),
           "this machine cannot reach " + member,
           handover.get().serfPort());
     }
     boolean isFounder = node.setup().filter(NodeSetup::isFounder).isPresent();
     NodeSetup setup = new NodeSetup(token.clusterId(), isFounder, advertise, name, products, zone);
-    boolean hasChanges =
-        Transaction.run(
-            machine,
-            NodeInstaller.TRANSACTION,
-            options.isDryRun(),
-            options::progress,
-            transaction -> {
-              node.install(transaction, setup, binding, keyring, docker);
-              if (handover.isPresent()) {
-                Handover member = handover.get();
-                transaction.change(
-                    "join %s at %s".formatted(member.member().name(), host(member.serfPort())),
-                    () -> connect(member));
-              }
-              node.enable(transaction);
-            });
-    if (options.summarize(hasChanges)) {
-      invocation.print("");
-      invocation.print(
-          "This node is a member of the cluster as %s at %s, in %s."
-              .formatted(
-                  node.nodeName(name), Addresses.text(binding.ip()), SetupOptions.describe(setup)));
+    NodeChange change = new NodeChange(machine, node, options, docker);
+    // With a token of its own, this machine has handed the keys to itself.
+    Optional<Transaction.Work> connect =
+        handover
+            .filter(one -> interfaces.find(one.serfPort().getAddress()).isEmpty())
+            .map(
+                member ->
+                    transaction ->
+                        transaction.change(
+                            "join %s at %s"
+                                .formatted(member.member().name(), host(member.serfPort())),
+                            () -> connect(member)));
+    if (change.apply(setup, keyring, connect)) {
+      change.printMembership(setup);
       options.printNextSteps(machine);
     }
   }
@@ -185,48 +185,41 @@ final class TokenJoin {
 
   /**
    * Refuses a name that another machine has, because Serf would stop one or both agents. The same
-   * name at the same address is this machine, perhaps reinstalled.
+   * name at the same address is this machine, perhaps reinstalled. So is a failed node at this
+   * machine's former address.
    */
   private void requireSameMachine(Member namesake, InetAddress address) {
     InetAddress other = namesake.addr();
     boolean isThisMachine =
         address.equals(other) || node.self().map(Member::addr).equals(Optional.ofNullable(other));
-    if (isThisMachine || other == null || namesake.status() == MemberStatus.LEFT) {
+    boolean hasMoved =
+        namesake.status() == MemberStatus.FAILED
+            && node.identity()
+                .filter(saved -> saved.name().equals(namesake.name()) && saved.origin().isEmpty())
+                .filter(saved -> saved.address().equals(NameClaim.gossipPort(namesake)))
+                .isPresent();
+    if (isThisMachine || hasMoved || other == null || namesake.status() == MemberStatus.LEFT) {
       return;
     }
-    throw new FailedException(
-        "the cluster already has a node named %s, at %s; change the host name of this machine or choose a name with --name"
-                .formatted(namesake.name(), Addresses.text(other))
-            + (namesake.status() == MemberStatus.FAILED
-                ? ", or if this machine replaces that failed node, first run on any member: serf-handler remove "
-                    + namesake.name()
-                : ""));
+    throw MemberChecks.nameTaken(
+        namesake.name(),
+        Addresses.text(other),
+        namesake.status() == MemberStatus.FAILED
+            ? ", or if this machine replaces that failed node, first run on any member: serf-handler remove "
+                + namesake.name()
+            : "");
   }
 
   private void connect(Handover handover) throws InterruptedException {
     Member self =
         node.self().orElseThrow(() -> new FailedException("the Serf agent has stopped again"));
-    InetSocketAddress serf = new InetSocketAddress(self.addr(), self.port());
-    int peerPort =
-        Optional.ofNullable(PeerFetcher.address(self)).map(InetSocketAddress::getPort).orElse(0);
-    requireOpen(
-        retry(() -> client.blockedFrom(handover.peerPort(), serf, peerPort)),
+    InetSocketAddress serf = NameClaim.gossipPort(self);
+    MemberChecks.requireOpen(
+        retry(() -> client.blockedFrom(handover.peerPort(), serf, MemberChecks.peerPort(self))),
         handover.member().name() + " cannot reach this machine",
         serf);
-    try (SerfClient agent = node.client()) {
-      int unused = agent.join(List.of(Addresses.text(handover.serfPort())), /* replay= */ false);
-    }
-    if (!handover.member().name().equals(self.name())) {
-      node.awaitRemembered(handover.member().name());
-    }
-  }
-
-  private static void requireOpen(List<String> blocked, String failure, InetSocketAddress target) {
-    if (!blocked.isEmpty()) {
-      throw new FailedException(
-          "%s at %s on port %s; allow this traffic in the firewalls between all nodes, or choose another address with --advertise"
-              .formatted(failure, host(target), String.join(" and ", blocked)));
-    }
+    new MemberChecks(node, handover.keyring()).join(handover.serfPort());
+    node.awaitRemembered(handover.member().name());
   }
 
   private static String host(InetSocketAddress address) {

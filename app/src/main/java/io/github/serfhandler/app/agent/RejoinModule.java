@@ -1,0 +1,127 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Lifecycle.Part;
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.control.AgentClient;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.app.setup.AddressWatch;
+import io.github.serfhandler.app.setup.NetworkInterfaces;
+import io.github.serfhandler.app.setup.NodeAddress;
+import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.gossip.GossipBudget.Priority;
+import io.github.serfhandler.membership.IdentityGuard;
+import io.github.serfhandler.membership.KeyringFile;
+import io.github.serfhandler.membership.NodeIdentity;
+import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.membership.Rejoiner;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Keeps this node in its cluster when its address or name changes, or when Serf has forgotten the
+ * other members. It must be added after {@link ClusterModule}, which updates the known nodes.
+ */
+final class RejoinModule implements AgentModule, IdentityGuard.Host {
+  private static final Problem NO_MEMBERS =
+      Problem.critical(ProblemCode.NODE_ISOLATED, "this node is alone")
+          .because("it has joined a cluster, but its list of the other nodes is missing")
+          .fix("run: serf-handler join ADDRESS_OF_A_MEMBER");
+
+  private final Context context;
+  private final System.Logger log = Context.log(Rejoiner.class);
+  private final Optional<NodeSetup> setup;
+  private final boolean hasLostMembers;
+
+  RejoinModule(Context context) {
+    this.context = context;
+    this.setup = NodeAddress.setup(context.settings());
+    this.hasLostMembers =
+        setup.filter(one -> !one.isFounder()).isPresent()
+            && Files.notExists(new AgentClient(context.settings()).file(KnownNodes.FILE));
+  }
+
+  @Override
+  public void register(Registry registry) {
+    AddressWatch watch =
+        new AddressWatch(
+            context.settings(), context.stateFile(NodeAddress.FILE), this::withdraw, log);
+    registry.lifecycle.add(Part.CLUSTER, watch::close);
+    registry.listen(Stage.CLUSTER, watch);
+    registry.report(Duration.ZERO, watch::problems);
+    Factories.keyringFile(context.settings()).ifPresent(keyring -> rejoin(keyring, registry));
+  }
+
+  private void rejoin(KeyringFile keyring, Registry registry) {
+    IdentityGuard guard =
+        new IdentityGuard(context.stateFile(NodeIdentity.FILE), this, Clock.systemUTC());
+    Rejoiner rejoiner =
+        new Rejoiner(
+            context.state().cluster()::known, this::newClient, keyring::current, guard, log);
+    registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
+    registry.listen(Stage.CLUSTER, rejoiner);
+    registry.report(Duration.ZERO, guard::problems);
+    registry.report(
+        context.timing().restartGrace(),
+        () -> guard.hasLostMembers() ? List.of(NO_MEMBERS) : List.of());
+  }
+
+  @Override
+  public Set<String> hardware() {
+    try {
+      return NetworkInterfaces.local().hardware();
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read the network interfaces", e);
+    }
+  }
+
+  @Override
+  public boolean hasLostMembers() {
+    return hasLostMembers;
+  }
+
+  /** Makes the Serf agent exit. Its service manager starts it again, without any members. */
+  @Override
+  public void withdraw() {
+    if (setup.isPresent()) {
+      try (SerfClient client = newClient()) {
+        client.leave();
+      } catch (SerfException e) {
+        // The agent exits even if no member has received its message.
+        log.log(Level.DEBUG, "the Serf agent has not left gracefully: " + e.getMessage());
+      }
+    }
+  }
+
+  @Override
+  public boolean retire(String name) {
+    if (context.state().budget().tryAcquire(Priority.BACKGROUND, 1) > 0) {
+      return false;
+    }
+    try (SerfClient client = newClient()) {
+      NodeRemovals.announce(client, name);
+      log.log(
+          Level.INFO,
+          "asked the cluster to forget this node's former name " + SafeText.quote(name));
+      return true;
+    } catch (SerfException e) {
+      return false;
+    }
+  }
+
+  private SerfClient newClient() {
+    return Factories.client(context.settings());
+  }
+}

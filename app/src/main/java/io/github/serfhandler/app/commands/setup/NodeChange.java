@@ -1,0 +1,116 @@
+package io.github.serfhandler.app.commands.setup;
+
+import io.github.serfhandler.app.setup.DockerSocket;
+import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NetworkInterfaces;
+import io.github.serfhandler.app.setup.NodeFiles;
+import io.github.serfhandler.app.setup.NodeInstaller;
+import io.github.serfhandler.app.setup.NodeSetup;
+import io.github.serfhandler.app.setup.Transaction;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfClient;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.membership.Keyring;
+import io.github.serfhandler.membership.NodeRemovals;
+import io.github.serfhandler.util.Addresses;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Optional;
+
+/**
+ * Applies the choices of {@code init} or {@code join} to this machine, between the {@link
+ * MemberChecks}. Immutable.
+ *
+ * <p>If no other member sees the node afterwards, the changes are undone. The exception is a member
+ * that was already cut off: it keeps them, because its earlier state did not work either.
+ */
+record NodeChange(
+    Machine machine, NodeInstaller node, SetupOptions options, Optional<DockerSocket> docker) {
+  /**
+   * Sets up the machine, and returns whether that was more than a dry run.
+   *
+   * @param connect joins another member; empty if the daemon reconnects to the nodes that it knows
+   */
+  boolean apply(NodeSetup setup, Keyring keyring, Optional<Transaction.Work> connect)
+      throws IOException, InterruptedException {
+    MemberChecks checks = new MemberChecks(node, keyring);
+    String name = node.nodeName(setup.name());
+    Optional<Member> connected =
+        node.isMember() && node.hasPeers() ? node.self() : Optional.empty();
+    KnownNodes known = node.isMember() ? node.knownNodes() : KnownNodes.NONE;
+    if (connect.isEmpty()) {
+      requireUnusedName(name, setup, known);
+    }
+    if (connected.isPresent() && isMove(connected.get(), setup)) {
+      new MemberChecks(node, node.keyring().orElse(keyring))
+          .requireReachable(connected.get(), setup);
+    }
+    boolean needsPeers = connected.isPresent() || connect.isPresent();
+    // A container must start even while all other nodes are switched off.
+    boolean isCutOff =
+        !needsPeers && !known.addressesOfMembers().isEmpty() && !node.isRestartingContainer(name);
+    boolean hasChanges =
+        Transaction.run(
+            machine,
+            NodeInstaller.TRANSACTION,
+            options.isDryRun(),
+            options::progress,
+            transaction -> {
+              node.install(transaction, setup, keyring, docker);
+              if (connect.isPresent()) {
+                connect.get().run(transaction);
+              }
+              if (needsPeers && !transaction.isDryRun()) {
+                checks.awaitSeen();
+                connected.map(Member::name).ifPresent(this::retire);
+              }
+              node.enable(transaction);
+            });
+    if (isCutOff && !options.isDryRun()) {
+      options.progress("the machine is set up; waiting for the other members");
+      checks.awaitSeen();
+    }
+    return options.summarize(hasChanges);
+  }
+
+  /** Returns whether the agent is to give up an address that the machine still has. */
+  private boolean isMove(Member self, NodeSetup setup) throws IOException {
+    InetAddress old = self.addr();
+    InetAddress next = setup.advertise().address().ip();
+    return options.invocation().given(SetupOptions.ADVERTISE).isPresent()
+        && old != null
+        && !old.equals(next)
+        && NetworkInterfaces.local().find(old).isPresent();
+  }
+
+  private static void requireUnusedName(String name, NodeSetup setup, KnownNodes known) {
+    KnownNodes.Known other = known.nodes().get(name);
+    if (other != null
+        && other.status() != MemberStatus.LEFT
+        && !other.address().equals(NodeFiles.bind(setup.advertise()))) {
+      throw MemberChecks.nameTaken(name, other.address(), "");
+    }
+  }
+
+  private void retire(String formerName) {
+    try (SerfClient client = node.client()) {
+      if (!formerName.equals(client.stats().agentName())) {
+        NodeRemovals.announce(client, formerName);
+      }
+    }
+  }
+
+  /** Prints the result of {@code join}. */
+  void printMembership(NodeSetup setup) throws IOException {
+    options.invocation().print("");
+    options
+        .invocation()
+        .print(
+            "This node is a member of the cluster as %s at %s, in %s."
+                .formatted(
+                    node.nodeName(setup.name()),
+                    Addresses.text(setup.advertise().address().ip()),
+                    SetupOptions.describe(setup)));
+  }
+}

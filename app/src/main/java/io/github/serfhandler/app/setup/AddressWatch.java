@@ -1,0 +1,161 @@
+package io.github.serfhandler.app.setup;
+
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.setup.NetworkInterfaces.Address;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices that the machine has lost the address of its running Serf agent. Thread-safe.
+ *
+ * <p>If {@code init} or {@code join} set up the agent and a replacement exists, the agent is asked
+ * to exit. Its service manager then starts it again, with {@link SerfPreparation}. Without a
+ * replacement, the agent keeps running, because it works again as soon as the address returns.
+ */
+public final class AddressWatch implements SnapshotListener, AutoCloseable {
+  private static final Duration INTERVAL = Duration.ofSeconds(2);
+  private static final Duration MAX_RESTART_DELAY = Duration.ofMinutes(10);
+  private static final int MAX_SECONDARY = 256;
+
+  private final Settings settings;
+  private final StateFile file;
+  private final Runnable restartSerf;
+  private final System.Logger log;
+  private final WorkerThread worker = new WorkerThread();
+
+  /** Null while the Serf agent is unavailable. */
+  private volatile @Nullable InetAddress address;
+
+  private volatile boolean isAlone;
+  private volatile List<Problem> problems = List.of();
+
+  // Confined to the worker thread.
+  private final Set<InetAddress> secondary;
+  private final Backoff restarts = new Backoff(Duration.ofSeconds(15), MAX_RESTART_DELAY);
+  private long nextRestart = System.nanoTime();
+  private @Nullable Set<InetAddress> previous;
+
+  /** The agent's address when the machine last had it. Behind NAT, the machine never has it. */
+  private @Nullable InetAddress confirmed;
+
+  /**
+   * Creates a watch, whose thread starts when the agent has an address other than loopback.
+   *
+   * @param file the state file {@value NodeAddress#FILE}
+   */
+  public AddressWatch(Settings settings, StateFile file, Runnable restartSerf, System.Logger log) {
+    this.settings = settings;
+    this.file = file;
+    this.restartSerf = restartSerf;
+    this.log = log;
+    this.secondary = new LinkedHashSet<>(file.read(Set.of(), NodeAddress::parse));
+  }
+
+  @Override
+  public void lost(SerfException reason, boolean wasReachable) {
+    address = null;
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    InetAddress next = result.snapshot().node(result.agentName()).map(Node::addr).orElse(null);
+    isAlone =
+        result.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).count() < 2;
+    if (!Objects.equals(next, address) && next != null && !next.isLoopbackAddress()) {
+      address = next;
+      worker.start("address", this::step, log);
+      worker.signal();
+    }
+  }
+
+  private long step() {
+    InetAddress current = address;
+    try {
+      problems =
+          current == null ? List.of() : check(current, NetworkInterfaces.local()).stream().toList();
+    } catch (IOException e) {
+      log.log(Level.DEBUG, "cannot read the network interfaces; retrying: " + e.getMessage());
+    }
+    return INTERVAL.toNanos();
+  }
+
+  private Optional<Problem> check(InetAddress current, NetworkInterfaces machine) {
+    Optional<Address> own = machine.find(current);
+    if (own.isPresent()) {
+      confirmed = current;
+      restarts.reset();
+      nextRestart = System.nanoTime();
+      remember(own.get(), machine);
+      return Optional.empty();
+    }
+    Optional<AddressChoice> choice =
+        NodeAddress.setup(settings).map(NodeSetup::advertise).filter(one -> one.last().isPresent());
+    if (!current.equals(confirmed) && !(choice.isPresent() && isAlone)) {
+      return Optional.empty();
+    }
+    String reason = "this machine no longer has the address " + Addresses.text(current);
+    if (choice.isEmpty()) {
+      return Optional.of(
+          NodeAddress.lost(reason, machine)
+              .fix("restore the address, or correct it in Serf's configuration and restart Serf"));
+    }
+    Optional<AddressChoice> next = NodeAddress.resolve(choice.get(), machine, settings);
+    if (next.isEmpty()) {
+      return Optional.of(NodeAddress.problem(choice.get(), machine));
+    }
+    if (System.nanoTime() - nextRestart >= 0) {
+      nextRestart = System.nanoTime() + restarts.next().toNanos();
+      log.log(Level.INFO, reason + "; restarting the Serf agent with " + next.get().address());
+      restartSerf.run();
+    }
+    return Optional.of(
+        NodeAddress.lost(reason, machine)
+            .fix(
+                "Serf is restarting with the new address; if this lasts, see: journalctl -u serf"));
+  }
+
+  private void remember(Address own, NetworkInterfaces machine) {
+    Set<InetAddress> found = AddressChoice.secondary(own, machine);
+    // Require two sightings, because a DHCP client may add the new address before it deletes the
+    // old.
+    Set<InetAddress> before = Objects.requireNonNullElse(previous, found);
+    previous = found;
+    boolean isChanged = secondary.remove(own.ip());
+    for (InetAddress ip : found) {
+      isChanged |= before.contains(ip) && secondary.size() < MAX_SECONDARY && secondary.add(ip);
+    }
+    if (isChanged && NodeAddress.setup(settings).isPresent()) {
+      file.write(
+          JsonArray.ofTexts(secondary.stream().map(Addresses::text).toList()).compact() + "\n");
+    }
+  }
+
+  /** Returns the problem while the running Serf agent has an address that the machine has lost. */
+  public List<Problem> problems() {
+    return problems;
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+  }
+}

@@ -1,0 +1,131 @@
+package io.github.serfhandler.app.setup;
+
+import io.github.serfhandler.app.cli.FailedException;
+import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.setup.NetworkInterfaces.Address;
+import io.github.serfhandler.json.JsonException;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.util.Addresses;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Updates the files of a Serf agent that {@code init} or {@code join} has set up, for the agent's
+ * next start: the machine's current address, and the unit of this release. Stateless.
+ *
+ * <p>All other content of the files is kept. If the operator has set an address in Serf's
+ * configuration by hand, that address is kept too.
+ */
+public final class SerfPreparation {
+  private static final Pattern ADDRESS_FIELD =
+      Pattern.compile("\"(bind|advertise|interface)\"\\s*:");
+  private static final Pattern BIND = Pattern.compile("\\[?(.*?)]?:" + NodeFiles.SERF_PORT);
+
+  private SerfPreparation() {}
+
+  /**
+   * Writes the files that have changed. Does nothing on a machine that is not set up.
+   *
+   * @param settings the valid settings, since an invalid one must not keep Serf from starting
+   * @return the problem if the machine has no suitable address
+   */
+  public static Optional<Problem> run(
+      Machine machine, NetworkInterfaces interfaces, Settings settings, Consumer<String> output)
+      throws IOException, InterruptedException {
+    NodeInstaller node = new NodeInstaller(machine);
+    Optional<String> text = machine.read(NodeFiles.SERF_CONFIG);
+    if (node.setup().isEmpty() || text.isEmpty()) {
+      return Optional.empty();
+    }
+    NodeSetup setup = node.setup().get();
+    JsonObject config = parse(text.get());
+    List<SystemFile> files = new ArrayList<>();
+    machine
+        .read(NodeFiles.SERF_UNIT_FILE)
+        .filter(unit -> unit.startsWith(NodeFiles.MARK))
+        .ifPresent(unit -> files.add(NodeFiles.upgradedSerfUnit(unit)));
+    Optional<AddressChoice> choice =
+        hasOverride(machine, config)
+            ? Optional.empty()
+            : choice(setup.advertise(), config, interfaces);
+    Optional<AddressChoice> resolved =
+        choice.flatMap(one -> NodeAddress.resolve(one, interfaces, node.ofService(settings)));
+    resolved.ifPresent(
+        one ->
+            files.add(
+                NodeFiles.serfConfig(
+                    config.without("interface").with("bind", JsonValue.of(NodeFiles.bind(one))))));
+    // Without a last address, the daemon never restarts the agent.
+    AddressChoice unmanaged =
+        new AddressChoice(
+            setup.advertise().advertise(), setup.advertise().isAutomatic(), Optional.empty());
+    files.add(NodeFiles.setup(setup.with(resolved.or(() -> choice).orElse(unmanaged))));
+    for (SystemFile file : files) {
+      // Compare first, because init and join hold the lock while they start Serf.
+      if (!machine.read(file.path()).equals(Optional.of(file.content()))) {
+        boolean unused =
+            Transaction.run(
+                machine,
+                "prepare-serf",
+                /* isDryRun= */ false,
+                output,
+                transaction -> transaction.write(file));
+      }
+    }
+    return choice
+        .filter(any -> resolved.isEmpty())
+        .map(one -> NodeAddress.problem(one, interfaces));
+  }
+
+  private static JsonObject parse(String config) {
+    try {
+      return JsonValue.parse(config).asObject();
+    } catch (JsonException e) {
+      // The parser's message may quote the RPC key.
+      throw new FailedException(
+          NodeFiles.SERF_CONFIG
+              + " is not valid JSON; to rewrite it, run serf-handler join with a new token",
+          e);
+    }
+  }
+
+  private static boolean hasOverride(Machine machine, JsonObject config) throws IOException {
+    for (String file : Preflight.otherFiles(machine, NodeFiles.SERF_DIRECTORY, ".json")) {
+      if (ADDRESS_FIELD.matcher(machine.read(file).orElse("")).find()) {
+        return true;
+      }
+    }
+    return config.member("advertise").isPresent();
+  }
+
+  /**
+   * Returns the choice, with the address in Serf's configuration as its last one; empty if {@code
+   * init} and {@code join} cannot have written that configuration.
+   */
+  private static Optional<AddressChoice> choice(
+      AddressChoice saved, JsonObject config, NetworkInterfaces interfaces) {
+    Optional<String> device = config.member("interface").map(JsonValue::asText);
+    Optional<String> bind = config.member("bind").map(JsonValue::asText);
+    if (device.isPresent() || bind.isEmpty()) {
+      return device
+          .filter(name -> name.equals(saved.advertise()) && bind.isEmpty())
+          .map(any -> saved);
+    }
+    Matcher host = BIND.matcher(bind.get());
+    InetAddress ip = host.matches() ? Addresses.parse(host.group(1)) : null;
+    InetAddress explicit = Addresses.parse(saved.advertise());
+    if (ip == null || ip.isAnyLocalAddress() || (explicit != null && !explicit.equals(ip))) {
+      return Optional.empty();
+    }
+    Address unknown = new Address(saved.advertise(), "", ip, 0, /* isStable= */ true);
+    return Optional.of(saved.at(interfaces.find(ip).or(saved::last).orElse(unknown)));
+  }
+}
