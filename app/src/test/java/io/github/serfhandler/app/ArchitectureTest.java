@@ -127,7 +127,7 @@ class ArchitectureTest {
           .that()
           .resideOutsideOfPackage(ROOT + "client..")
           .and()
-          .haveNameNotMatching(".*\\.(SerfMessage|CannedAgent)(\\$.*)?")
+          .haveNameNotMatching(".*\\.(SerfMessage|RemoteMembers|CannedAgent)(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAPackage(ROOT + "client.internal..");

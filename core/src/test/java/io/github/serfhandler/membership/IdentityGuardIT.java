@@ -84,7 +84,7 @@ class IdentityGuardIT {
         };
     return new IdentityGuard(
         new StateFile(
-            new FileStore(Clock.systemUTC(), log::add),
+            new FileStore(Clock.systemUTC(), notice -> {}),
             disk,
             NodeIdentity.FILE,
             new RecordingLog()),

@@ -1,4 +1,5 @@
 package io.github.serfhandler.app.setup;
+import java.util.stream.Stream;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.settings.Settings;
@@ -25,8 +26,6 @@ import java.util.regex.Pattern;
  * configuration by hand, that address is kept too.
  */
 public final class SerfPreparation {
-  private static final Pattern ADDRESS_FIELD =
-      Pattern.compile("\"(bind|advertise|interface)\"\\s*:");
   private static final Pattern BIND = Pattern.compile("\\[?(.*?)]?:" + NodeFiles.SERF_PORT);
 
   private SerfPreparation() {}
@@ -46,7 +45,7 @@ public final class SerfPreparation {
       return Optional.empty();
     }
     NodeSetup setup = node.setup().get();
-    JsonObject config = parse(text.get());
+    JsonObject config = parse(NodeFiles.SERF_CONFIG, text.get());
     List<SystemFile> files = new ArrayList<>();
     machine
         .read(NodeFiles.SERF_UNIT_FILE)
@@ -85,21 +84,21 @@ public final class SerfPreparation {
         .map(one -> NodeAddress.problem(one, interfaces));
   }
 
-  private static JsonObject parse(String config) {
+  private static JsonObject parse(String file, String config) {
     try {
       return JsonValue.parse(config).asObject();
     } catch (JsonException e) {
       // The parser's message may quote the RPC key.
       throw new FailedException(
-          NodeFiles.SERF_CONFIG
-              + " is not valid JSON; to rewrite it, run serf-handler join with a new token",
+          "cannot choose the address: %s is not a JSON object; correct the file".formatted(file),
           e);
     }
   }
 
   private static boolean hasOverride(Machine machine, JsonObject config) throws IOException {
     for (String file : Preflight.otherFiles(machine, NodeFiles.SERF_DIRECTORY, ".json")) {
-      if (ADDRESS_FIELD.matcher(machine.read(file).orElse("")).find()) {
+      JsonObject other = parse(file, machine.read(file).orElse("{}"));
+if (Stream.of("bind", "advertise", "interface").anyMatch(other.members()::containsKey)) {
         return true;
       }
     }
