@@ -37,11 +37,13 @@ import java.util.stream.Collectors;
  * <pre>{@code
  * {"name":"web2","public_key":"…"}
  *     {"public_key":"…","keyring":"…","member":{…},"namesake":{…}}    see EphemeralKey
+ * {"name":"web2","public_key":"…","lookup":true}
+ *     {"namesake":{…}}                         earlier releases respond as above
  * {"probe":{"address":"10.0.0.2","port":7946,"peer_port":7947}}
  *     {"blocked":["7946/udp"]}
  * }</pre>
  *
- * <p>Either response may be {@code {"refusal":"EXPIRED"}} instead.
+ * <p>Any response may be {@code {"refusal":"EXPIRED"}} instead.
  */
 public final class JoinClient {
   private static final String NEW_TOKEN = "create a new token on any member: serf-handler invite";
@@ -49,6 +51,9 @@ public final class JoinClient {
 
   /** Longer than a member needs to probe blocked ports. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+  /** The time for all requests that only look for a namesake. */
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(1);
 
   /**
    * What a member has handed over.
@@ -66,8 +71,14 @@ public final class JoinClient {
 
   private final JoinToken token;
   private final Clock clock;
+  private final Duration lookupTimeout;
 
   public JoinClient(JoinToken token, Clock clock) {
+    this(token, clock, LOOKUP_TIMEOUT);
+  }
+
+  JoinClient(JoinToken token, Clock clock, Duration lookupTimeout) {
+    this.lookupTimeout = lookupTimeout;
     this.token = token;
     this.clock = clock;
   }
@@ -83,13 +94,17 @@ public final class JoinClient {
             token.members().stream().distinct().collect(Collectors.toMap(one -> one, one -> one)),
             PortCheck.TIMEOUT);
     List<JoinException> failures = new ArrayList<>();
-    for (InetSocketAddress member : token.members()) {
-      if (!unreachable.containsKey(member)) {
-        try {
-          return requestKeys(member, name);
-        } catch (JoinException e) {
-          failures.add(e);
-        }
+    List<InetSocketAddress> remaining = new ArrayList<>(token.members());
+    remaining.removeAll(unreachable.keySet());
+    while (!remaining.isEmpty()) {
+      try {
+        Handover first = requestKeys(remaining.remove(0), name);
+        return first.namesake().isPresent()
+            ? first
+            : new Handover(
+                first.keyring(), first.member(), first.peerPort(), lookUp(name, remaining));
+      } catch (JoinException e) {
+        failures.add(e);
       }
     }
     // An address may belong to another cluster by now, so a temporary failure takes precedence.
@@ -98,6 +113,31 @@ public final class JoinClient {
         .findFirst()
         .or(() -> failures.stream().findFirst())
         .orElseGet(() -> noMember(unreachable));
+  }
+
+  /** Asks further members for a namesake, because earlier releases do not tell each other. */
+  private Optional<Member> lookUp(String name, List<InetSocketAddress> members)
+      throws InterruptedException {
+    for (InetSocketAddress member : members) {
+      try {
+        Optional<Member> namesake =
+            send(
+                member,
+                JsonObject.builder()
+                    .put("name", name)
+                    .put("public_key", new EphemeralKey().publicKey())
+                    .put("lookup", true),
+                lookupTimeout.dividedBy(members.size()),
+                response -> response.member("namesake").map(JoinClient::member));
+        if (namesake.isPresent()) {
+          return namesake;
+        }
+      } catch (JoinException e) {
+        System.getLogger(JoinClient.class.getName())
+            .log(System.Logger.Level.DEBUG, "cannot check the node name: " + e.getMessage());
+      }
+    }
+    return Optional.empty();
   }
 
   private JoinException noMember(Map<InetSocketAddress, String> unreachable) {
@@ -125,6 +165,7 @@ public final class JoinClient {
     return send(
         member,
         JsonObject.builder().put("name", name).put("public_key", own.publicKey()),
+        TIMEOUT,
         response -> {
           byte[] content =
               own.sharedWith(response.required("public_key").asText())
@@ -167,6 +208,7 @@ public final class JoinClient {
     return send(
         member,
         JsonObject.builder().put("probe", target),
+        TIMEOUT,
         response -> {
           List<String> ports = new ArrayList<>();
           response.required("blocked").asArray().forEach(port -> ports.add(port.asText()));
@@ -175,12 +217,15 @@ public final class JoinClient {
   }
 
   private <T> T send(
-      InetSocketAddress member, JsonObject.Builder request, Function<JsonValue, T> parser)
+      InetSocketAddress member,
+      JsonObject.Builder request,
+      Duration timeout,
+      Function<JsonValue, T> parser)
       throws JoinException, InterruptedException {
     MessageCipher cipher = token.cipher();
     byte[] sealed =
         cipher.request(request.put("time", clock.instant().getEpochSecond()).build().line());
-    byte[] content = cipher.openReply(post(member, sealed), sealed);
+    byte[] content = cipher.openReply(post(member, sealed, timeout), sealed);
     try {
       if (content == null) {
         throw new IllegalArgumentException("it is not encrypted with the token");
@@ -199,7 +244,7 @@ public final class JoinClient {
     }
   }
 
-  private byte[] post(InetSocketAddress member, byte[] sealed)
+  private byte[] post(InetSocketAddress member, byte[] sealed, Duration timeout)
       throws JoinException, InterruptedException {
     byte[] body =
         ByteBuffer.allocate(JoinToken.HEADER_BYTES + sealed.length)
@@ -207,7 +252,7 @@ public final class JoinClient {
             .put(sealed)
             .array();
     try {
-      return new BlockingHttpClient(MAX_RESPONSE_BYTES, TIMEOUT)
+      return new BlockingHttpClient(MAX_RESPONSE_BYTES, timeout)
           .send(member, Addresses.text(member), "POST", JoinEndpoint.PATH, body);
     } catch (BlockingHttpClient.StatusException e) {
       if (e.isForbidden) {

@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,13 +50,24 @@ public final class JoinEndpoint {
   private record Members(Member self, List<Member> all) {}
 
   private final Supplier<Keyring> keyring;
+  private final BiFunction<String, List<Member>, Optional<Member>> absent;
   private final Clock clock;
   private final Logger log;
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Members members;
 
-  public JoinEndpoint(Supplier<Keyring> keyring, Clock clock, Logger log) {
+  /**
+   * Creates an endpoint.
+   *
+   * @param absent finds a member that the Serf agent does not list; see {@link NamesakeFinder#find}
+   */
+  public JoinEndpoint(
+      Supplier<Keyring> keyring,
+      BiFunction<String, List<Member>, Optional<Member>> absent,
+      Clock clock,
+      Logger log) {
+    this.absent = absent;
     this.keyring = keyring;
     this.clock = clock;
     this.log = log;
@@ -109,14 +121,23 @@ public final class JoinEndpoint {
       if (probe.isPresent()) {
         return probe(probe.get(), keys);
       }
-      JsonObject.Builder response = handOver(request, keys, current);
+      String name = request.required("name").asText();
+      boolean isLookup = request.member("lookup").isPresent();
+      JsonObject.Builder response =
+          isLookup ? JsonObject.builder() : handOver(request, keys, current);
+      current.all.stream()
+          .filter(member -> member.name().equals(name))
+          .findAny()
+          .or(() -> absent.apply(name, isLookup ? List.of() : current.all))
+          .ifPresent(namesake -> response.put("namesake", json(namesake)));
+      if (isLookup) {
+        return response;
+      }
       log.log(
           Level.INFO,
           "sent the cluster's keys to %s at %s, whose join token expires at %s"
               .formatted(
-                  SafeText.quote(request.required("name").asText()),
-                  Addresses.text(client),
-                  Instant.ofEpochSecond(expiry)));
+                  SafeText.quote(name), Addresses.text(client), Instant.ofEpochSecond(expiry)));
       return response;
     } catch (JsonException | IllegalArgumentException | ArithmeticException e) {
       return refuse(Refusal.INVALID, client);
@@ -130,21 +151,14 @@ public final class JoinEndpoint {
   }
 
   private static JsonObject.Builder handOver(JsonValue request, Keyring keys, Members members) {
-    String name = request.required("name").asText();
     EphemeralKey own = new EphemeralKey();
     byte[] sealed =
         own.sharedWith(request.required("public_key").asText())
             .request(keys.json().getBytes(UTF_8));
-    JsonObject.Builder response =
-        JsonObject.builder()
-            .put("public_key", own.publicKey())
-            .put("keyring", Base64.getEncoder().encodeToString(sealed))
-            .put("member", json(members.self));
-    members.all.stream()
-        .filter(member -> member.name().equals(name))
-        .findAny()
-        .ifPresent(namesake -> response.put("namesake", json(namesake)));
-    return response;
+    return JsonObject.builder()
+        .put("public_key", own.publicKey())
+        .put("keyring", Base64.getEncoder().encodeToString(sealed))
+        .put("member", json(members.self));
   }
 
   private static JsonObject json(Member member) {

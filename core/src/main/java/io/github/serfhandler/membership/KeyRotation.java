@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -20,6 +21,10 @@ import java.util.stream.Collectors;
  * <p>Every member first installs the new key, then encrypts with it, and finally removes all other
  * keys. A step starts only after all members have confirmed the previous one, so they can decrypt
  * each other's messages wherever the rotation stops. Another rotation then removes what is left.
+ *
+ * <p>Before that, every member removes a key that it does not have. This changes no keys, but makes
+ * Serf write its keyring file and report any error, which the unprivileged daemon could not
+ * predict.
  */
 public final class KeyRotation {
   /**
@@ -41,8 +46,17 @@ public final class KeyRotation {
     }
   }
 
+  /** What all members have done so far. */
+  public enum Stage {
+    NOTHING,
+    REWRITTEN,
+    INSTALLED,
+    SWITCHED,
+    REMOVED
+  }
+
   private final SerfClient client;
-  private final Runnable requireAllNodes;
+  private final BiConsumer<Stage, String> check;
   private final Duration overlap;
   private final ProgressWait wait;
   private final Consumer<String> progress;
@@ -50,36 +64,39 @@ public final class KeyRotation {
   /**
    * Creates a rotation.
    *
-   * @param requireAllNodes throws if a node is unavailable. It is called before each change,
-   *     because Serf no longer waits for the confirmation of a node once that has failed
+   * @param check receives each stage and the fingerprint of the new key, and throws if a node could
+   *     be locked out. Serf itself ignores failed nodes, and those without a keyring file
    * @param overlap how long the old key stays valid for messages that are already in transit
    * @param progress receives one line for each completed step
    */
   public KeyRotation(
       SerfClient client,
-      Runnable requireAllNodes,
+      BiConsumer<Stage, String> check,
       Duration overlap,
       ProgressWait wait,
       Consumer<String> progress) {
     this.wait = wait;
     this.client = client;
-    this.requireAllNodes = requireAllNodes;
+    this.check = check;
     this.overlap = overlap;
     this.progress = progress;
   }
 
   public void run() throws IncompleteException, InterruptedException {
-    requireAllNodes.run();
-    Set<String> old = onAllMembers("list the keys", client::listKeys).keys().keySet();
-    requireAllNodes.run();
     String key = Keyring.generate().keys().get(0);
+    String fingerprint = KeyringState.fingerprint(key);
+    check.accept(Stage.NOTHING, fingerprint);
+    Set<String> old = keys();
+    String unknown = Keyring.generate().keys().get(0);
+    KeyResponse unused = onAllMembers("write the keyring file", () -> client.removeKey(unknown));
+    check.accept(Stage.REWRITTEN, fingerprint);
     KeyResponse installed = onAllMembers("install the new key", () -> client.installKey(key));
     progress.accept("installed the new key on " + nodes(installed));
-    requireAllNodes.run();
+    check.accept(Stage.INSTALLED, fingerprint);
     KeyResponse used = onAllMembers("switch to the new key", () -> client.useKey(key));
     progress.accept("switched to the new key on " + nodes(used));
     Thread.sleep(overlap.toMillis());
-    for (String found : onAllMembers("list the keys", client::listKeys).keys().keySet()) {
+    for (String found : keys()) {
       if (!found.equals(key) && !old.contains(found)) {
         // Each rotation would remove a key that the other has just put into use.
         throw new IncompleteException(
@@ -88,11 +105,20 @@ public final class KeyRotation {
     }
     // A rotation that started just before this one may have switched some members to its key.
     KeyResponse confirmed = onAllMembers("switch to the new key", () -> client.useKey(key));
-    requireAllNodes.run();
+    check.accept(Stage.SWITCHED, fingerprint);
     for (String previous : old) {
       confirmed = onAllMembers("remove the old key", () -> client.removeKey(previous));
     }
+    if (!keys().equals(Set.of(key))) {
+      throw new IncompleteException(
+          "a node still has another key than the new one; run again: serf-handler rotate-keys");
+    }
     progress.accept("removed the old key from " + nodes(confirmed));
+    check.accept(Stage.REMOVED, fingerprint);
+  }
+
+  private Set<String> keys() throws IncompleteException, InterruptedException {
+    return onAllMembers("list the keys", client::listKeys).keys().keySet();
   }
 
   private static String nodes(KeyResponse response) {
@@ -115,8 +141,13 @@ public final class KeyRotation {
       wait.done(response.responses());
       if (attempt >= ATTEMPTS && (response.errors() > 0 || wait.isOver(TIMEOUT))) {
         throw new IncompleteException(
-            "cannot %s on all nodes: %s; correct the problems that serf-handler status shows, then run: serf-handler rotate-keys"
-                .formatted(operation, failures(response, nodes)));
+            "cannot %s on all nodes: %s; correct %s, then run: serf-handler rotate-keys"
+                .formatted(
+                    operation,
+                    failures(response, nodes),
+                    response.errors() > 0
+                        ? "each error"
+                        : "the problems that serf-handler status shows"));
       }
       wait.show("trying again to %s: %s".formatted(operation, failures(response, nodes)));
       wait.pause(Duration.ZERO);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  *
  * <p>Serf neither replaces the file atomically nor flushes it to disk. This class therefore keeps
- * the last valid content, and flushes the file when it sees new keys.
+ * the last valid content, and flushes the file when Serf has written it.
  */
 public final class KeyringFile {
   private static final int MAX_BYTES = 64 * 1024;
@@ -33,12 +33,17 @@ public final class KeyringFile {
   @GuardedBy("this")
   private byte @Nullable [] parsed;
 
+  /** The modification time of the file when it was last flushed or opened. */
+  @GuardedBy("this")
+  private long flushed;
+
   @GuardedBy("this")
   private String error = "";
 
   private KeyringFile(Path path, Keyring keyring) {
     this.path = path;
     this.keyring = keyring;
+    this.flushed = path.toFile().lastModified();
   }
 
   /**
@@ -66,7 +71,9 @@ public final class KeyringFile {
       byte[] bytes = in.readNBytes(MAX_BYTES);
       Keyring read = Arrays.equals(bytes, parsed) ? keyring : parse(bytes, path);
       parsed = bytes;
-      if (!read.equals(keyring)) {
+      long modified = path.toFile().lastModified();
+      if (!read.equals(keyring) || modified != flushed) {
+        flushed = modified;
         keyring = read;
         in.getFD().sync();
       }

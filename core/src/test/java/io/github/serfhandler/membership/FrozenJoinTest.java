@@ -165,7 +165,9 @@ class FrozenJoinTest {
 
   /** Returns the response of the current code to a captured request. */
   private JsonObject respond(Exchange exchange, Keyring keys, Member... members) {
-    JoinEndpoint endpoint = new JoinEndpoint(() -> keys, clockOf(exchange.response()), LOG);
+    JoinEndpoint endpoint =
+        new JoinEndpoint(
+            () -> keys, (name, peers) -> Optional.empty(), clockOf(exchange.response()), LOG);
     endpoint.members(INVITER.name(), List.of(members));
     byte[] request = exchange.http().httpBody();
     byte[] response = requireNonNull(endpoint.respond(request, LOOPBACK));

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.BiFunction;
 import org.assertj.core.api.ThrowableAssertAlternative;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,7 +36,10 @@ class JoinProtocolTest {
   private final ManualClock clock = ManualClock.create();
   private final Keyring issuer = Keyring.generate();
   private volatile Keyring current = issuer;
-  private final JoinEndpoint endpoint = new JoinEndpoint(() -> current, clock, LOG);
+  private volatile BiFunction<String, List<Member>, Optional<Member>> absent =
+      (name, members) -> Optional.empty();
+  private final JoinEndpoint endpoint =
+      new JoinEndpoint(() -> current, (name, members) -> absent.apply(name, members), clock, LOG);
   private final HttpServer server =
       new HttpServer(
           new HttpServer.Options(
@@ -93,6 +97,24 @@ class JoinProtocolTest {
     assertThat(handover.namesake()).isEmpty();
     assertThat(client().requestKeys("web2").namesake())
         .contains(member("web2", MemberStatus.FAILED));
+  }
+
+  @Test
+  void namesAnAbsentNodeThatSerfDoesNotList() throws Exception {
+    absent = (name, members) -> Optional.of(member(name, MemberStatus.FAILED));
+    assertThat(client().requestKeys("web9").namesake())
+        .contains(member("web9", MemberStatus.FAILED));
+    assertThat(client().requestKeys("web1").namesake())
+        .contains(member("web1", MemberStatus.ALIVE));
+  }
+
+  @Test
+  void asksTheOtherMembersOfTheTokenForANamesake() throws Exception {
+    Member failed = member("web9", MemberStatus.FAILED);
+    absent = (name, members) -> members.isEmpty() ? Optional.of(failed) : Optional.empty();
+    JoinToken token = token(server.address(), server.address());
+    assertThat(new JoinClient(token, clock, Duration.ofMinutes(5)).requestKeys("web9").namesake())
+        .contains(failed);
   }
 
   @Test

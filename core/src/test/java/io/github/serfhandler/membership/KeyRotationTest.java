@@ -26,10 +26,11 @@ class KeyRotationTest {
   private final SerfClient client =
       SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
   private final List<String> shown = new ArrayList<>();
+  private final List<String> stages = new ArrayList<>();
   private final KeyRotation rotation =
       new KeyRotation(
           client,
-          () -> {},
+          (stage, key) -> stages.add(stage + " " + agent.requests("remove-key").size()),
           Duration.ZERO,
           new ProgressWait(Optional.empty(), shown::add, new VirtualTime()),
           line -> {});
@@ -51,19 +52,46 @@ class KeyRotationTest {
     agent.close();
   }
 
-  private static Map<String, Object> response(
-      int responses, int nodes, Map<String, String> errors) {
+  private Map<String, Object> response(int responses, int nodes, Map<String, String> errors) {
     return Map.of(
         "Messages",
         errors,
         "Keys",
-        Map.of(OLD_KEY, responses),
+        Map.of(listedKey(), responses),
         "NumNodes",
         nodes,
         "NumResp",
         responses,
         "NumErr",
         errors.size());
+  }
+
+  private String listedKey() {
+    boolean isRemoved =
+        agent.requests("remove-key").stream().anyMatch(one -> OLD_KEY.equals(one.field("Key")));
+    return isRemoved ? String.valueOf(agent.requests("use-key").get(0).field("Key")) : OLD_KEY;
+  }
+
+  @Test
+  void checksTheMembersBeforeAndAfterItRemovesTheOldKey() throws Exception {
+    rotation.run();
+    assertThat(stages)
+        .containsExactly("NOTHING 0", "REWRITTEN 1", "INSTALLED 1", "SWITCHED 1", "REMOVED 2");
+  }
+
+  @Test
+  void changesNoKeyIfAKeyringFileIsUnwritable() {
+    agent.on("remove-key", x -> x.error("failed", response(150, 150, Map.of("n7", "denied"))));
+    assertThatThrownBy(rotation::run).hasMessageContainingAll("keyring file", "n7 (denied)");
+    assertThat(agent.requests("install-key")).isEmpty();
+    assertThat(listedKey()).isEqualTo(OLD_KEY);
+  }
+
+  @Test
+  void failsIfTheOldKeyRemains() {
+    Map<String, Object> unchanged = response(150, 150, Map.of());
+    agent.on("list-keys", x -> x.reply(unchanged));
+    assertThatThrownBy(rotation::run).hasMessageContaining("still has another key");
   }
 
   @Test

@@ -9,15 +9,19 @@ import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.sync.ConfigSync;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.membership.JoinEndpoint;
 import io.github.serfhandler.membership.KeyringFile;
 import io.github.serfhandler.membership.LeftoverTags;
+import io.github.serfhandler.membership.NamesakeFinder;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.membership.Rejoiner;
+import io.github.serfhandler.util.WorkerThread;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ThreadPoolExecutor;
 
 /**
  * Forgets removed nodes, and deletes outdated tags. If {@code keyring_file} is set, it also admits
@@ -25,7 +29,8 @@ import java.util.Optional;
  *
  * @param sync the owner of the peer port; empty if this node receives no configuration
  */
-record MembershipModule(Context context, Optional<ConfigSync> sync) implements AgentModule {
+record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages peers)
+    implements AgentModule {
   @Override
   public void register(Registry registry) {
     ClusterMonitor cluster = context.state().cluster();
@@ -33,6 +38,7 @@ record MembershipModule(Context context, Optional<ConfigSync> sync) implements A
         new NodeRemovals(this::newClient, context.state().budget(), cluster::forget, log());
     registry.lifecycle.add(Part.CLUSTER, removals::close);
     registry.userEvents.add(removals::received);
+    NamesakeFinder namesakes = namesakeFinder(registry);
     boolean hasPeerPort = sync.filter(running -> !running.tags().isEmpty()).isPresent();
     registry.listen(Stage.CLUSTER, new LeftoverTags(context.client(), hasPeerPort, log()));
     Factories.keyringFile(context.settings())
@@ -41,12 +47,27 @@ record MembershipModule(Context context, Optional<ConfigSync> sync) implements A
               registry.housekeeping.add(keyring::current);
               registry.report(context.timing().retryGrace(), keyring::readProblems);
               registry.report(Duration.ZERO, keyring::rotationProblems);
-              sync.ifPresent(peerPort -> admit(keyring, peerPort, registry));
+              sync.ifPresent(peerPort -> admit(keyring, namesakes, peerPort, registry));
             });
   }
 
-  private static void admit(KeyringFile keyring, ConfigSync peerPort, Registry registry) {
-    JoinEndpoint endpoint = new JoinEndpoint(keyring::current, Clock.systemUTC(), log());
+  private NamesakeFinder namesakeFinder(Registry registry) {
+    ThreadPoolExecutor responder = WorkerThread.executor("namesakes", /* maxTasks= */ 16);
+    // The requester treats a dropped response like a lost message.
+    responder.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+    registry.lifecycle.add(Part.CLUSTER, responder::shutdown);
+    return new NamesakeFinder(
+        context.state().cluster()::known,
+        peers,
+        responder,
+        NamesakeFinder.TIMEOUT,
+        System::nanoTime);
+  }
+
+  private static void admit(
+      KeyringFile keyring, NamesakeFinder namesakes, ConfigSync peerPort, Registry registry) {
+    JoinEndpoint endpoint =
+        new JoinEndpoint(keyring::current, namesakes::find, Clock.systemUTC(), log());
     peerPort.route(JoinEndpoint.PATH, JoinEndpoint.MAX_BYTES, endpoint::respond);
     registry.listen(
         Stage.CLUSTER,

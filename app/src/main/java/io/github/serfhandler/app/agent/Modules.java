@@ -52,7 +52,7 @@ final class Modules {
     modules.add(NetworkModule.withEvents(context, files, config, handlers, sources));
     modules.add(
         new ClusterModule(context, files.files, Optional.of(config.replica), replication.peers));
-    modules.add(new MembershipModule(context, config.sync));
+    modules.add(new MembershipModule(context, config.sync, replication.peers));
     modules.add(new RejoinModule(context));
     modules.add(new CompletenessModule(context, replication::causeOfMissingRecords));
     config.replica.addListener(context.state().configuration().metadata(context.settings()));
@@ -64,7 +64,7 @@ final class Modules {
     FilesModule files = modules.add(new FilesModule(context, List.of()));
     modules.add(NetworkModule.withoutEvents(context, files));
     modules.add(new ClusterModule(context, files.files, Optional.empty(), PeerMessages.none()));
-    modules.add(new MembershipModule(context, Optional.empty()));
+    modules.add(new MembershipModule(context, Optional.empty(), PeerMessages.none()));
     modules.add(new RejoinModule(context));
     modules.add(new CompletenessModule(context, () -> Cause.NOT_REQUESTED));
   }

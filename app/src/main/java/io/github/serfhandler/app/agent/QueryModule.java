@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.app.doctor.KeyStorage;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.cluster.ReleaseProbe;
@@ -7,6 +8,7 @@ import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.handler.dispatch.AgentHandlers;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
+import io.github.serfhandler.membership.MembershipReport;
 
 /** Responds to the queries of other nodes about this node's files, services and status. */
 record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
@@ -22,6 +24,14 @@ record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
     NodeQueries queries = handlers.queries();
     queries.register(Queries.DOWN_REASONS, none -> context.state().services().downReasons());
     queries.register(Queries.STATUS, cluster::answer);
+    queries.intercept(
+        Queries.STATUS,
+        MembershipReport::isRequest,
+        request ->
+            MembershipReport.respond(
+                request,
+                cluster.known(),
+                key -> KeyStorage.inspect(context.settings(), cluster.known().self(), key)));
     queries.intercept(
         Queries.DRAIN_ACK,
         ReleaseProbe::isProbe,

@@ -1,5 +1,4 @@
 package io.github.serfhandler.app.setup;
-import java.util.stream.Stream;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.settings.Settings;
@@ -17,6 +16,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Updates the files of a Serf agent that {@code init} or {@code join} has set up, for the agent's
@@ -98,7 +98,7 @@ public final class SerfPreparation {
   private static boolean hasOverride(Machine machine, JsonObject config) throws IOException {
     for (String file : Preflight.otherFiles(machine, NodeFiles.SERF_DIRECTORY, ".json")) {
       JsonObject other = parse(file, machine.read(file).orElse("{}"));
-if (Stream.of("bind", "advertise", "interface").anyMatch(other.members()::containsKey)) {
+      if (Stream.of("bind", "advertise", "interface").anyMatch(other.members()::containsKey)) {
         return true;
       }
     }

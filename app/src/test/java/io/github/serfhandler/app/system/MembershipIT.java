@@ -99,6 +99,12 @@ class MembershipIT {
     return new JoinClient(JoinToken.parse(run.out()), Clock.systemUTC());
   }
 
+  /** Accepts warnings, which a daemon causes if it responds late. */
+  private void rotateKeys(SerfNode node) {
+    Run run = Run.of(on(node, "rotate-keys"));
+    assertThat(run.status()).as(run.toString()).isZero();
+  }
+
   private void publishLargeValue(SerfNode node, String key) throws IOException {
     Path file = Files.writeString(temp.resolve(key), "{\"a\": \"" + "x".repeat(100_000) + "\"}");
     Run run =
@@ -130,7 +136,7 @@ class MembershipIT {
       assertThat(client.installKey(Keyring.generate().keys().get(0)).complete()).isTrue();
     }
     Run.of(on(nodes.get(1), "invite")).assertFailed(1, "serf-handler rotate-keys");
-    Run.of(on(nodes.get(1), "rotate-keys")).assertDone();
+    rotateKeys(nodes.get(1));
 
     Keyring rotated = Keyring.parse(Files.readString(keyringFile("web1")));
     assertThat(rotated.keys()).hasSize(1).doesNotContainAnyElementsOf(original.keys());
@@ -188,6 +194,6 @@ class MembershipIT {
       Run status = Run.of(on(node, "status", "--wait", Waiting.PATIENT));
       assertThat(status.out()).startsWith("all is well: 2 nodes");
     }
-    Run.of(on(web2, "rotate-keys")).assertDone();
+    rotateKeys(web2);
   }
 }

@@ -7,21 +7,13 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.commands.config.ProgressThrottle;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.settings.Factories;
-import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.catalog.Catalog;
-import io.github.serfhandler.client.Member;
-import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.ProgressWait;
-import io.github.serfhandler.cluster.status.AbsentNodes;
+import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.membership.KeyRotation;
-import io.github.serfhandler.util.Names;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 
 /** {@code rotate-keys}: replaces the gossip key and all that is derived from it. Stateless. */
 public final class RotateKeysCommand {
@@ -42,11 +34,17 @@ public final class RotateKeysCommand {
     // Without a keyring file, Serf would return to the old key at its next start.
     Path unused = InviteCommand.keyringFile(invocation.settings(), "rotate the keys");
     try (SerfClient client = Factories.client(invocation.settings())) {
+      ProgressWait wait = new ProgressWait(Optional.empty(), ProgressThrottle.display(invocation));
+      LockoutCheck check =
+          new LockoutCheck(
+              wait.reader(SerfReader.of(client)),
+              () -> ClusterReport.knownNodes(invocation.settings()),
+              invocation::warn);
       new KeyRotation(
               client,
-              () -> requireAllNodes(client, invocation.settings()),
+              check::verify,
               OVERLAP,
-              new ProgressWait(Optional.empty(), ProgressThrottle.display(invocation)),
+              wait,
               line -> {
                 invocation.print(line);
                 invocation.out().flush();
@@ -57,25 +55,5 @@ public final class RotateKeysCommand {
     }
     invocation.print("The keys have been rotated. All earlier join tokens are invalid.");
     return ExitStatus.DONE;
-  }
-
-  private static void requireAllNodes(SerfClient client, Settings settings) {
-    List<Member> members = client.members();
-    Catalog catalog = Catalog.of(members);
-    Set<String> absent =
-        new TreeSet<>(
-            ClusterReport.knownNodes(settings)
-                .afterAbsence(client.stats().agentName(), catalog, System.currentTimeMillis())
-                .addressesToRejoin()
-                .keySet());
-    members.stream()
-        .filter(member -> member.status() == MemberStatus.FAILED)
-        .forEach(member -> absent.add(member.name()));
-    absent.removeAll(AbsentNodes.renamed(catalog));
-    if (!absent.isEmpty()) {
-      throw new FailedException(
-          "cannot rotate the keys: %s would miss the new key and be locked out; before you run this command again, start each unavailable node, or remove it: serf-handler remove %s"
-              .formatted(Names.of(absent), absent.iterator().next()));
-    }
   }
 }
