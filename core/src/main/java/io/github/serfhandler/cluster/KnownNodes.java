@@ -79,8 +79,14 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     UNKNOWN,
     /** Serf is running at the address. */
     OPEN,
+    /** Serf is running at the address, and rejects the gossip encryption key of this node. */
+    OTHER_KEY,
     /** Serf is not running at the address, or the network is partitioned. */
-    CLOSED
+    CLOSED;
+
+    private boolean isOpen() {
+      return this == OPEN || this == OTHER_KEY;
+    }
   }
 
   /**
@@ -480,7 +486,13 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
   /** Returns whether a probe found Serf running on a node that is not an alive member. */
   public boolean isOpen(String name) {
     Known known = nodes.get(name);
-    return known != null && known.port == Port.OPEN;
+    return known != null && known.port.isOpen();
+  }
+
+  /** Returns whether a probe found that a node rejects the gossip encryption key of this node. */
+  public boolean hasOtherKey(String name) {
+    Known known = nodes.get(name);
+    return known != null && known.port == Port.OTHER_KEY;
   }
 
   /**
@@ -488,7 +500,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    * there.
    */
   public Map<String, String> splitOff(long now) {
-    return addresses((name, known) -> known.isGone(now) && known.port == Port.OPEN);
+    return addresses((name, known) -> known.isGone(now) && known.port.isOpen());
   }
 
   /**
@@ -497,7 +509,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
    */
   public Map<String, String> lost() {
     return addresses(
-        (name, known) -> known.isLost() && (known.port == Port.OPEN || !isLoopback(known.address)));
+        (name, known) -> known.isLost() && (known.port.isOpen() || !isLoopback(known.address)));
   }
 
   private Map<String, String> addresses(BiPredicate<String, Known> filter) {

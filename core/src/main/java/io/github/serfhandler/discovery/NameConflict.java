@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -68,6 +69,8 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   private final SerfClient client;
   private final LongSupplier nanoTime;
+  private final String remedy;
+  private final Consumer<String> otherLines;
   private volatile long reachedAt;
   private volatile String reason = "";
 
@@ -85,12 +88,11 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
 
   /** The machine at the address {@code theirs} claims the name of the one at {@code mine}. */
   private record Conflict(String name, String mine, String theirs) {
-    Problem problem() {
+    Problem problem(String remedy) {
       return Problem.critical(
               ProblemCode.NODE_NAME_CONFLICT, "two machines have the node name " + name)
           .because("Serf runs at %s and at %s, where it exits repeatedly".formatted(mine, theirs))
-          .fix(
-              "rename one of them: set node_name in Serf's configuration, or change the host name");
+          .fix("rename the newer machine; there, " + remedy);
     }
 
     /** Returns whether the node is one of the two machines and is alive under a different name. */
@@ -129,11 +131,28 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     }
   }
 
-  /** Creates a detector for a Serf agent that has not responded yet. */
-  public NameConflict(SerfClient client, LongSupplier nanoTime) {
+  /**
+   * Creates a detector for a Serf agent that has not responded yet.
+   *
+   * @param isManaged whether {@code init} or {@code join} has set up the Serf agent
+   * @param otherLines receives the agent's other new warnings and errors, on the reader's thread
+   */
+  public NameConflict(
+      SerfClient client, LongSupplier nanoTime, boolean isManaged, Consumer<String> otherLines) {
+    this.remedy = remedy(isManaged);
+    this.otherLines = otherLines;
     this.client = client;
     this.nanoTime = nanoTime;
     this.reachedAt = nanoTime.getAsLong();
+  }
+
+  /**
+   * Returns how to rename a machine, depending on whether {@code init} or {@code join} set it up.
+   */
+  public static String remedy(boolean isManaged) {
+    return isManaged
+        ? "run: serf-handler join --name NAME"
+        : "set node_name in Serf's configuration, or change the host name";
   }
 
   @Override
@@ -166,7 +185,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   }
 
   private void read() {
-    try (LogStream log = client.monitor(LogLevel.ERR)) {
+    try (LogStream log = client.monitor(LogLevel.WARN)) {
       synchronized (this) {
         if (closed) {
           return;
@@ -189,11 +208,13 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
           String theirs = SafeText.escape(conflict.group(3));
           if (conflict.group(1).equals(self) && isWithin(STARTUP_WINDOW, reachedAt)) {
             reason =
-                "the machine at %s also has the node name %s, so the Serf agent on this machine (%s) exits; rename this machine: set node_name in Serf's configuration, or change the host name. If only its address has changed, Serf can rejoin in a minute"
-                    .formatted(theirs, name, mine);
+                "the machine at %s also has the node name %s, so the Serf agent on this machine (%s) exits; if only its address has changed, Serf can rejoin in a minute. Otherwise, to rename this machine, %s"
+                    .formatted(theirs, name, mine, remedy);
           } else if (!isWithin(REPLAY_WINDOW, connectedAt) && !line.text().contains(DEAD)) {
             add(new Conflict(name, mine, theirs));
           }
+        } else if (!isWithin(REPLAY_WINDOW, connectedAt)) {
+          otherLines.accept(line.text());
         }
       }
     } catch (SerfException e) {
@@ -222,7 +243,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     forgetOld();
     return conflicts.entrySet().stream()
         .filter(one -> one.getValue().isPersistent())
-        .map(one -> one.getKey().problem())
+        .map(one -> one.getKey().problem(remedy))
         .toList();
   }
 

@@ -33,7 +33,7 @@ class NameConflictTest {
     try (FakeAgent agent = FakeAgent.start();
         SerfClient client =
             SerfClient.open(SerfClientOptions.builder().address(agent.address()).build())) {
-      NameConflict conflict = new NameConflict(client, now::get);
+      NameConflict conflict = new NameConflict(client, now::get, true, line -> {});
       conflict.reached();
       FakeStream log = agent.awaitStream("monitor");
       log.send(Records.log(line("fake")));
@@ -42,7 +42,8 @@ class NameConflictTest {
       conflict.lost(LOST, true);
       assertThat(conflict.reason())
           .startsWith("the machine at 10.0.0.2:7946 also has the node name fake")
-          .contains("(10.0.0.9:7946)");
+          .contains("(10.0.0.9:7946)")
+          .endsWith("serf-handler join --name NAME");
       now.addAndGet(60_000_000_000L);
       conflict.lost(LOST, true);
       assertThat(conflict.reason()).isEmpty();
@@ -57,7 +58,7 @@ class NameConflictTest {
     try (FakeAgent agent = FakeAgent.start();
         SerfClient client =
             SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
-        NameConflict conflict = new NameConflict(client, now::get)) {
+        NameConflict conflict = new NameConflict(client, now::get, false, line -> {})) {
       conflict.reached();
       FakeStream log = agent.awaitStream("monitor");
       log.send(Records.log(line("yesterday"))); // The Serf agent replays its most recent log lines.

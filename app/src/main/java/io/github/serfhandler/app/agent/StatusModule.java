@@ -4,6 +4,8 @@ import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.diagnostics.MachineProblems;
 import io.github.serfhandler.app.diagnostics.ProblemReport;
+import io.github.serfhandler.app.diagnostics.RejectedJoins;
+import io.github.serfhandler.app.diagnostics.SetupAdvice;
 import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
 import io.github.serfhandler.app.doctor.MissingPrograms;
 import io.github.serfhandler.app.log.StderrLoggerFinder;
@@ -32,6 +34,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
   private final StateFile problemsFile;
   private final SnapshotWarnings warnings;
   private final NameConflict conflict;
+  private final RejectedJoins rejectedJoins;
   private final ProblemReport report;
 
   /** Whether the Serf agent rejected the RPC key in the last step. */
@@ -46,7 +49,15 @@ final class StatusModule implements AgentModule, SnapshotListener {
     statusFile = context.stateFile(ChangeLogger.STATUS_FILE);
     problemsFile = context.stateFile(ProblemList.STATUS_FILE);
     warnings = new SnapshotWarnings(settings, files);
-    conflict = new NameConflict(context.client(), System::nanoTime);
+    rejectedJoins =
+        new RejectedJoins(
+            () -> context.state().cluster().known().nodes().isEmpty(), System::nanoTime);
+    conflict =
+        new NameConflict(
+            context.client(),
+            System::nanoTime,
+            SetupAdvice.isManaged(settings),
+            rejectedJoins::logged);
     logger =
         new ChangeLogger(
             Daemon.LOG,
@@ -69,6 +80,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
     registry.listen(Stage.SERF_AGENT_STATE, conflict, logger, context.state().metrics());
     registry.listen(Stage.DIAGNOSTICS, report, this);
     registry.report(Duration.ZERO, conflict::problems);
+    registry.report(Duration.ZERO, rejectedJoins::problems);
     registry.report(timing.restartGrace(), logger::problems);
     registry.report(timing.overloadGrace(), context.state().budget()::problems);
     registry.report(timing.retryGrace(), warnings::omissions);

@@ -27,6 +27,7 @@ import io.github.serfhandler.cluster.status.NodeStatus;
 import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.cluster.status.StatusQuery;
 import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemCode;
@@ -34,6 +35,7 @@ import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.DownReasons;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -118,10 +120,16 @@ public record ClusterReport(
       String self = client.agentName();
       Catalog members = Factories.records(settings).apply(Catalog.of(client.members()));
       Snapshot snapshot = new Snapshot(self, members, View.EMPTY, Map.of());
+      boolean isAlone =
+          members.nodes().stream().noneMatch(node -> isAlive(node) && !node.name().equals(self));
+      List<Problem> exclusion = exclusion(saved, self, isAlone);
+      if (!exclusion.isEmpty()) {
+        return new ClusterReport(exclusion, 1, 0, 1, List.of(), ConsumerReports.NONE);
+      }
       long now = clock.millis();
       KnownNodes known =
           isDaemonRunning
-              ? before.next(self, snapshot.catalog(), /* mayHaveRestarted= */ false, now)
+              ? before.next(self, snapshot.catalog(), isAlone && mayHaveRestarted(agent), now)
               : before.afterAbsence(self, snapshot.catalog(), now);
       Set<String> serfOnly = SerfOnlyNodes.find(client, self, members, before);
       CompletableFuture<DownReasons> reasons = reasons(client, snapshot, serfOnly);
@@ -159,6 +167,42 @@ public record ClusterReport(
           status.rollouts(),
           uses);
     }
+  }
+
+  /**
+   * Returns why this node is excluded from its cluster, followed by the problems of this machine;
+   * empty if the daemon reports no such cause. The state of other nodes is omitted, because they
+   * only seem to have failed.
+   *
+   * @param isAlone whether no other member is alive; otherwise, this node only observes a name
+   *     conflict
+   */
+  static List<Problem> exclusion(List<Problem> saved, String self, boolean isAlone) {
+    List<Problem> own =
+        saved.stream().filter(one -> one.nodes().isEmpty() || one.nodes().contains(self)).toList();
+    List<Problem> shown = new ArrayList<>(own);
+    shown.removeIf(
+        one ->
+            one.code() != ProblemCode.NODE_ADDRESS_LOST
+                && !(isAlone && one.code() == ProblemCode.NODE_NAME_CONFLICT));
+    if (!shown.isEmpty()) {
+      own.stream().filter(one -> one.kind() == Kind.MACHINE).forEach(shown::add);
+    }
+    return shown;
+  }
+
+  /**
+   * Returns whether the saved nodes may predate the start of the Serf agent. If so, a failed node
+   * that the agent does not list has been forgotten rather than removed.
+   */
+  private static boolean mayHaveRestarted(AgentClient agent) {
+    long savedAt = agent.file(KnownNodes.FILE).toFile().lastModified();
+    return agent.status(
+        ChangeLogger.STATUS_FILE,
+        true,
+        status ->
+            !status.required("state").asText().equals("following")
+                || Instant.parse(status.required("since").asText()).toEpochMilli() > savedAt);
   }
 
   /**

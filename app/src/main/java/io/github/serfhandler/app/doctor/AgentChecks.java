@@ -46,7 +46,18 @@ final class AgentChecks {
               : "put the key in a file and use --rpc-auth-file");
     } catch (SerfException e) {
       // The message already includes the address, reason and remedy.
-      found.fail("agent", String.valueOf(e.getMessage()), "");
+      String error = String.valueOf(e.getMessage());
+      SerfStartCheck.run(settings, error)
+          .ifPresentOrElse(
+              cause ->
+                  found.add(
+                      new Findings.Check(
+                          Findings.Result.FAIL,
+                          "agent",
+                          cause.text() + ": " + cause.reason(),
+                          cause.remedy(),
+                          cause.code().word())),
+              () -> found.fail("agent", error, ""));
     }
     return Optional.empty();
   }

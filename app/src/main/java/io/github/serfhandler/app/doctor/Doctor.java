@@ -71,9 +71,10 @@ public final class Doctor {
     if (!daemon.isRunning()) {
       SetupAdvice.of(settings).ifPresent(advice -> found.warn("setup", advice, ""));
     }
+    Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
     run("resident agent", status::daemon);
     run("permissions", () -> WritableCodeCheck.run(settings, environment, found));
-    Optional<AgentChecks.Report> report = AgentChecks.run(settings, found);
+
     Catalog catalog =
         Factories.records(settings)
             .apply(Catalog.of(report.map(AgentChecks.Report::members).orElse(List.of())));

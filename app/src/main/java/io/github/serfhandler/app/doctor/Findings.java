@@ -4,6 +4,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
@@ -75,6 +76,12 @@ public final class Findings {
     return list.stream().anyMatch(check -> check.finding().equals(finding));
   }
 
+  /** Returns whether a finding explains why the Serf agent does not respond. */
+  boolean explainsAgent() {
+    return list.stream()
+        .anyMatch(check -> check.subject().equals("agent") && !check.code().isEmpty());
+  }
+
   /** Records the problems that daemons have reported. */
   void reported(List<Problem> problems) {
     reported.addAll(problems);
@@ -89,7 +96,14 @@ public final class Findings {
         .anyMatch(one -> (one.text() + " " + one.reason()).contains(name));
   }
 
+  /** Returns the findings, starting with those that explain why this node is not in its cluster. */
   List<Check> list() {
-    return List.copyOf(list);
+    List<String> causes =
+        List.of(ProblemCode.NODE_ADDRESS_LOST.word(), ProblemCode.NODE_NAME_CONFLICT.word());
+    return list.stream()
+        .sorted(
+            Comparator.comparing(
+                check -> check.result() != Result.FAIL || !causes.contains(check.code())))
+        .toList();
   }
 }

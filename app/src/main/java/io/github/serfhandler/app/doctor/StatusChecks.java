@@ -86,7 +86,7 @@ final class StatusChecks {
           "run: systemctl reload serf-handler (or: kill -HUP %d); if that fails, check its log"
               .formatted(pid));
     } else if (!state.equals("following")) {
-      String error = status.required("lastError").asText();
+      String error = found.explainsAgent() ? "see above" : status.required("lastError").asText();
       String words = state.equals("agent-away") ? "disconnected from the Serf agent" : state;
       found.warn(SUBJECT, "%s is %s since %s: %s".formatted(process, words, since, error), "");
     } else {
@@ -125,6 +125,13 @@ final class StatusChecks {
       problems = read(ProblemList.STATUS_FILE).map(ProblemList::parse).orElse(List.of());
     }
     found.reported(problems);
+    if (found.explainsAgent()) {
+      // The cause has been reported, and the daemon's view of the cluster is outdated.
+      problems =
+          problems.stream()
+              .filter(one -> one.kind() != Problem.Kind.AGENT && one.kind() != Problem.Kind.NODE)
+              .toList();
+    }
     problems.forEach(problem -> add(problem, self.orElse("")));
   }
 

@@ -41,6 +41,10 @@ public final class ClusterProblems {
   /** The problem text for a node that sees no other node although it has seen others before. */
   public static final String ALONE = "this node cannot reach any other node";
 
+  /** The remedy for different gossip encryption keys. Only the operator knows which is right. */
+  public static final String KEY_REMEDY =
+      "run serf-handler invite in the cluster, and the command that it prints on the excluded node (after serf-handler leave --yes, if init was run there by mistake); if you configure Serf yourself, copy the cluster's key to that node and restart Serf";
+
   /** The problem text for failed nodes. */
   static final String FAILED = "node failed";
 
@@ -192,6 +196,11 @@ public final class ClusterProblems {
       return false;
     }
     Problem alone = Problem.critical(ProblemCode.NODE_ISOLATED, ALONE).on(List.of(snapshot.self()));
+    List<String> otherKey = withOtherKey(evidence.known.nodes().keySet());
+    if (!otherKey.isEmpty()) {
+      problems.add(alone.because(keysDiffer(otherKey)).fix(KEY_REMEDY));
+      return true;
+    }
     if (lost.isEmpty()) {
       problems.add(alone.because(Names.of(failed) + " failed").fix(PassResult.CUT_OFF_REMEDY));
       return true;
@@ -220,17 +229,38 @@ public final class ClusterProblems {
     return true;
   }
 
+  private List<String> withOtherKey(Set<String> nodes) {
+    return nodes.stream().filter(evidence.known::hasOtherKey).toList();
+  }
+
+  private String keysDiffer(List<String> nodes) {
+    return "the gossip encryption keys differ: %s cannot decrypt messages from %s"
+        .formatted(Names.of(nodes), snapshot.self());
+  }
+
   private static String join(Map<String, String> nodes) {
     return "serf-handler join " + nodes.values().iterator().next();
   }
 
   private void addSplitOff() {
-    Map<String, String> apart = evidence.known.splitOff(now);
+    Map<String, String> apart = new LinkedHashMap<>(evidence.known.splitOff(now));
+    Problem notJoined =
+        Problem.critical(
+            ProblemCode.NODE_NOT_JOINED,
+            "the Serf agent is running but has not joined this cluster");
+    List<String> otherKey = withOtherKey(apart.keySet());
+    otherKey.forEach(apart::remove);
+    if (!otherKey.isEmpty()) {
+      problems.add(
+          notJoined
+              .because(keysDiffer(otherKey))
+              .fix(KEY_REMEDY)
+              .on(otherKey)
+              .found(evidence.known.since(otherKey)));
+    }
     if (!apart.isEmpty()) {
       problems.add(
-          Problem.critical(
-                  ProblemCode.NODE_NOT_JOINED,
-                  "the Serf agent is running but has not joined this cluster")
+          notJoined
               .because("the node was a member before, and did not rejoin after a restart")
               .fix("unless the node now belongs to another cluster, run: " + join(apart))
               .on(apart.keySet())
@@ -303,6 +333,7 @@ public final class ClusterProblems {
                   .on(nodes));
         });
     Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), others);
+    rebooting.removeIf(evidence.known::hasOtherKey);
     others.removeAll(rebooting);
     problems.addAll(AbsentNodes.ofDrained(rebooting, evidence.known, now));
     if (!others.isEmpty()) {
@@ -411,6 +442,10 @@ public final class ClusterProblems {
   }
 
   private String remedy(Set<String> nodes) {
+    List<String> otherKey = withOtherKey(nodes);
+    if (!otherKey.isEmpty()) {
+      return keysDiffer(otherKey) + "; " + KEY_REMEDY;
+    }
     List<String> running = nodes.stream().filter(evidence.known::isOpen).toList();
     if (!running.isEmpty()) {
       return "the Serf agent is running on "

@@ -315,8 +315,10 @@ public record ClusterStatus(
                         "%s reports it as failed; the local Serf agent has restarted and no longer lists it"
                             .formatted(node))
                     .fix(
-                        "start the Serf agent on the failed node; if it was removed permanently, run: serf-handler remove "
-                            + name(names))
+                        names.stream().allMatch(name -> ports.get(name) == Port.OTHER_KEY)
+                            ? ClusterProblems.KEY_REMEDY
+                            : "start the Serf agent on the failed node; if it was removed permanently, run: serf-handler remove "
+                                + name(names))
                     .on(names)));
   }
 

@@ -16,6 +16,7 @@ import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.problem.Problem.Kind;
+import io.github.serfhandler.service.replication.GossipKeyProbe;
 import io.github.serfhandler.util.ConnectProbe;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -143,12 +144,15 @@ public final class StatusQuery {
   private ClusterStatus ask(QueryRequest.Builder question, Set<String> expected, long now) {
     Map<String, InetSocketAddress> toTry = known.addressesToProbe(now);
     try (ConnectProbe<String> ports = new ConnectProbe<>(toTry)) {
-      // Skip the query if this node is alone.
-      if (!expected.isEmpty() || names(MemberStatus.ALIVE).size() > 1) {
+      boolean isAlone = names(MemberStatus.ALIVE).size() <= 1;
+      if (!expected.isEmpty() || !isAlone) {
         add(nodes.all(question, expected));
       }
       Map<String, Port> found =
-          ports(toTry.keySet(), ports.await(expected.isEmpty() ? CONNECT_TIMEOUT : Duration.ZERO));
+          ports(
+              toTry.keySet(),
+              ports.await(isAlone || expected.isEmpty() ? CONNECT_TIMEOUT : Duration.ZERO));
+      withOtherKey(toTry, found).forEach(name -> found.put(name, Port.OTHER_KEY));
       ClusterStatus first = status(found);
       Set<String> again = first.incomplete();
       if (question.build().end() == QueryEnd.ANSWERS) {
@@ -162,6 +166,19 @@ public final class StatusQuery {
       }
       return status(found);
     }
+  }
+
+  /** Returns those probed nodes whose Serf agent runs, but rejects the key of this node. */
+  private Set<String> withOtherKey(Map<String, InetSocketAddress> probed, Map<String, Port> ports) {
+    Map<String, InetSocketAddress> open = new HashMap<>(probed);
+    open.keySet().removeIf(name -> ports.get(name) != Port.OPEN);
+    return snapshot
+        .catalog()
+        .node(snapshot.self())
+        .filter(self -> self.addr() != null)
+        .map(self -> new InetSocketAddress(self.addr(), self.member().port()))
+        .map(local -> GossipKeyProbe.rejecting(local, open, CONNECT_TIMEOUT))
+        .orElse(Set.of());
   }
 
   /** Converts the results of connection attempts into the state of each node's Serf port. */

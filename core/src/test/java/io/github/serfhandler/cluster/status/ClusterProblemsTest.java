@@ -117,6 +117,32 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void namesDifferentKeysOnBothSides() {
+    String cause = "the gossip encryption keys differ: web2 cannot decrypt messages from web1";
+    known =
+        KnownNodes.NONE
+            .next("web1", drained(FAILED, ALIVE), true, 1)
+            .with(Map.of("web2", Port.OTHER_KEY));
+    assertThat(problems(drained(FAILED, ALIVE)))
+        .as("a drained node that is not rebooting")
+        .singleElement()
+        .satisfies(problem(WARNING, NODE_FAILED, "web2"))
+        .asString()
+        .contains(cause, ClusterProblems.KEY_REMEDY);
+
+    known = known.next("web1", Catalog.of(List.of(node(1, ALIVE))), true, 2);
+    assertThat(problems(node(1, ALIVE)))
+        .singleElement()
+        .satisfies(problem(CRITICAL, NODE_ISOLATED, "web1"))
+        .returns(cause, Problem::reason)
+        .returns(ClusterProblems.KEY_REMEDY, Problem::remedy);
+    assertThat(problems(node(1, ALIVE), node(3, ALIVE)))
+        .singleElement()
+        .satisfies(problem(CRITICAL, NODE_NOT_JOINED, "web2"))
+        .returns(cause, Problem::reason);
+  }
+
+  @Test
   void warnsWhileARestartedAgentHasNotYetRejoined() {
     Catalog both = Catalog.of(List.of(node(1, ALIVE), node(2, ALIVE)));
     Catalog alone = Catalog.of(List.of(node(1, ALIVE)));

@@ -13,6 +13,7 @@ import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.control.RelayException;
 import io.github.serfhandler.app.diagnostics.ClusterReport;
 import io.github.serfhandler.app.diagnostics.SetupAdvice;
+import io.github.serfhandler.app.doctor.SerfStartCheck;
 import io.github.serfhandler.app.doctor.StartingAgent;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Setting;
@@ -70,6 +71,9 @@ public final class ClusterStatusCommand {
       Problem.warning(ProblemCode.NO_DAEMONS, "serf-handler is not running on any node")
           .because("health checks, file updates and configuration changes have stopped")
           .fix("start it on each node: systemctl enable --now serf-handler");
+
+  private static final Problem NO_AGENT =
+      Problem.critical(ProblemCode.SERF_UNAVAILABLE, "the Serf agent does not respond");
 
   private final Invocation invocation;
   private final AgentClient agent;
@@ -173,21 +177,17 @@ public final class ClusterStatusCommand {
         problems.add(NO_HANDLER);
       }
       return report.with(problems);
-    } catch (RelayException e) {
-      if (isOneLine() || !e.isTemporary()) {
-        invocation.settings().problems().forEach(invocation::warn);
-        throw e;
-      }
-      return unavailable("cannot read the state of the cluster", String.valueOf(e.getMessage()));
     } catch (SerfException e) {
-      if (isOneLine()) {
-        invocation.settings().problems().forEach(invocation::warn);
-        if (e instanceof SerfAuthException) {
-          throw e; // Cli adds a hint about where to put the key.
-        }
-        throw new FailedException(reason(e), e); // Reported as one line on standard error.
+      Optional<Problem> cause =
+          e instanceof SerfAuthException
+              ? Optional.empty()
+              : SerfStartCheck.run(invocation.settings(), reason(e));
+      List<Problem> problems = new ArrayList<>(settingsProblems(List.of()));
+      problems.add(cause.orElseGet(() -> unavailable(e)));
+      if (cause.filter(one -> one.code() != ProblemCode.SERF_UNAVAILABLE).isPresent()) {
+        problems.add(NO_AGENT); // Scripts match its code, whatever the cause is.
       }
-      return unavailable("the Serf agent does not respond", reason(e));
+      return new ClusterReport(problems, 0, 0, 0, List.of(), ConsumerReports.NONE);
     }
   }
 
@@ -196,10 +196,19 @@ public final class ClusterStatusCommand {
     return !isJson && !invocation.value(WATCH) && !invocation.value(WAIT);
   }
 
-  private ClusterReport unavailable(String text, String reason) {
-    List<Problem> problems = new ArrayList<>(settingsProblems(List.of()));
-    problems.add(Problem.critical(ProblemCode.SERF_UNAVAILABLE, text).because(reason));
-    return new ClusterReport(problems, 0, 0, 0, List.of(), ConsumerReports.NONE);
+  /** Returns a failure to read the state as a problem, or throws it if it ends the command. */
+  private Problem unavailable(SerfException e) {
+    if (isOneLine() || (e instanceof RelayException relay && !relay.isTemporary())) {
+      invocation.settings().problems().forEach(invocation::warn);
+      // For a missing RPC key, Cli adds a hint about where to put it.
+      throw e instanceof RelayException || e instanceof SerfAuthException
+          ? e
+          : new FailedException(reason(e), e);
+    }
+    return e instanceof RelayException
+        ? Problem.critical(ProblemCode.SERF_UNAVAILABLE, "cannot read the state of the cluster")
+            .because(String.valueOf(e.getMessage()))
+        : NO_AGENT.because(reason(e));
   }
 
   /**
