@@ -6,6 +6,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.app.setup.NodeAddress;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.exec.OutputTail;
 import io.github.serfhandler.exec.Program;
@@ -32,9 +33,9 @@ import java.util.stream.Stream;
  * Finds out why the Serf agent of this machine does not start, without changing anything.
  * Immutable.
  *
- * <p>The program and the keyring are examined directly. Other causes come from the journal of
- * {@code serf.service}. A user who cannot read the journal learns about an occupied port, and is
- * otherwise referred to {@code sudo}.
+ * <p>The address, the program and the keyring are examined directly. Other causes come from the
+ * journal of {@code serf.service}. A user who cannot read the journal learns about an occupied
+ * port, and is otherwise referred to {@code sudo}.
  */
 public final class SerfStartCheck {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -89,7 +90,8 @@ public final class SerfStartCheck {
     boolean wasListening = isListening(settings);
     SerfStartCheck check =
         new SerfStartCheck(machine, SetupAdvice.isManaged(settings), SerfStartCheck::output);
-    Optional<Problem> cause = check.diagnose(wasListening, error);
+    Optional<Problem> cause =
+        NodeAddress.problem(settings).or(() -> check.diagnose(wasListening, error));
     // An agent that has started in the meantime would look like another program on its port.
     return cause.filter(any -> wasListening || !isListening(settings));
   }
