@@ -33,9 +33,6 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
   private static final int ALIVE = 1;
   private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
 
-  /** A full run has Serf's default timings. The short form detects failures sooner. */
-  private static final String PROFILE = new Trial().isFull() ? "lan" : "local";
-
   private static final String WEB_SERVER =
       """
       dns.listen: 127.0.0.1:8600
@@ -139,8 +136,8 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
     Path folder = Files.createDirectory(temp.resolve(name));
     String address = "10.99.0." + (hosts.size() + 1);
     Host host = new Host(name, address, network.add(zone), programs, folder, JAR);
-    host.configureSerf(
-        name, "\"profile\": \"%s\", \"reconnect_interval\": \"1s\",".formatted(PROFILE));
+    // The profile "local" can lose the refutations after a partition, so that healthy nodes fail.
+    host.configureSerf(name, "\"reconnect_interval\": \"1s\",");
     host.addTag("zone", zone);
     hosts.add(host);
     return host;
@@ -225,8 +222,11 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
     drop("7946");
   }
 
-  /** Waits until the load balancer's daemon knows that all remote nodes have failed. */
+  /** Waits until all Serf agents and the load balancer's daemon have lost the other site. */
   void awaitPartition() {
+    // A suspicion that expired after the repair would declare a node failed at its own site too.
+    remote().forEach(web -> web.host().awaitMembers("failed", hosts.size() - remote().size()));
+    local().forEach(web -> web.host().awaitMembers("failed", remote().size()));
     Waiting.until(
         "the failure of the remote nodes",
         () ->
