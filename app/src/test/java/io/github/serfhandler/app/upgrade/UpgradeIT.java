@@ -168,8 +168,8 @@ class UpgradeIT {
       Path registrations = node.file(".serf-handler/registrations.json");
       assertThat(registrations).content().contains("bulk10").doesNotContain("moved", "\"late\"");
       Files.delete(node.file("services.json"));
-      PackagedProgram agent = node.startAgent();
-      awaitText(node.file("services.json"), "\"late\"");
+      PackagedProgram agent = node.startAgent().awaitErr("HTTP API listening");
+      awaitText(node.file("services.json"), "\"late\"", "syslog", "moved");
 
       JsonObject before =
           JsonValue.parse(Files.readString(node.beside("expected/r4-registered.json"))).asObject();
@@ -185,7 +185,6 @@ class UpgradeIT {
                       .containsAllEntriesOf(service.asObject().members()));
       assertThat(node.get("/v1/agent/checks"))
           .contains("reported before the crash", "_service_maintenance:r4:front:80");
-      assertThat(node.file("services.json")).content().contains("syslog", "moved");
       assertNothingWasReported(agent, node);
       assertThat(registrations).content().contains("moved", "\"late\"").doesNotContain("bulk10");
     }
@@ -310,8 +309,9 @@ class UpgradeIT {
     return JsonValue.parse(json.getBytes(StandardCharsets.UTF_8)).asArray().elements();
   }
 
-  private static void awaitText(Path file, String text) {
-    Waiting.until(file + " with " + text, () -> assertThat(file).content().contains(text));
+  private static void awaitText(Path file, String... texts) {
+    Waiting.until(
+        file + " with " + List.of(texts), () -> assertThat(file).content().contains(texts));
   }
 
   /** Checks that no file was moved aside, and that the daemon exits without unexpected warnings. */
