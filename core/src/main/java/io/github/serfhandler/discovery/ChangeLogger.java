@@ -133,6 +133,14 @@ public final class ChangeLogger implements SnapshotListener {
     return status.required("state").asText().equals(STOPPED);
   }
 
+  /** Returns whether the writer of the status file is running; true if this user cannot tell. */
+  public static boolean isOfRunningProcess(JsonValue status) {
+    // PID 1 is invisible if /proc is mounted with hidepid.
+    boolean hidesOtherUsers = ProcessHandle.of(1).isEmpty();
+    return !isStopped(status)
+        && (hidesOtherUsers || ProcessHandle.of(status.required("pid").asLong()).isPresent());
+  }
+
   private void enter(String next) {
     state = next;
     since = clock.instant();

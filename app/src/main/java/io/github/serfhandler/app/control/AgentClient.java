@@ -71,7 +71,7 @@ public final class AgentClient {
     try {
       return hasLock();
     } catch (IOException e) {
-      return saved(ChangeLogger.STATUS_FILE, true, AgentClient::isOfRunningProcess);
+      return saved(ChangeLogger.STATUS_FILE, true, ChangeLogger::isOfRunningProcess);
     }
   }
 
@@ -81,13 +81,6 @@ public final class AgentClient {
    */
   public boolean isRunning(long pid) {
     return ProcessHandle.of(pid).isPresent() && isRunning();
-  }
-
-  private static boolean isOfRunningProcess(JsonValue status) {
-    // PID 1 is invisible if /proc is mounted with hidepid.
-    boolean hidesOtherUsers = ProcessHandle.of(1).isEmpty();
-    return !ChangeLogger.isStopped(status)
-        && (hidesOtherUsers || ProcessHandle.of(status.required("pid").asLong()).isPresent());
   }
 
   /**

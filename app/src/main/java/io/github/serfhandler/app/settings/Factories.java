@@ -269,7 +269,8 @@ public final class Factories {
    * Reads the other nodes' service records that the local daemon has saved, for use by a command.
    */
   public static NodeRecords records(Settings settings) {
-    return NodeRecords.read(store(notice -> {}), settings.value(SettingsTable.CONF_DIR));
+    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    return NodeRecords.read(store(notice -> {}), confDir, settings.value(SettingsTable.EVENTS));
   }
 
   /**

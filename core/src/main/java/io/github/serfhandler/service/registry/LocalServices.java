@@ -546,10 +546,18 @@ public final class LocalServices {
         client, confDir, this::next, warning -> LOG.log(Level.WARNING, warning));
   }
 
-  /** Returns the tags to set next, after saving the entries that they add. */
-  synchronized ServiceTags next(ServiceTags present) {
-    read(present);
-    return announcer.next(present, ownRecord(), hasLegacyNodes());
+  /** Returns the tags to set next, after saving the entries that they add and their record. */
+  ServiceTags next(ServiceTags present) {
+    LocalRecord own = ownRecord();
+    ServiceTags next;
+    synchronized (this) {
+      read(present);
+      next = announcer.next(present, own, hasLegacyNodes());
+    }
+    if (own != null) {
+      own.flush(); // A command that sees the new tags must find the record that they name.
+    }
+    return next;
   }
 
   /**

@@ -52,6 +52,8 @@ public final class LocalRecord {
   private final List<Consumer<SortedMap<String, RecordedService>>> listeners =
       new CopyOnWriteArrayList<>();
 
+  private volatile Runnable onFlush = () -> {};
+
   /** The name of this node; empty while it cannot have a record. */
   private volatile String self = "";
 
@@ -114,6 +116,16 @@ public final class LocalRecord {
   /** Adds a listener that receives the services of each update. It must not block. */
   public void addListener(Consumer<SortedMap<String, RecordedService>> listener) {
     listeners.add(listener);
+  }
+
+  /** Sets the action of {@link #flush}. */
+  void onFlush(Runnable action) {
+    onFlush = action;
+  }
+
+  /** Writes the record to the file that commands read, without the usual delay. */
+  public void flush() {
+    onFlush.run();
   }
 
   /** Sets the name of this node, or an empty name while a record could not reach other nodes. */

@@ -166,6 +166,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    */
   private @Nullable Runnable reader;
 
+  /** Whether a daemon maintained the files when the {@link #reader} last ran. */
+  private volatile boolean hasDaemon;
+
   /** The node whose record this process writes; empty until it writes one. */
   @GuardedBy("this")
   private String own = "";
@@ -207,8 +210,10 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
    * Returns a view, for a command, of the copies that the daemon keeps in a configuration
    * directory. Each {@link #apply} reads their current state. If no daemon is running, a copy
    * applies only if the tags confirm it.
+   *
+   * @param isReplicated whether the daemon's settings let it exchange records
    */
-  public static NodeRecords read(FileStore store, Path confDir) {
+  public static NodeRecords read(FileStore store, Path confDir, boolean isReplicated) {
     NodeRecords records = new NodeRecords();
     records.reader =
         new Runnable() {
@@ -219,6 +224,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
             if (RecordFiles.folder(confDir).toFile().exists()) {
               files = files == null ? new RecordFiles(store, confDir, log()) : files;
               files.read(records);
+              records.hasDaemon = isReplicated && files.hasDaemon();
             }
           }
         };
@@ -567,6 +573,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return isWithinGrace(tagStaleSince(copy, node), now)
         || (hasTag
             && (maintainsCopies()
+                || hasDaemon
                 || copy.record.hash().equals(node.tags().get(Node.RECORD))
                 || copy.isRecent()));
   }
@@ -574,11 +581,13 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   @GuardedBy("this")
   @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
   private Node merged(Copy copy, Node node, long now) {
-    // For a command, a running daemon's copy is newer than tags that do not match it.
+    // For a command, a recent file is newer than tags that do not match it. An old file is not:
+    // the daemon is still requesting the record that the tags name.
+    String tag = node.tags().get(Node.RECORD);
     boolean isNewer =
         maintainsCopies()
             ? isNewer(copy, node, now)
-            : !copy.record.hash().equals(node.tags().get(Node.RECORD));
+            : tag == null || (!tag.equals(copy.record.hash()) && copy.isRecent());
     Node next = copy.to;
     if (next == null || copy.from != node || copy.fromNewer != isNewer) {
       next = merged(copy, node, isNewer);

@@ -252,6 +252,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     files.read(records);
     own.record().ifPresent(record -> records.restore(record, Instant.now()));
     records.onChange(listener);
+    own.onFlush(() -> files.writeCopy(records, self));
     own.addListener(
         services -> own.record().ifPresentOrElse(records::putOwn, () -> records.remove(self)));
   }

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
@@ -31,17 +32,19 @@ import java.util.random.RandomGenerator;
 /**
  * Persists service records in the configuration directory: this node's record with its secret, and
  * one file for each copy. A restarted daemon therefore needs no requests, and commands see the same
- * services as the daemon. Confined to one thread.
+ * services as the daemon. Confined to one thread, except for {@link #writeCopy}.
  */
 class RecordFiles {
   private static final String FOLDER = "records";
   private static final int MAX_BYTES = 2 * NodeRecord.MAX_SIZE;
+  private static final int MAX_STATUS_BYTES = 64 << 20;
 
   /** How long the record of a departed node is kept in case the node returns. */
   private static final Duration MAX_AGE = Duration.ofDays(30);
 
   private final FileStore store;
   private final Path folder;
+  private final Path status;
   private final StateFile own;
   private final System.Logger log;
 
@@ -54,6 +57,7 @@ class RecordFiles {
   RecordFiles(FileStore store, Path confDir, System.Logger log) {
     this.store = store;
     this.folder = folder(confDir);
+    this.status = folder.resolveSibling(ChangeLogger.STATUS_FILE);
     this.own = new StateFile(store, confDir, "record.json", FileAccess.mode(0600), log);
     this.log = log;
   }
@@ -80,6 +84,20 @@ class RecordFiles {
       own.writeUnsynced(record.text());
     } else {
       own.write(record.text());
+    }
+  }
+
+  /** Returns whether a daemon is running with this configuration directory. */
+  boolean hasDaemon() {
+    try {
+      return store
+          .read(status, MAX_STATUS_BYTES)
+          .map(JsonValue::parse)
+          .filter(ChangeLogger::isOfRunningProcess)
+          .isPresent();
+    } catch (StoreException | JsonException e) {
+      log.log(Level.DEBUG, "cannot tell whether the daemon is running: " + e);
+      return false;
     }
   }
 
@@ -121,17 +139,12 @@ class RecordFiles {
    *
    * @param present the current members of the cluster
    */
-  void write(NodeRecords records, Set<String> present) {
+  synchronized void write(NodeRecords records, Set<String> present) {
     Set<String> removed = new HashSet<>(written.keySet());
     try {
       for (NodeRecord record : records.all()) {
         String node = record.node();
-        if (!record.hash().equals(written.get(node))) {
-          WriteResult unused =
-              store.writeUnsynced(
-                  file(node), record.jsonText().getBytes(UTF_8), FileAccess.AS_IT_IS);
-          written.put(node, record.hash());
-        }
+        writeIfChanged(record);
         if (present.contains(node) || !isOld(file(node))) {
           removed.remove(node);
         }
@@ -143,6 +156,23 @@ class RecordFiles {
       }
     } catch (IOException | StoreException e) {
       log.log(Level.DEBUG, "cannot write the cached service records: " + e);
+    }
+  }
+
+  /** Writes the copy of one node's record if it has changed. */
+  synchronized void writeCopy(NodeRecords records, String node) {
+    try {
+      records.get(node).ifPresent(this::writeIfChanged);
+    } catch (StoreException e) {
+      log.log(Level.DEBUG, "cannot write the cached service record of " + node + ": " + e);
+    }
+  }
+
+  private void writeIfChanged(NodeRecord record) {
+    if (!record.hash().equals(written.get(record.node()))) {
+      byte[] json = record.jsonText().getBytes(UTF_8);
+      WriteResult unused = store.writeUnsynced(file(record.node()), json, FileAccess.AS_IT_IS);
+      written.put(record.node(), record.hash());
     }
   }
 

@@ -118,6 +118,20 @@ class LocalServicesTest {
     }
   }
 
+  @Test
+  void savesTheRecordBeforeTheTagsNameIt(@TempDir Path folder) {
+    try (ServiceRecordFixture told = new ServiceRecordFixture(services, folder)) {
+      told.exchange.close(); // Its thread would save the record a moment later.
+      services.registrar().register(web(80));
+
+      assertThat(services.next(new ServiceTags(Map.of())).all()).containsKey("record");
+
+      assertThat(folder.resolve(".serf-handler/records").toFile().listFiles())
+          .singleElement()
+          .satisfies(file -> assertThat(file).content().contains("shop/web:80"));
+    }
+  }
+
   /** A leftover tag entry must not be mistaken for one that a user set manually. */
   @Test
   void aDeregisteredServiceDoesNotReturnWithOldTags(@TempDir Path folder) {

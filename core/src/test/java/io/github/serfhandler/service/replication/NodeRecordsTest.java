@@ -13,7 +13,9 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.metadata.CatalogMetadata;
 import io.github.serfhandler.config.metadata.PublishedMetadata;
 import io.github.serfhandler.config.metadata.SharedMetadata;
+import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.replication.RecordedService.State;
@@ -38,6 +40,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class NodeRecordsTest {
@@ -280,7 +283,7 @@ class NodeRecordsTest {
   void aCommandThatGoesOnSeesWhatTheAgentSavesLater(@TempDir Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
     RecordFiles files = new RecordFiles(store, folder, System.getLogger("test"));
-    NodeRecords command = NodeRecords.read(store, folder);
+    NodeRecords command = NodeRecords.read(store, folder, true);
     Catalog tags =
         Catalog.of(
             List.of(
@@ -301,6 +304,32 @@ class NodeRecordsTest {
         .matches(one -> one.down());
   }
 
+  /** The tags name a new record, which the daemon has not received or not saved yet. */
+  @ParameterizedTest
+  @CsvSource({"following, true, 3", "following, false, 1", "stopped, true, 1"})
+  void aCommandUsesAnOldFileWhileTheDaemonReplicates(
+      String state, boolean isReplicated, int services, @TempDir Path folder) throws IOException {
+    FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
+    records.put(record);
+    new RecordFiles(store, folder, System.getLogger("test")).write(records, Set.of("n1"));
+    try (Stream<Path> files = Files.list(RecordFiles.folder(folder))) {
+      Files.setLastModifiedTime(files.findFirst().orElseThrow(), FileTime.from(Instant.EPOCH));
+    }
+    new StateFile(store, folder, ChangeLogger.STATUS_FILE, System.getLogger("test"))
+        .writeStatus(JsonObject.builder().put("state", state));
+    Map<String, String> tags =
+        Map.of("svc", "shop/web:80", "down", "shop/web:80", Node.RECORD, "newer");
+    Member member =
+        new Member("n1", InetAddress.getLoopbackAddress(), 7946, tags, MemberStatus.ALIVE);
+
+    Catalog shown =
+        NodeRecords.read(store, folder, isReplicated).apply(Catalog.of(List.of(member)));
+
+    assertThat(shown.nodes().get(0).services())
+        .hasSize(services)
+        .anyMatch(one -> one.port() == 80 && one.down());
+  }
+
   /** A command trusts service records that the daemon wrote a moment ago. */
   @Test
   void aFileFromTheFutureIsNotNew(@TempDir Path folder) throws IOException {
@@ -315,12 +344,14 @@ class NodeRecordsTest {
             Map.of("svc", "shop/web:80", Node.RECORD, "other"),
             MemberStatus.ALIVE);
     Catalog tags = Catalog.of(List.of(member));
-    assertThat(NodeRecords.read(store, folder).apply(tags).nodes().get(0).services()).hasSize(3);
+    assertThat(NodeRecords.read(store, folder, true).apply(tags).nodes().get(0).services())
+        .hasSize(3);
     Path file;
     try (Stream<Path> files = Files.list(folder.resolve(".serf-handler/records"))) {
       file = files.findFirst().orElseThrow();
     }
     Files.setLastModifiedTime(file, FileTime.from(Instant.now().plus(Duration.ofHours(1))));
-    assertThat(NodeRecords.read(store, folder).apply(tags).nodes().get(0).services()).hasSize(1);
+    assertThat(NodeRecords.read(store, folder, true).apply(tags).nodes().get(0).services())
+        .hasSize(1);
   }
 }
