@@ -391,6 +391,11 @@ class RoutineWorkIT {
             String ignored =
                 fleet.balancer().run("exec serf force-leave \"$1\"", web.host().name());
           }
+          // A node does not refute its removal if a state exchange overtakes the gossip message
+          // (serf.go, handleNodeLeaveIntent). It then stays "leaving" until it joins again.
+          for (WebHost web : fleet.webs()) {
+            String ignored = web.host().run("exec serf join \"$1\"", fleet.balancer().address());
+          }
           awaitAllAlive();
         });
   }
