@@ -37,6 +37,11 @@ public final class PackagedProgram {
     return read(err);
   }
 
+  /** Returns the standard error so far, without the progress lines of a long wait. */
+  public String errWithoutProgress() {
+    return err().replaceAll("(?m)^waiting \\(\\d+ s\\): .*\n", "");
+  }
+
   /** Returns the program's log lines that have this level. */
   public List<String> logged(String level) {
     return err().lines().filter(line -> line.contains("Z " + level)).toList();

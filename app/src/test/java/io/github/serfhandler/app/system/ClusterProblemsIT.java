@@ -247,7 +247,7 @@ class ClusterProblemsIT {
     remoteDaemon = programs.start(on(remote, "agent"));
     awaitHealthyCluster();
     assertThat(waiting.status()).isZero();
-    assertThat(waiting.err()).isEmpty();
+    assertThat(waiting.errWithoutProgress()).isEmpty();
   }
 
   @Test

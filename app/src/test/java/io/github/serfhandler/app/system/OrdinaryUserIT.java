@@ -106,7 +106,7 @@ class OrdinaryUserIT {
     startDaemon("b");
     PackagedProgram healthy = run(USER, "status --wait " + Waiting.PATIENT);
     assertThat(healthy.out()).as(healthy.toString()).contains("all is well", "runs on 2 nodes");
-    assertThat(healthy.err()).isEmpty();
+    assertThat(healthy.errWithoutProgress()).isEmpty();
 
     PackagedProgram drain =
         programs.run(
