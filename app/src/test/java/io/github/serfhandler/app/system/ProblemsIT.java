@@ -27,6 +27,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -174,11 +176,21 @@ class ProblemsIT {
    * @param expected the code of each problem, and what its text must contain
    */
   private void awaitProblems(Map<ProblemCode, String> expected, String... reasons) {
+    awaitProblems(expected, Set.of(), reasons);
+  }
+
+  /** Also accepts the {@code optional} problems, if they have the same reasons. */
+  private void awaitProblems(
+      Map<ProblemCode, String> expected, Set<ProblemCode> optional, String... reasons) {
     // The reason of a problem can change between two reads.
     Waiting.until(
         "the problems and their reasons",
         () -> {
-          List<Problem> problems = problems(temp);
+          List<Problem> problems = new ArrayList<>(problems(temp));
+          problems.removeIf(
+              one ->
+                  optional.contains(one.code())
+                      && Stream.of(reasons).allMatch(one.reason()::contains));
           assertThat(problems)
               .extracting(Problem::code)
               .containsExactlyInAnyOrderElementsOf(expected.keySet());
@@ -255,6 +267,8 @@ class ProblemsIT {
     assertThat(publish.status()).as(publish.toString()).isZero();
     awaitProblems(
         Map.of(ProblemCode.KEY_MISSING, "shop/big"),
+        // If the key precedes the daemon's first comparison, the pull of all keys fails too.
+        Set.of(ProblemCode.CONFIG_MISSING, ProblemCode.CONFIG_INCOMPLETE),
         "configure the same peer secret on both nodes");
 
     write("secret", SECRET + 1);

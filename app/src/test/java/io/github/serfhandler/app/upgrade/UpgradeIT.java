@@ -31,7 +31,7 @@ class UpgradeIT {
    * has exited and, because the data was moved, about addresses and services that are not running.
    */
   private static final String EXPECTED =
-      ".*(shop/(edited|broken|missing|unmanaged).json|rolled back shop/limits version 2|etcd http|logs/docker.sock|other nodes cannot reach the peer port|reaches 0 of).*";
+      ".*(shop/(edited|broken|missing|unmanaged).json|rolled back shop/limits version 2|etcd http|logs/docker.sock|other nodes cannot reach the peer port|reaches 0 of|reaches . of .*connection refused).*";
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
