@@ -120,7 +120,7 @@ class ArchitectureTest {
           .should()
           .accessTargetWhere(target(name("unmaskedOutput").or(name("unmaskedReason"))));
 
-  /** The two exceptions write Serf's protocol, and share the client's MessagePack writer. */
+  /** The exceptions speak Serf's protocol, and share the client's MessagePack classes. */
   @ArchTest
   static final ArchRule ONLY_THE_CLIENT_USES_ITS_INTERNALS =
       noClasses()

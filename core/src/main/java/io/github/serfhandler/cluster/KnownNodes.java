@@ -192,6 +192,15 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           address, last, false, since > 0 ? since : now, failedAt, hasHandler, release, 0, port);
     }
 
+    /**
+     * Returns an entry that is neither probed nor reported. It still counts as failed for a key
+     * rotation, because DHCP may have reassigned the address of a machine that is switched off.
+     */
+    private Known displaced() {
+      return new Known(
+          address, MemberStatus.LEFT, false, since, since, false, release, 0, Port.UNKNOWN);
+    }
+
     private Known withHandler() {
       return new Known(address, status, isListed, since, failedAt, true, release, 0, port);
     }
@@ -274,13 +283,20 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     boolean isSame = agent.equals(self) || (!here.isEmpty() && here.equals(address));
     List<String> others =
         catalog.nodes().stream().map(Node::name).filter(name -> !name.equals(agent)).toList();
+    // A quick restart shows only in a new name or address, or in alive members that have vanished.
+    boolean isNewAgent =
+        mayHaveRestarted
+            || !agent.equals(self)
+            || !here.equals(address)
+            || nodes.entrySet().stream()
+                .anyMatch(one -> one.getValue().isAlive() && catalog.node(one.getKey()).isEmpty());
     boolean isUndecided = !isSame && others.isEmpty() && !nodes.isEmpty() && !isLoopback(here);
     if (isSame || isUndecided || others.stream().anyMatch(nodes::containsKey)) {
       nodes.forEach(
           (name, known) -> {
             if (catalog.node(name).isPresent()) {
               next.put(name, known.updatedFrom(catalog.node(name).get(), now));
-            } else if (mayHaveRestarted || !known.isListed || known.status == MemberStatus.ALIVE) {
+            } else if (isNewAgent || !known.isListed) {
               next.put(name, known.missing(known.status, now));
             } else if (known.hasFailed()) {
               // The node was reaped or removed permanently.
@@ -310,8 +326,13 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
           used.add(addressOf(node));
         }
       }
-      // Another member has the same address, so the node was renamed.
-      next.values().removeIf(known -> known.isAbsent() && used.contains(known.address));
+      // Another member has the same address, so the node was probably renamed.
+      next.values()
+          .removeIf(
+              known -> known.hasLeft() && known.failedAt == 0 && used.contains(known.address));
+      next.replaceAll(
+          (name, known) ->
+              known.isAbsent() && used.contains(known.address) ? known.displaced() : known);
     }
     KnownNodes result =
         isUndecided ? new KnownNodes(self, address, next) : new KnownNodes(agent, here, next);

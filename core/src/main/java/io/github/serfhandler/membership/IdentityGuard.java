@@ -142,9 +142,9 @@ public final class IdentityGuard {
     return saved.with(Optional.of(new NodeIdentity.Origin(address, clock.instant(), isConfirmed)));
   }
 
-  /** Returns this node's last address in the cluster. Must follow a {@link #review}. */
-  InetSocketAddress formerAddress() {
-    return Objects.requireNonNull(identity).address();
+  /** Returns this node's last address in the cluster; empty before its first start. */
+  Optional<InetSocketAddress> formerAddress() {
+    return Optional.ofNullable(identity).map(NodeIdentity::address);
   }
 
   /**
@@ -178,7 +178,8 @@ public final class IdentityGuard {
                 original ->
                     conflict(self, original)
                         .fix(
-                            "run here: serf-handler join --name NAME; if this machine replaces the other one, switch that off and run here: serf-handler join ADDRESS_OF_A_MEMBER"))
+                            "unless it replaces the other machine (see \"Clones\" in the manual), rename the one at %s; there, run: serf-handler join --name NAME"
+                                .formatted(host(self))))
             .or(
                 () ->
                     rival.map(
@@ -195,8 +196,12 @@ public final class IdentityGuard {
             ProblemCode.NODE_NAME_CONFLICT,
             "two machines have the node name " + SafeText.escape(self.name()))
         .because(
-            "the name belongs to the machine at %s, so this machine stays out of the cluster"
-                .formatted(Addresses.text(other.getAddress())));
+            "the name belongs to the machine at %s, so the one at %s stays out of the cluster"
+                .formatted(Addresses.text(other.getAddress()), host(self)));
+  }
+
+  private static String host(Member member) {
+    return Addresses.text(NameClaim.gossipPort(member).getAddress());
   }
 
   /** Returns the name conflict that keeps this node out of the cluster, if there is one. */

@@ -41,6 +41,8 @@ import java.util.stream.Collectors;
  *     {"namesake":{…}}                         earlier releases respond as above
  * {"probe":{"address":"10.0.0.2","port":7946,"peer_port":7947}}
  *     {"blocked":["7946/udp"]}
+ * {"services_of":"web2"}
+ *     {"services":3}                           earlier releases refuse
  * }</pre>
  *
  * <p>Any response may be {@code {"refusal":"EXPIRED"}} instead.
@@ -214,6 +216,16 @@ public final class JoinClient {
           response.required("blocked").asArray().forEach(port -> ports.add(port.asText()));
           return ports;
         });
+  }
+
+  /** Asks a member for {@link JoinEndpoint#servicesOf} in its catalog. */
+  public long servicesOf(InetSocketAddress member, String name)
+      throws JoinException, InterruptedException {
+    return send(
+        member,
+        JsonObject.builder().put("services_of", name),
+        PortCheck.TIMEOUT,
+        response -> response.required("services").asLong());
   }
 
   private <T> T send(

@@ -2,7 +2,9 @@ package io.github.serfhandler.membership;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
@@ -57,6 +59,8 @@ public final class JoinEndpoint {
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable Members members;
 
+  private volatile Catalog catalog = Catalog.EMPTY;
+
   /**
    * Creates an endpoint.
    *
@@ -81,6 +85,11 @@ public final class JoinEndpoint {
             .findAny()
             .map(own -> new Members(own, all))
             .orElse(null);
+  }
+
+  /** Sets the nodes with all the services that this node knows of them. */
+  public void catalog(Catalog next) {
+    catalog = next;
   }
 
   /** Returns the encrypted response to a request; null if the request is not authentic. */
@@ -121,6 +130,10 @@ public final class JoinEndpoint {
       if (probe.isPresent()) {
         return probe(probe.get(), keys);
       }
+      Optional<String> node = request.member("services_of").map(JsonValue::asText);
+      if (node.isPresent()) {
+        return JsonObject.builder().put("services", servicesOf(node.get(), catalog));
+      }
       String name = request.required("name").asText();
       boolean isLookup = request.member("lookup").isPresent();
       JsonObject.Builder response =
@@ -148,6 +161,15 @@ public final class JoinEndpoint {
     // Only DEBUG, because an expired token or a recorded request could otherwise flood the log.
     log.log(Level.DEBUG, "refused a join from " + Addresses.text(client) + ": " + refusal);
     return JsonObject.builder().put("refusal", refusal.name());
+  }
+
+  /** Returns the number of a node's instances, healthy or not; -1 unless the node is alive. */
+  public static int servicesOf(String name, Catalog catalog) {
+    return catalog
+        .node(name)
+        .filter(node -> node.status() == MemberStatus.ALIVE)
+        .map(node -> node.services().size())
+        .orElse(-1);
   }
 
   private static JsonObject.Builder handOver(JsonValue request, Keyring keys, Members members) {

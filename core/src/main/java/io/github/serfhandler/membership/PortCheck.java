@@ -50,10 +50,14 @@ public final class PortCheck {
   public static <T, E extends Exception> T standIn(
       InetSocketAddress serf, WorkerThread.Call<T, E> check)
       throws E, IOException, InterruptedException {
-    try (ServerSocket unused = new ServerSocket(serf.getPort(), 0, serf.getAddress());
-        DatagramSocket udp = new DatagramSocket(serf)) {
-      new Thread(() -> echo(udp)).start();
+    DatagramSocket udp = new DatagramSocket(serf);
+    Thread responder = new Thread(() -> echo(udp));
+    try (udp;
+        ServerSocket unused = new ServerSocket(serf.getPort(), 0, serf.getAddress())) {
+      responder.start();
       return check.run();
+    } finally {
+      responder.join(); // The port stays in use until the thread has stopped receiving.
     }
   }
 

@@ -20,6 +20,7 @@ import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,8 +55,11 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
    */
   private static final int PROMPT_CLAIMS = 15;
 
-  /** The local Serf agent, and the number of alive members including that agent. */
-  private record View(Member self, long alive) {}
+  /** How often a node with a new address asks a member whether it has accepted that address. */
+  private static final int MOVE_CHECKS = 10;
+
+  /** The local Serf agent, and the alive members including that agent. */
+  private record View(Member self, List<Member> alive) {}
 
   private final Supplier<KnownNodes> known;
   private final Supplier<SerfClient> clients;
@@ -71,6 +75,9 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   private final Backoff backoff = new Backoff(FIRST_DELAY, MAX_DELAY);
   private long due = System.nanoTime();
   private int refusedClaims;
+  private int moveChecks;
+  private @Nullable InetSocketAddress movedTo;
+  private long nextMoveCheck = System.nanoTime();
 
   /**
    * Creates a rejoiner, whose thread starts with the first pass.
@@ -105,7 +112,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
         alive.stream()
             .filter(one -> one.name().equals(result.agentName()))
             .findAny()
-            .map(self -> new View(self, alive.size()))
+            .map(self -> new View(self, alive))
             .orElse(null);
     worker.start("rejoin", this::step, log);
     worker.signal();
@@ -117,25 +124,36 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
       return reset(WorkerThread.NEVER);
     }
     NameClaim claim = new NameClaim(current.self, keyring.get());
-    boolean isAlone = current.alive == 1;
+    boolean isAlone = current.alive.size() == 1;
     KnownNodes nodes = known.get();
-    if (!guard.review(claim, !isAlone, !nodes.nodes().isEmpty()) || nodes.isComplete()) {
+    InetSocketAddress own = NameClaim.gossipPort(current.self);
+    InetSocketAddress former = guard.formerAddress().orElse(own);
+    boolean mayJoin = guard.review(claim, !isAlone, !nodes.nodes().isEmpty());
+    if (!former.equals(own) && !own.equals(movedTo)) {
+      movedTo = own;
+      moveChecks = MOVE_CHECKS;
+    }
+    if (mayJoin && !isAlone && moveChecks > 0 && nextMoveCheck - System.nanoTime() <= 0) {
+      checkMove(claim, current.alive);
+    }
+    if (!mayJoin || nodes.isComplete()) {
       return reset(FIRST_DELAY.toNanos());
     }
     if (due - System.nanoTime() <= 0) {
       Map<String, InetSocketAddress> missing = new HashMap<>(nodes.addressesToRejoin());
       // If this node has received another node's address, the two may have swapped addresses.
-      InetSocketAddress own = NameClaim.gossipPort(current.self);
-      missing.replaceAll((name, address) -> address.equals(own) ? guard.formerAddress() : address);
+      missing.replaceAll((name, address) -> address.equals(own) ? former : address);
       missing.values().removeIf(own::equals);
       // Probe first, because Serf would wait 10 s for each machine that is switched off.
       missing.keySet().removeAll(ConnectProbe.failures(missing, PROBE_TIMEOUT).keySet());
       boolean isWaiting =
-          missing.isEmpty() || (!joinSome(missing, claim) && ++refusedClaims <= PROMPT_CLAIMS);
+          missing.isEmpty()
+              ? isAlone
+              : !joinSome(missing, claim) && ++refusedClaims <= PROMPT_CLAIMS;
       Duration delay =
-          isAlone && isWaiting
+          isWaiting
               ? FIRST_DELAY
-              : backoff.nextWithJitter().multipliedBy(1 + current.alive / MEMBERS_PER_DELAY);
+              : backoff.nextWithJitter().multipliedBy(1 + current.alive.size() / MEMBERS_PER_DELAY);
       due = System.nanoTime() + delay.toNanos();
     }
     return Math.max(0, Math.min(FIRST_DELAY.toNanos(), due - System.nanoTime()));
@@ -146,6 +164,33 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
     refusedClaims = 0;
     due = System.nanoTime();
     return delay;
+  }
+
+  /**
+   * Claims the name at one more member. If two nodes have moved and find each other first, one of
+   * them learns of the other members through gossip, although these still reject its address.
+   */
+  private void checkMove(NameClaim claim, List<Member> alive) throws InterruptedException {
+    String name = claim.self().name();
+    // Each node starts elsewhere in the list, so that they do not all ask the same members.
+    List<Member> peers =
+        alive.stream()
+            .filter(one -> !one.name().equals(name))
+            .sorted(Comparator.comparing(Member::name))
+            .toList();
+    InetSocketAddress peer =
+        NameClaim.gossipPort(
+            peers.get(Math.floorMod(name.hashCode() + --moveChecks, peers.size())));
+    try {
+      RemoteMembers members = RemoteMembers.read(peer, claim.keyring().decoded());
+      if (members.alive().stream().noneMatch(one -> one.name().equals(name))
+          && guard.admits(claim, members)) {
+        join(peer);
+      }
+    } catch (IOException e) {
+      log.log(Level.DEBUG, "cannot read the members at " + Addresses.text(peer) + ": " + e);
+    }
+    nextMoveCheck = System.nanoTime() + FIRST_DELAY.toNanos();
   }
 
   /** Joins a few of the nodes; false if one of them lists this node's name at another address. */

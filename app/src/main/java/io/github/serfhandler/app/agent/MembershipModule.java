@@ -80,6 +80,7 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
           @Override
           public void passed(PassResult result) {
             endpoint.members(result.agentName(), result.members());
+            endpoint.catalog(result.snapshot().catalog());
           }
         });
   }

@@ -73,9 +73,7 @@ final class RejoinModule implements AgentModule, IdentityGuard.Host {
     registry.lifecycle.add(Part.CLUSTER, rejoiner::close);
     registry.listen(Stage.CLUSTER, rejoiner);
     registry.report(Duration.ZERO, guard::problems);
-    registry.report(
-        context.timing().restartGrace(),
-        () -> guard.hasLostMembers() ? List.of(NO_MEMBERS) : List.of());
+    registry.report(Duration.ZERO, () -> guard.hasLostMembers() ? List.of(NO_MEMBERS) : List.of());
   }
 
   @Override

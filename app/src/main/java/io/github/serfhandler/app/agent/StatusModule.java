@@ -5,12 +5,12 @@ import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.diagnostics.MachineProblems;
 import io.github.serfhandler.app.diagnostics.ProblemReport;
 import io.github.serfhandler.app.diagnostics.RejectedJoins;
-import io.github.serfhandler.app.diagnostics.SetupAdvice;
 import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
 import io.github.serfhandler.app.doctor.MissingPrograms;
 import io.github.serfhandler.app.log.StderrLoggerFinder;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.app.setup.NodeAddress;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.ChangeLogger;
@@ -56,7 +56,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
         new NameConflict(
             context.client(),
             System::nanoTime,
-            SetupAdvice.isManaged(settings),
+            NodeAddress.isManaged(settings),
             rejectedJoins::logged);
     logger =
         new ChangeLogger(

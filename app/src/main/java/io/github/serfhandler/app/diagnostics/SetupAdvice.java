@@ -5,7 +5,6 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.app.setup.NodeFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -35,11 +34,6 @@ public final class SetupAdvice {
     } catch (SettingsException e) {
       return Optional.of(String.join("; ", e.problems()));
     }
-  }
-
-  /** Returns whether the settings are for a Serf agent that {@code init} or {@code join} set up. */
-  public static boolean isManaged(Settings settings) {
-    return settings.get(SettingsTable.KEYRING_FILE).equals(Optional.of(Path.of(NodeFiles.KEYRING)));
   }
 
   private static boolean isUntouchedInstallation(Settings settings) {

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.doctor;
 
-import io.github.serfhandler.app.diagnostics.SetupAdvice;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
@@ -89,7 +88,7 @@ public final class SerfStartCheck {
     }
     boolean wasListening = isListening(settings);
     SerfStartCheck check =
-        new SerfStartCheck(machine, SetupAdvice.isManaged(settings), SerfStartCheck::output);
+        new SerfStartCheck(machine, NodeAddress.isManaged(settings), SerfStartCheck::output);
     Optional<Problem> cause =
         NodeAddress.problem(settings).or(() -> check.diagnose(wasListening, error));
     // An agent that has started in the meantime would look like another program on its port.

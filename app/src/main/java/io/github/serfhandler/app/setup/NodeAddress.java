@@ -37,12 +37,15 @@ public final class NodeAddress {
 
   private NodeAddress() {}
 
+  /** Returns whether the settings are for a Serf agent that {@code init} or {@code join} set up. */
+  public static boolean isManaged(Settings settings) {
+    return settings.get(SettingsTable.KEYRING_FILE).equals(Optional.of(Path.of(NodeFiles.KEYRING)));
+  }
+
   /** Returns the setup of the Serf agent that these settings use; empty if the user manages it. */
   public static Optional<NodeSetup> setup(Settings settings) {
     try {
-      return settings.text(SettingsTable.KEYRING_FILE).equals(NodeFiles.KEYRING)
-          ? NodeSetup.read(Path.of(NodeFiles.SETUP))
-          : Optional.empty();
+      return isManaged(settings) ? NodeSetup.read(Path.of(NodeFiles.SETUP)) : Optional.empty();
     } catch (IOException | FailedException e) {
       return Optional.empty(); // prepare-serf logs the reason at each start of Serf.
     }

@@ -10,6 +10,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
@@ -20,8 +21,11 @@ import io.github.serfhandler.config.sync.PeerSecret;
 import io.github.serfhandler.discovery.GuardStateFile;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.dispatch.MembersFile;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.JoinEndpoint;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NodeIdentity;
+import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -46,6 +50,7 @@ public final class NodeInstaller {
   private static final Duration SERF_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration DAEMON_TIMEOUT = Duration.ofSeconds(90);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+  private static final Duration ANNOUNCE_TIMEOUT = Duration.ofSeconds(10);
 
   private final Machine machine;
   private final Optional<NodeSetup> saved;
@@ -321,6 +326,39 @@ public final class NodeInstaller {
         "save the list of nodes",
         DAEMON_TIMEOUT,
         () -> knownNodes().nodes().containsKey(node));
+  }
+
+  /**
+   * Waits briefly until the daemon has announced its services to a new Serf agent. A timeout is no
+   * error, because a service is announced only after its first check.
+   */
+  public void awaitAnnounced() throws InterruptedException {
+    long end = System.nanoTime() + ANNOUNCE_TIMEOUT.toNanos();
+    long registered =
+        new AgentClient(settings())
+            .status(ServiceMonitor.STATUS_FILE, 0L, NodeInstaller::countServices);
+    while (registered > 0 && announced() < registered && end - System.nanoTime() > 0) {
+      Thread.sleep(POLL_INTERVAL.toMillis());
+    }
+  }
+
+  /** Counts the endpoints. The entry for the checks of the node has no product. */
+  private static long countServices(JsonValue checks) {
+    return checks.required("services").asArray().elements().stream()
+        .map(one -> one.required("service").asText())
+        .filter(endpoint -> endpoint.contains("/"))
+        .distinct()
+        .count();
+  }
+
+  /** Returns the number of instances in this node's tags and service record. */
+  public int announced() {
+    return self()
+        .map(
+            self ->
+                JoinEndpoint.servicesOf(
+                    self.name(), Factories.records(settings()).apply(Catalog.of(List.of(self)))))
+        .orElse(0);
   }
 
   private void await(String unit, String action, Duration timeout, BooleanSupplier isDone)

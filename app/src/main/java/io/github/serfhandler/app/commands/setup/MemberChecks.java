@@ -19,6 +19,7 @@ import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
@@ -62,10 +63,11 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
         .orElse(0);
   }
 
-  /** Returns a client with a token that this member issues to itself. */
-  private JoinClient client(long clusterId) {
+  /** Returns a client with a token that this member issues to itself. Any cluster ID is valid. */
+  private JoinClient client() {
     return new JoinClient(
-        JoinToken.issue(keyring, clusterId, Instant.now().plus(TOKEN_LIFE), List.of(), List.of()),
+        JoinToken.issue(
+            keyring, /* clusterId= */ 0, Instant.now().plus(TOKEN_LIFE), List.of(), List.of()),
         Clock.systemUTC());
   }
 
@@ -73,7 +75,7 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
   void requireReachable(Member self, NodeSetup setup) throws IOException, InterruptedException {
     InetSocketAddress serf =
         new InetSocketAddress(setup.advertise().address().ip(), NodeFiles.SERF_PORT);
-    JoinClient client = client(setup.clusterId());
+    JoinClient client = client();
     List<Member> witnesses =
         node.peers().stream().filter(peer -> peerPort(peer) != 0).limit(WITNESSES).toList();
     int failures = 0;
@@ -84,6 +86,11 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
             PortCheck.standIn(serf, () -> client.blockedFrom(port, serf, peerPort(self))),
             peer.name() + " cannot reach this machine",
             serf);
+      } catch (BindException e) {
+        throw new FailedException(
+            "cannot listen on %s: %s; stop the program that uses the port, which this command shows: ss -lntup"
+                .formatted(Addresses.text(serf), e.getMessage()),
+            e);
       } catch (JoinException e) {
         if (++failures == witnesses.size()) {
           throw new FailedException(
@@ -141,10 +148,11 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
    * that was asked lists another machine under its name.
    */
   void awaitSeen() throws InterruptedException {
+    node.awaitAnnounced();
     await(this::notSeen);
   }
 
-  private Optional<String> notSeen() {
+  private Optional<String> notSeen() throws InterruptedException {
     Optional<Member> self = node.self();
     if (self.isEmpty()) {
       return Optional.of(NO_AGENT);
@@ -169,7 +177,8 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
         }
         isSeen =
             isSeen
-                || members.find(name).filter(listed -> isCurrent(listed, self.get())).isPresent();
+                || (members.find(name).filter(listed -> isCurrent(listed, self.get())).isPresent()
+                    && hasServices(peer, self.get()));
       } catch (IOException e) {
         // This member may have just failed, and another one is enough.
       }
@@ -184,6 +193,19 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
     return listed.status() == MemberStatus.ALIVE
         && NameClaim.gossipPort(listed).equals(NameClaim.gossipPort(self))
         && listed.tags().equals(self.tags());
+  }
+
+  /**
+   * Returns whether a member's daemon has this node's services, which may not fit into the tags.
+   */
+  private boolean hasServices(Member peer, Member self) throws InterruptedException {
+    InetSocketAddress port = PeerFetcher.address(peer);
+
+    try {
+      return port == null || client().servicesOf(port, self.name()) >= node.announced();
+    } catch (JoinException e) {
+      return true; // For an earlier release or a stopped daemon, the tags have to suffice.
+    }
   }
 
   /** Repeats a check until it returns no obstacle, and fails with the last one. */
