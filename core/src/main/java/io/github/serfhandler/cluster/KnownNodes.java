@@ -291,7 +291,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
             || nodes.entrySet().stream()
                 .anyMatch(one -> one.getValue().isAlive() && catalog.node(one.getKey()).isEmpty());
     boolean isUndecided = !isSame && others.isEmpty() && !nodes.isEmpty() && !isLoopback(here);
-    if (isSame || isUndecided || others.stream().anyMatch(nodes::containsKey)) {
+    if (isSame || isUndecided || !Collections.disjoint(nodes.keySet(), others)) {
       nodes.forEach(
           (name, known) -> {
             if (catalog.node(name).isPresent()) {

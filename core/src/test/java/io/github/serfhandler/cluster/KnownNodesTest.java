@@ -11,6 +11,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes.Port;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.membership.MembershipReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,6 +149,23 @@ class KnownNodesTest {
     Member renamed = member("shop1", "10.0.0.1", ALIVE);
     assertThat(known.next("shop1", Catalog.of(List.of(renamed)), true, now).nodes())
         .containsOnlyKeys("web2");
+  }
+
+  @Test
+  void keepsAMissingNodeForKeyRotationsIfAnotherHasItsAddress() {
+    look(node(2, ALIVE));
+    lookAgain(member("new", "10.0.0.2", ALIVE));
+
+    assertThat(known.lost()).isEmpty();
+    assertThat(MembershipReport.absent(known)).containsOnlyKeys("web2");
+  }
+
+  @Test
+  void noticesAQuickRestartByTheMembersThatVanish() {
+    look(node(2, ALIVE), node(3, FAILED));
+    look();
+
+    assertThat(known.addressesToRejoin()).containsOnlyKeys("web2", "web3");
   }
 
   @Test

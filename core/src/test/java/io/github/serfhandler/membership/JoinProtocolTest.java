@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.membership.JoinClient.Handover;
@@ -97,6 +98,19 @@ class JoinProtocolTest {
     assertThat(handover.namesake()).isEmpty();
     assertThat(client().requestKeys("web2").namesake())
         .contains(member("web2", MemberStatus.FAILED));
+  }
+
+  @Test
+  void countsTheServicesThatItKnowsOfAnAliveNode() throws Exception {
+    Map<String, String> tags = Map.of("products", "shop", "svc", "web:80,db:5432");
+    endpoint.catalog(
+        Catalog.of(
+            List.of(
+                new Member("up", LOOPBACK, 7946, tags, MemberStatus.ALIVE),
+                new Member("down", LOOPBACK, 7947, tags, MemberStatus.FAILED))));
+
+    assertThat(client().servicesOf(server.address(), "up")).isEqualTo(2);
+    assertThat(client().servicesOf(server.address(), "down")).isNegative();
   }
 
   @Test

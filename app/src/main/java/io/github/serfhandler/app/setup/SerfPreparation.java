@@ -98,7 +98,8 @@ public final class SerfPreparation {
   private static boolean hasOverride(Machine machine, JsonObject config) throws IOException {
     for (String file : Preflight.otherFiles(machine, NodeFiles.SERF_DIRECTORY, ".json")) {
       JsonObject other = parse(file, machine.read(file).orElse("{}"));
-      if (Stream.of("bind", "advertise", "interface").anyMatch(other.members()::containsKey)) {
+      if (Stream.of("bind", "advertise", "interface")
+          .anyMatch(key -> other.member(key).isPresent())) {
         return true;
       }
     }

@@ -32,7 +32,7 @@ _serf_handler() {
 |init|join|;--zone=;
 |init|join|;--docker;
 |init|join|;--dry-run;
-|init|join|invite|leave|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
+|init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
 ||help|;join;
 |join|;--token-file=;FILE
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-addr=;
@@ -50,6 +50,7 @@ _serf_handler() {
 ||help|;remove;
 |remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
 ||help|;rotate-keys;
+||help|;prepare-serf;
 ||help|;agent;
 |agent|;--dev;
 |agent|;--nodes=;

@@ -24,7 +24,7 @@ _serf-handler() {
     flags+=('*--docker[discover containers; gives the service root-equivalent access]')
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--dry-run[show the changes without making them]')
-  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
+  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'prepare-serf'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
     flags+=('*--help[shows the options, with examples]')
   [[ $command == (''|'help') ]] &&
     choices+=('join:adds this machine to a cluster')
@@ -60,6 +60,8 @@ _serf-handler() {
     flags+=('*--conf-dir=[directory for generated files, configuration and state (default conf)]:DIR:_files')
   [[ $command == (''|'help') ]] &&
     choices+=('rotate-keys:replaces the cluster'\''s keys on all nodes, and invalidates all tokens')
+  [[ $command == (''|'help') ]] &&
+    choices+=('prepare-serf:chooses the address for Serf'\''s next start; run by serf.service')
   [[ $command == (''|'help') ]] &&
     choices+=('agent:runs the daemon: service discovery, configuration and event handlers')
   [[ $command == ('agent') ]] &&

@@ -224,7 +224,11 @@ public final class ClusterProblems {
                     + Names.of(lost.keySet())
                     + " until "
                     + Instant.ofEpochMilli(since))
-            .fix(PassResult.CUT_OFF_REMEDY + "; then run: " + join(apart.isEmpty() ? lost : apart))
+            .fix(
+                PassResult.CUT_OFF_REMEDY
+                    + (apart.isEmpty()
+                        ? "; then run, with the member's new address if it has one: " + join(lost)
+                        : "; then run: " + join(apart)))
             .found(since));
     return true;
   }
