@@ -260,17 +260,38 @@ class RunningQueryTest {
         x -> {
           x.reply();
           x.reply(Records.response("n1", YES));
+          x.reply(Records.done());
         });
     QueryRequest request =
         QueryRequest.builder("q")
             .expect(List.of("n1", "n2"))
-            .repeatAfter(Duration.ofMillis(1))
+            .repeatAfter(LONG)
             .timeout(LONG)
             .build();
     assertThat(client.query(request).answers()).containsOnlyKeys("n1", "n2");
     assertThat(agent.requests("query")).hasSize(2);
     assertThat(agent.requests("query").get(0).field("FilterNodes")).isEqualTo(List.of());
     assertThat(agent.requests("query").get(1).field("FilterNodes")).isEqualTo(List.of("n2"));
+  }
+
+  @Test
+  void repeatsAQueryThatIsStillRunning() {
+    agent.on(
+        "query",
+        x -> {
+          x.reply();
+          x.reply(Records.response("n1", YES));
+        });
+    agent.once("query", x -> x.reply());
+    QueryRequest request =
+        QueryRequest.builder("q")
+            .expect(List.of("n1"))
+            .repeatAfter(Duration.ofMillis(1))
+            .timeout(LONG)
+            .build();
+
+    assertThat(client.query(request).answers()).containsOnlyKeys("n1");
+    assertThat(agent.requests("query").get(1).field("FilterNodes")).isEqualTo(List.of("n1"));
   }
 
   @Test
