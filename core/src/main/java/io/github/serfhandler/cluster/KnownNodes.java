@@ -287,7 +287,7 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     boolean isNewAgent =
         mayHaveRestarted
             || !agent.equals(self)
-            || !here.equals(address)
+            || !(address.isEmpty() || here.equals(address))
             || nodes.entrySet().stream()
                 .anyMatch(one -> one.getValue().isAlive() && catalog.node(one.getKey()).isEmpty());
     boolean isUndecided = !isSame && others.isEmpty() && !nodes.isEmpty() && !isLoopback(here);

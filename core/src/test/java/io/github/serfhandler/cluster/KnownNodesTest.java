@@ -131,7 +131,8 @@ class KnownNodesTest {
   void doesNotMissANodeWithAnotherNameOrAddress() {
     look(node(2, ALIVE), node(3, ALIVE));
     lookAgain(member("db1", "10.0.0.2", ALIVE), member("web3", "10.0.0.4", ALIVE));
-    assertThat(known.nodes()).containsOnlyKeys("db1", "web3");
+    assertThat(known.addressesOfMembers()).containsOnlyKeys("db1", "web3");
+    assertThat(known.lost()).isEmpty();
     assertThat(known.nodes().get("web3").address()).isEqualTo("10.0.0.4:7946");
     look(member("db1", "10.0.0.2", LEFT), member("web2", "10.0.0.2", ALIVE));
     assertThat(known.nodes()).containsOnlyKeys("web2", "web3");

@@ -102,7 +102,7 @@ class JoinProtocolTest {
 
   @Test
   void countsTheServicesThatItKnowsOfAnAliveNode() throws Exception {
-    Map<String, String> tags = Map.of("products", "shop", "svc", "web:80,db:5432");
+    Map<String, String> tags = Map.of("products", "shop", "svc", "shop/web:80,shop/db:5432");
     endpoint.catalog(
         Catalog.of(
             List.of(

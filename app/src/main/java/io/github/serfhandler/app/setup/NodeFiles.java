@@ -132,7 +132,7 @@ public final class NodeFiles {
         "%s\ndocker.socket: '%s'\n".formatted(MARK, socket.path().replace("'", "''")));
   }
 
-  /** Returns the unit's drop-in. With a group name, a deleted group would prevent the start. */
+  /** Returns the unit's drop-in. The service does not start if the group has been deleted. */
   static SystemFile dockerUnitDropIn(DockerSocket socket) {
     return SystemFile.of(
         DOCKER_UNIT_DROP_IN,

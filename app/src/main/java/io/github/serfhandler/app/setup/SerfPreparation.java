@@ -2,6 +2,7 @@ package io.github.serfhandler.app.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.settings.Settings;
+import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.NetworkInterfaces.Address;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
@@ -20,13 +21,16 @@ import java.util.stream.Stream;
 
 /**
  * Updates the files of a Serf agent that {@code init} or {@code join} has set up, for the agent's
- * next start: the machine's current address, and the unit of this release. Stateless.
+ * next start: the machine's current address, and the unit of this release. Since the daemon starts
+ * next, its access to Docker is updated too. Stateless.
  *
  * <p>All other content of the files is kept. If the operator has set an address in Serf's
  * configuration by hand, that address is kept too.
  */
 public final class SerfPreparation {
   private static final Pattern BIND = Pattern.compile("\\[?(.*?)]?:" + NodeFiles.SERF_PORT);
+
+  private static final Pattern GROUP = Pattern.compile("(?m)^#?SupplementaryGroups=(\\d+)$");
 
   private SerfPreparation() {}
 
@@ -67,6 +71,7 @@ public final class SerfPreparation {
         new AddressChoice(
             setup.advertise().advertise(), setup.advertise().isAutomatic(), Optional.empty());
     files.add(NodeFiles.setup(setup.with(resolved.or(() -> choice).orElse(unmanaged))));
+    dockerAccess(machine, settings).ifPresent(files::add);
     for (SystemFile file : files) {
       // Compare first, because init and join hold the lock while they start Serf.
       if (!machine.read(file.path()).equals(Optional.of(file.content()))) {
@@ -92,6 +97,30 @@ public final class SerfPreparation {
       throw new FailedException(
           "cannot choose the address: %s is not a JSON object; correct the file".formatted(file),
           e);
+    }
+  }
+
+  /**
+   * Returns the drop-in for Docker's current group; systemd refuses a group that does not exist.
+   */
+  private static Optional<SystemFile> dockerAccess(Machine machine, Settings settings)
+      throws IOException, InterruptedException {
+    Matcher group = GROUP.matcher(machine.read(NodeFiles.DOCKER_UNIT_DROP_IN).orElse(""));
+    if (!group.find()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          NodeFiles.dockerUnitDropIn(
+              DockerSocket.find(machine, settings.get(SettingsTable.DOCKER_SOCKET))));
+    } catch (FailedException e) {
+      // Docker may start later. The daemon reports it if it cannot use the socket.
+      boolean exists =
+          machine.programs().run(List.of("getent", "group", group.group(1))).succeeded();
+      return Optional.of(
+          SystemFile.of(
+              NodeFiles.DOCKER_UNIT_DROP_IN,
+              group.replaceFirst((exists ? "" : "#") + "SupplementaryGroups=$1")));
     }
   }
 

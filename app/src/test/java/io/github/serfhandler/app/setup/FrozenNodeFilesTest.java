@@ -25,6 +25,7 @@ class FrozenNodeFilesTest {
   private static final long CLUSTER_ID = 0xfbccfb71daa18b85L;
 
   @TempDir Path root;
+  private boolean hasDockerGroup = true;
 
   /** Copies the files that a command wrote, with their permissions. */
   private Machine machineAfter(String command) throws IOException {
@@ -33,8 +34,11 @@ class FrozenNodeFilesTest {
             root,
             /* isRoot= */ true,
             argv -> {
-              assertThat(argv).containsExactly("systemctl", "daemon-reload");
-              return Machine.local().programs().run(List.of("true"));
+              assertThat(String.join(" ", argv))
+                  .isIn("systemctl daemon-reload", "getent group 990");
+              return Machine.local()
+                  .programs()
+                  .run(List.of(String.valueOf(hasDockerGroup || !argv.contains("getent"))));
             });
     for (String line : Files.readAllLines(FROZEN.resolve(command + "/files.txt"))) {
       String[] fields = line.split(" ", 3);
@@ -136,6 +140,22 @@ class FrozenNodeFilesTest {
         .content()
         .contains("RestartSec=9")
         .containsOnlyOnce("Nice=");
+  }
+
+  @Test
+  void letsTheDaemonStartWhileTheGroupOfDockerIsMissing() throws Exception {
+    Machine machine = machineAfter("init");
+    hasDockerGroup = false;
+    assertThat(prepare(machine, "eth0=192.0.2.1")).isEmpty();
+    assertThat(machine.path(NodeFiles.DOCKER_UNIT_DROP_IN))
+        .content()
+        .doesNotContain("\nSupplementaryGroups");
+
+    hasDockerGroup = true;
+    assertThat(prepare(machine, "eth0=192.0.2.1")).isEmpty();
+    assertThat(machine.path(NodeFiles.DOCKER_UNIT_DROP_IN))
+        .content()
+        .contains("\nSupplementaryGroups=990");
   }
 
   private static void edit(Machine machine, String file, String from, String to)

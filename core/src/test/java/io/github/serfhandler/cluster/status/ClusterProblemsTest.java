@@ -105,7 +105,7 @@ class ClusterProblemsTest {
         .extracting(Problem::remedy)
         .asString()
         .contains("gossip encryption key")
-        .endsWith("; then run: serf-handler join 10.0.0.2:7946");
+        .endsWith(": serf-handler join 10.0.0.2:7946");
     known = known.with(Map.of("web2", Port.OPEN));
     assertThat(problems(node(1, ALIVE), node(3, ALIVE)))
         .singleElement()

@@ -24,8 +24,10 @@ import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Asks other members about this node, before and after a setup command changes it. Immutable. Each
@@ -37,6 +39,9 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
 
   /** Longer than the members need to detect the failure of this node's former address. */
   private static final Duration TIMEOUT = Duration.ofSeconds(45);
+
+  /** After this time, one of the members that are asked is enough. */
+  private static final Duration WAIT_FOR_ALL = Duration.ofSeconds(10);
 
   private static final Duration TOKEN_LIFE = Duration.ofHours(1);
   private static final String NO_AGENT =
@@ -149,10 +154,11 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
    */
   void awaitSeen() throws InterruptedException {
     node.awaitAnnounced();
-    await(this::notSeen);
+    long begin = System.nanoTime();
+    await(() -> notSeen(System.nanoTime() - begin < WAIT_FOR_ALL.toNanos()));
   }
 
-  private Optional<String> notSeen() throws InterruptedException {
+  private Optional<String> notSeen(boolean needsAll) throws InterruptedException {
     Optional<Member> self = node.self();
     if (self.isEmpty()) {
       return Optional.of(NO_AGENT);
@@ -167,7 +173,7 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
       return Optional.of(
           "this node has not reached any other member; serf-handler status shows why, and if their addresses have changed, run: serf-handler join ADDRESS_OF_A_MEMBER");
     }
-    boolean isSeen = false;
+    Set<Boolean> results = new HashSet<>();
     for (Member peer : peers.subList(0, Math.min(WITNESSES, peers.size()))) {
       try {
         RemoteMembers members = RemoteMembers.read(NameClaim.gossipPort(peer), keyring.decoded());
@@ -175,15 +181,14 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
         if (holder.isPresent()) {
           return holder;
         }
-        isSeen =
-            isSeen
-                || (members.find(name).filter(listed -> isCurrent(listed, self.get())).isPresent()
-                    && hasServices(peer, self.get()));
+        results.add(
+            members.find(name).filter(listed -> isCurrent(listed, self.get())).isPresent()
+                && hasServices(peer, self.get()));
       } catch (IOException e) {
         // This member may have just failed, and another one is enough.
       }
     }
-    return isSeen
+    return results.contains(true) && !(needsAll && results.contains(false))
         ? Optional.empty()
         : Optional.of(
             "no other member lists this node with its services; run serf-handler status on another node");
