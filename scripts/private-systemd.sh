@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Sourced by check-units, check-cluster and machines: builds a private systemd, which has its own namespaces
+# Sourced by check-units, cluster.sh and machines: builds a private systemd, which has its own namespaces
 # and a copy-on-write root, so that it does not change the host. POSIX sh.
 
 cgroup_root() { findmnt -n -t cgroup2 -o TARGET | head -n 1; }
