@@ -10,6 +10,7 @@ import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfAuthException;
+import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.publish.TooLongException;
@@ -195,6 +196,10 @@ public final class Cli {
         return failed(needsRoot(command, loaded), e, traces);
       }
       return failed(e.getMessage() + "; " + key, e, traces);
+    } catch (SerfConnectionException e) {
+      boolean isSetUp = loaded != null && loaded.get(SettingsTable.KEYRING_FILE).isPresent();
+      String hint = isSetUp ? "; if it does not start, serf-handler status names the cause" : "";
+      return failed(redact(e.getMessage() + hint), e, traces);
     } catch (FailedException
         | SerfException
         | StoreException

@@ -141,9 +141,16 @@ public final class NodeInstaller {
     return Factories.client(settings(List.of(SettingsTable.RPC_AUTH)));
   }
 
-  /** Returns whether the Serf agent runs and sees another alive member. */
-  public boolean hasPeers() {
-    return !peers().isEmpty();
+  /**
+   * Returns whether the Serf agent runs and sees another alive member. An agent that has lost its
+   * address still lists the others as alive for a while, which does not count.
+   */
+  public boolean hasPeers() throws IOException {
+    NetworkInterfaces interfaces = NetworkInterfaces.local();
+    boolean isStranded =
+        saved.flatMap(setup -> setup.advertise().last()).isPresent()
+            && self().map(Member::addr).flatMap(interfaces::find).isEmpty();
+    return !isStranded && !peers().isEmpty();
   }
 
   /** Returns the other alive members in random order; none if the Serf agent cannot be queried. */

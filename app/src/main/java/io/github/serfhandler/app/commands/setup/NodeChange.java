@@ -2,7 +2,6 @@ package io.github.serfhandler.app.commands.setup;
 
 import io.github.serfhandler.app.setup.DockerSocket;
 import io.github.serfhandler.app.setup.Machine;
-import io.github.serfhandler.app.setup.NetworkInterfaces;
 import io.github.serfhandler.app.setup.NodeFiles;
 import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
@@ -15,7 +14,6 @@ import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NodeRemovals;
 import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.Optional;
 
 /**
@@ -42,7 +40,10 @@ record NodeChange(
     if (connect.isEmpty()) {
       requireUnusedName(name, setup, known);
     }
-    if (connected.isPresent() && isMove(connected.get(), setup)) {
+    if (options.invocation().given(SetupOptions.ADVERTISE).isPresent()
+        && connected
+            .filter(self -> !setup.advertise().address().ip().equals(self.addr()))
+            .isPresent()) {
       new MemberChecks(node, node.keyring().orElse(keyring))
           .requireReachable(connected.get(), setup);
     }
@@ -72,16 +73,6 @@ record NodeChange(
       checks.awaitSeen();
     }
     return options.summarize(hasChanges);
-  }
-
-  /** Returns whether the agent is to give up an address that the machine still has. */
-  private boolean isMove(Member self, NodeSetup setup) throws IOException {
-    InetAddress old = self.addr();
-    InetAddress next = setup.advertise().address().ip();
-    return options.invocation().given(SetupOptions.ADVERTISE).isPresent()
-        && old != null
-        && !old.equals(next)
-        && NetworkInterfaces.local().find(old).isPresent();
   }
 
   private static void requireUnusedName(String name, NodeSetup setup, KnownNodes known) {
