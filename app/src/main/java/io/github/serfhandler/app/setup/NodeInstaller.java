@@ -173,7 +173,12 @@ public final class NodeInstaller {
 
   /** Returns the identity that the daemon has saved. */
   public Optional<NodeIdentity> identity() {
-    return new AgentClient(settings())
+    return identity(settings());
+  }
+
+  /** Returns the identity that the daemon with these settings has saved. */
+  public static Optional<NodeIdentity> identity(Settings settings) {
+    return new AgentClient(settings)
         .saved(NodeIdentity.FILE, Optional.empty(), json -> Optional.of(NodeIdentity.parse(json)));
   }
 

@@ -9,6 +9,7 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.app.setup.NodeInstaller;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.AgentStats;
@@ -19,6 +20,7 @@ import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.membership.JoinToken;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.KeyringFile;
+import io.github.serfhandler.util.Addresses;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -61,6 +63,8 @@ public final class InviteCommand {
       invocation.print(joinCommand(token));
       invocation.out().flush();
       invocation.note(validity(token));
+      // Only a warning, because a clone can rename itself with its own token.
+      exclusion(invocation.settings(), client).ifPresent(invocation::warn);
     }
     return ExitStatus.DONE;
   }
@@ -74,6 +78,26 @@ public final class InviteCommand {
                 new FailedException(
                     "cannot %s: this machine was not set up with init or join; if you configured Serf yourself, see \"Use an existing Serf cluster\" in the manual, and otherwise run: serf-handler init"
                         .formatted(operation)));
+  }
+
+  /**
+   * Returns why a command for the whole cluster has no effect here; empty unless this is a clone.
+   */
+  private static Optional<String> exclusion(Settings settings, SerfClient client) {
+    return NodeInstaller.identity(settings)
+        .flatMap(saved -> saved.original(client.stats().agentName()))
+        .map(
+            original ->
+                "this machine stays out of the cluster, because the one at %s has the same node name; run the command on a member, or rename this machine: serf-handler join --name NAME"
+                    .formatted(Addresses.text(original.getAddress())));
+  }
+
+  /** Fails on a clone, which would take all members for unavailable. */
+  static void requireNoClone(Settings settings, SerfClient client) {
+    Optional<String> reason = exclusion(settings, client);
+    if (reason.isPresent()) {
+      throw new FailedException(reason.get());
+    }
   }
 
   /**

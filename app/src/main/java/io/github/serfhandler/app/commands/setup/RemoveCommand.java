@@ -48,6 +48,7 @@ public final class RemoveCommand {
   private static int run(Invocation invocation) throws InterruptedException {
     String name = invocation.arguments().get(0);
     try (SerfClient client = Factories.client(invocation.settings())) {
+      InviteCommand.requireNoClone(invocation.settings(), client);
       KnownNodes saved = ClusterReport.knownNodes(invocation.settings());
       List<Member> members = client.members();
       List<String> known = new ArrayList<>(saved.nodes().keySet());

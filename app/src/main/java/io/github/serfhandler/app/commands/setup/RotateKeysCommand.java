@@ -34,6 +34,7 @@ public final class RotateKeysCommand {
     // Without a keyring file, Serf would return to the old key at its next start.
     Path unused = InviteCommand.keyringFile(invocation.settings(), "rotate the keys");
     try (SerfClient client = Factories.client(invocation.settings())) {
+      InviteCommand.requireNoClone(invocation.settings(), client);
       ProgressWait wait = new ProgressWait(Optional.empty(), ProgressThrottle.display(invocation));
       LockoutCheck check =
           new LockoutCheck(
