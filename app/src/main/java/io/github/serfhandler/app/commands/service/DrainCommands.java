@@ -13,9 +13,11 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.discovery.ChangeLogger;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.registry.DrainRequest;
 import io.github.serfhandler.service.registry.DrainRequest.Outcome;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.ServiceMonitor;
 import io.github.serfhandler.service.tags.ServiceTags;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * {@code drain} and {@code undrain}: take services of this node out of rotation, and put them back.
@@ -49,6 +52,9 @@ public final class DrainCommands {
           ValueTypes.duration("1s", "1h"),
           null,
           "maximum time for --wait (default: until 1m passes without progress)");
+
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration STATUS_INTERVAL = Duration.ofMillis(20);
 
   private final Invocation invocation;
   private final SerfClient client;
@@ -167,6 +173,9 @@ public final class DrainCommands {
         // Fail, because an unsaved change would be lost when this process exits.
         throw new FailedException(outcome.unsaved());
       }
+      if (hasSerf && hasDaemon && agent.timeoutWarning().isEmpty()) {
+        awaitStatusFile(outcome.changed());
+      }
       return outcome;
     } catch (IllegalArgumentException e) {
       String typed = order.typed();
@@ -176,6 +185,20 @@ public final class DrainCommands {
         throw new FailedException(notAService(typed));
       }
       throw new FailedException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Gives the daemon a moment to notice the change, so that the next command shows it. */
+  private void awaitStatusFile(List<String> changed) throws InterruptedException {
+    Function<JsonValue, Boolean> isOutdated =
+        status ->
+            status.required("services").asArray().elements().stream()
+                .filter(one -> changed.contains(one.required("service").asText()))
+                .anyMatch(one -> one.required("drained").asBoolean() == inUse);
+    long end = System.nanoTime() + STATUS_TIMEOUT.toNanos();
+    while (agent.saved(ServiceMonitor.STATUS_FILE, false, isOutdated)
+        && end - System.nanoTime() > 0) {
+      Thread.sleep(STATUS_INTERVAL.toMillis());
     }
   }
 
