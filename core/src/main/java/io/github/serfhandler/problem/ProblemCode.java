@@ -126,7 +126,10 @@ public enum ProblemCode {
   GOSSIP_OVERLOADED(111, Kind.NODE),
   ZONE_FAILOVER(112, Kind.SERVICE),
   ZONE_PREFERENCE_UNUSED(113, Kind.MACHINE),
-  NODE_ADDRESS_LOST(114, Kind.NODE);
+  NODE_ADDRESS_LOST(114, Kind.NODE),
+  OUT_OF_MEMORY(115, Kind.MACHINE),
+  CHECK_WARNING(116, Kind.SERVICE),
+  ROUTE_CONFLICT(117, Kind.SERVICE);
 
   private final int number;
   private final Kind kind;
