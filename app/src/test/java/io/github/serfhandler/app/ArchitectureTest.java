@@ -67,6 +67,7 @@ class ArchitectureTest {
                   "cluster",
                   "membership",
                   "docker",
+"traefik",
                   "handler",
                   "network"))
           .layer("app")

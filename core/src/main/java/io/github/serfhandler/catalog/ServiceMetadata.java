@@ -23,7 +23,7 @@ public record ServiceMetadata(List<String> tags, SortedMap<String, String> meta)
   public static final ServiceMetadata NONE = new ServiceMetadata(List.of(), Map.of());
 
   /** Maximum total length of tags and metadata. API responses repeat them for every instance. */
-  public static final int MAX_CHARACTERS = 8 * 1024;
+  public static final int MAX_CHARACTERS = 32 * 1024;
 
   /** The metadata key that marks an active/standby service. */
   public static final String ACTIVE_STANDBY = "active_standby";

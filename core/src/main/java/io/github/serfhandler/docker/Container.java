@@ -19,6 +19,7 @@ import java.util.TreeSet;
  * @param startedAt identifies the current run
  * @param health "starting", "healthy" or "unhealthy"; empty without a HEALTHCHECK
  * @param stopSignal the number of the signal that {@code docker stop} sends
+ * @param image the name of the image without its registry, path and tag; empty for an ID
  */
 record Container(
     String name,
@@ -31,7 +32,9 @@ record Container(
     ServiceLabels services,
     TraefikLabels traefik,
     String defaultName,
-    boolean isOneOff,
+String image,
+boolean isOfCompose,
+boolean isOneOff,
     NavigableSet<ContainerPort> exposed,
     ContainerNetwork network) {
   static final int SIGKILL = 9;
@@ -77,7 +80,9 @@ record Container(
         // Traefik replaces the other characters in the same way.
         (service.isEmpty() || project.isEmpty() ? name : service + "-" + project)
             .replaceAll("[^A-Za-z0-9]+", "-"),
-        Boolean.parseBoolean(labels.get(COMPOSE + "oneoff")),
+        Fields.text(json, "Config", "Image").replaceAll("^(sha256:)?[0-9a-f]{12,}$|^.*/|[:@].*", ""),
+!service.isEmpty(),
+Boolean.parseBoolean(labels.get(COMPOSE + "oneoff")),
         exposed,
         network);
   }
@@ -90,10 +95,10 @@ record Container(
   }
 
   /**
-   * Returns whether the container asks to be registered. One that {@code docker compose run} has
+   * Returns whether the container asks to be registered, or only lacks {@code traefik.enable}. One that {@code docker compose run} has
    * created only inherits the labels of its service.
    */
   boolean asksForRegistration() {
-    return (services.hasName() || traefik.isEnabled()) && !services.ignoresAll() && !isOneOff;
+    return (services.hasName() || traefik.isEnabled() || traefik.unusedLabel().isPresent()) && !services.ignoresAll() && !isOneOff;
   }
 }

@@ -21,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  * @param published the bindings of each published port
  * @param addresses the container's address in each of its networks, by network ID
  * @param routable the container's address on the physical network, if it has one
+ * @param owner the name of the container that has the network, which others may share
+ * @param requested the ports that Docker was asked to publish, such as {@code 80/tcp}
  */
 record ContainerNetwork(
     String mode,
     Map<ContainerPort, List<Endpoint>> published,
     Map<String, InetAddress> addresses,
-    @Nullable InetAddress routable) {
+    @Nullable InetAddress routable, String owner, Set<String> requested) {
   private static final String SHARED = "container:";
   private static final Set<String> ROUTABLE_DRIVERS = Set.of("macvlan", "ipvlan");
 
@@ -53,7 +55,7 @@ record ContainerNetwork(
       }
     }
     String mode = Fields.text(container, "HostConfig", "NetworkMode");
-    return new ContainerNetwork(mode, published, addresses, null);
+    return new ContainerNetwork(mode, published, addresses, null, Fields.text(container, "Name").replace("/", ""), Fields.map(container, "HostConfig", "PortBindings").keySet());
   }
 
   private static List<Endpoint> bindings(JsonValue list) {
@@ -78,7 +80,7 @@ record ContainerNetwork(
     if (own.published.isEmpty()) {
       for (Map.Entry<String, InetAddress> network : own.addresses.entrySet()) {
         if (ROUTABLE_DRIVERS.contains(engine.networkDriver(network.getKey()))) {
-          return new ContainerNetwork(own.mode, own.published, own.addresses, network.getValue());
+          return new ContainerNetwork(own.mode, own.published, own.addresses, network.getValue(), own.owner, own.requested);
         }
       }
     }

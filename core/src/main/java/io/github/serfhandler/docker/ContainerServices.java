@@ -1,4 +1,8 @@
 package io.github.serfhandler.docker;
+import io.github.serfhandler.traefik.Variant;
+import java.util.Objects;
+import static io.github.serfhandler.docker.ContainerPort.NONE;
+import io.github.serfhandler.problem.Problem.Severity;
 
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
@@ -26,12 +30,14 @@ import org.jspecify.annotations.Nullable;
 /** Derives the services of a container from its labels and ports. Not modified once it is built. */
 final class ContainerServices {
   /** Keeps a published range of ports from filling the node's registry. */
-  static final int MAX_SERVICES = 32;
+  static final int MAX_SERVICES = 64;
 
   /** Docker reports only changes of the health status, so the reports must not expire. */
   private static final String HEALTH_TTL = "8760h";
 
-  private static final ContainerPort NO_PORT = new ContainerPort(0, false);
+/** The label that gives a container its default name. */
+private static final String ENABLE = "traefik.enable";
+
 
   /** The node on which the containers run. Immutable. */
   record Host(String name, InetAddress address, Set<String> products) {
@@ -45,7 +51,8 @@ final class ContainerServices {
   private static final class UnreachableException extends RuntimeException {
     final ContainerPort port;
 
-    UnreachableException(ContainerPort port) {
+    UnreachableException(ContainerPort port, String label) {
+super(label);
       this.port = port;
     }
   }
@@ -57,12 +64,15 @@ final class ContainerServices {
   private final ServiceLabels labels;
   private final ContainerNetwork network;
   private final Host host;
+private final ContainerProblems explain;
+private @Nullable TraefikPorts traefik;
 
   private ContainerServices(Container container, ContainerNetwork network, Host host) {
     this.container = container;
     this.labels = container.services();
     this.network = network;
     this.host = host;
+this.explain = new ContainerProblems(container, network, host.address());
   }
 
   /** Returns the services of a container. If a label is invalid, it has none. */
@@ -74,7 +84,7 @@ final class ContainerServices {
       result.services.clear();
       result.problems.add(
           result
-              .problem(ProblemCode.CONTAINER_LABEL_INVALID, "has an invalid label")
+              .explain.label("has an invalid label")
               .because(String.valueOf(e.getMessage()))
               .fix("correct the label or variable, and recreate the container"));
     }
@@ -86,10 +96,6 @@ final class ContainerServices {
     return "docker:" + serviceId;
   }
 
-  private Problem problem(ProblemCode code, String text) {
-    return Problem.warning(code, "the container " + container.name() + " " + text)
-        .naming(container.name());
-  }
 
   private void addAll() {
     NavigableSet<ContainerPort> ports = new TreeSet<>();
@@ -105,113 +111,69 @@ final class ContainerServices {
     }
     ports.removeIf(port -> labels.ignores(port.number()));
     unnamed.removeIf(port -> labels.ignores(port.number()));
-    ContainerPort main = container.traefik().isEnabled() ? traefikPort() : null;
-    if (main != null) {
-      ports.add(main);
-    }
+    TraefikPorts routed = container.traefik().isEnabled() ? new TraefikPorts(container, port -> name(port).value().replaceFirst(".*/", ""), this::isReachable) : null;
+traefik = routed;
     NavigableSet<ContainerPort> shared = new TreeSet<>();
     if (labels.own(0, "name").isPresent()) {
       unnamed.stream().filter(this::isReachable).forEach(shared::add);
-      if (shared.isEmpty() && ports.isEmpty() && !unnamed.isEmpty()) {
+      boolean hasNone = routed == null && ports.isEmpty();
+if (hasNone && shared.isEmpty() && !unnamed.isEmpty()) {
         shared.add(unnamed.first()); // This reports that it is unreachable.
-      } else if (container.exposed().isEmpty() && ports.isEmpty()) {
-        shared.add(NO_PORT);
+      } else if (hasNone && container.exposed().isEmpty()) {
+        shared.add(NONE);
       }
     }
     ports.addAll(shared);
+Set<ContainerPort> named = Set.copyOf(ports);
+if (routed != null) {
+  ports.addAll(routed.ports());
+  ports.removeAll(routed.unreachable.keySet().stream().filter(port -> !port.equals(NONE)).toList());
+  routed.unreachable.forEach((port, label) -> problems.add(explain.unreachable(
+      routed.isRequired(port) || named.contains(port) ? Severity.WARNING : Severity.NOTE, port,
+      label.isEmpty() ? "Traefik uses the lowest port unless the label loadbalancer.server.port names another" : label)));
+}
     if (ports.size() > MAX_SERVICES) {
       throw new LabelException(
           "\"SERVICE_NAME\" applies to more than %d ports; name single ports with SERVICE_<port>_NAME"
               .formatted(MAX_SERVICES));
     }
-    boolean areSeveral =
-        main != null || shared.stream().map(ContainerPort::number).distinct().count() > 1;
-    for (ContainerPort port : ports) {
-      try {
-        add(
-            port,
-            port.equals(main),
-            areSeveral && (main == null || main.number() != port.number()));
-      } catch (UnreachableException e) {
-        problems.add(unreachable(e.port));
-      }
-    }
-    if (!labels.unsupportedChecks().isEmpty()) {
-      problems.add(
-          problem(ProblemCode.CONTAINER_LABEL_INVALID, "has a check that is ignored")
-              .because(SafeText.quote(labels.unsupportedChecks().get(0)) + " is not supported")
-              .fix("use Docker's HEALTHCHECK, or SERVICE_CHECK_HTTP"));
-    }
+    boolean areSeveral = shared.stream().map(ContainerPort::number).distinct().count() > 1;
+for (ContainerPort port : ports) {
+  boolean isMain = routed == null ? !areSeveral : port.equals(NONE) ? ports.size() == 1 && routed.unreachable.isEmpty() : port.number() == routed.main.number();
+  String suffix = port.equals(NONE) ? "-routes" : labels.own(port.number(), "name").isEmpty() ? "-" + port.number() : "";
+  try {
+    // An HTTP check for the whole container does not suit the port of, say, its TCP router.
+    add(port, isMain ? "" : suffix, isMain || named.contains(port) ? labels : labels.only(port.number()));
+  } catch (UnreachableException e) {
+    problems.add(explain.unreachable(Severity.WARNING, e.port, String.valueOf(e.getMessage())));
+  }
+}
+problems.addAll(explain.ineffectiveLabels(routed));
   }
 
-  /** Returns the port of the service that gets Traefik's labels; by default the lowest one. */
-  private ContainerPort traefikPort() {
-    List<ContainerPort> exposed =
-        container.exposed().stream().filter(port -> !labels.ignores(port.number())).toList();
-    return container
-        .traefik()
-        .port()
-        .or(() -> exposed.stream().filter(this::isReachable).findFirst())
-        .or(() -> exposed.stream().findFirst())
-        .orElse(NO_PORT);
-  }
 
   private boolean isReachable(ContainerPort port) {
     return network.endpoint(port, host.address()).isPresent();
   }
 
-  private Endpoint endpoint(ContainerPort port) {
-    return network.endpoint(port, host.address()).orElseThrow(() -> new UnreachableException(port));
-  }
+private Endpoint endpoint(ContainerPort port) {
+ return port.equals(NONE) ? new Endpoint(Objects.requireNonNullElse(network.routable(), host.address()), 0)
+  : network.endpoint(port, host.address()).orElseThrow(() -> new UnreachableException(port, ""));
+}
 
-  private Problem unreachable(ContainerPort port) {
-    Problem problem =
-        problem(ProblemCode.CONTAINER_UNREACHABLE, "cannot be reached from other machines");
-    String bound =
-        network.bindings(port).stream()
-            .map(one -> Addresses.text(one.address()))
-            .collect(Collectors.joining(" and "));
-    if (port.equals(NO_PORT)) {
-      return problem
-          .because("it has no port")
-          .fix("publish its port, and name it in Traefik's label loadbalancer.server.port");
-    }
-    for (ContainerPort other : network.published().keySet()) {
-      boolean isMistaken =
-          other.isUdp() == port.isUdp()
-              && network.bindings(other).stream().anyMatch(one -> one.port() == port.number());
-      if (bound.isEmpty() && isMistaken) {
-        return problem
-            .because("a label names the port %s, which is the port on the host".formatted(port))
-            .fix("name the port inside the container instead: " + other.number());
-      }
-    }
-    return bound.isEmpty()
-        ? problem
-            .because("its port " + port + " is not published")
-            .fix(
-                "recreate it with -p %s (in Compose: ports: [\"%s\"]), or with SERVICE_IGNORE=true"
-                    .formatted(port, port))
-        : problem
-            .because("its port %s is published only at %s".formatted(port, bound))
-            .fix("publish the port at all addresses, or at " + Addresses.text(host.address()));
-  }
+private Label name(ContainerPort port) {
+ return labels.own(port.number(), "name").or(() -> labels.own(0, "name")).orElse(new Label(ENABLE, container.defaultName(), /* isVariable= */ false));
+}
+
 
   /**
    * Adds the service of one port.
    *
-   * @param hasSuffix whether the port is appended to a name that applies to all ports
+   * @param options the labels that give the service its tags, metadata and check
    */
-  private void add(ContainerPort port, boolean isForTraefik, boolean hasSuffix) {
-    boolean hasPort = !port.equals(NO_PORT);
-    if (!hasPort && isForTraefik) {
-      throw new UnreachableException(port);
-    }
-    Endpoint endpoint = hasPort ? endpoint(port) : new Endpoint(host.address(), 0);
-    Optional<Label> own = hasPort ? labels.own(port.number(), "name") : Optional.empty();
-    Label name =
-        own.or(() -> labels.own(0, "name"))
-            .orElse(new Label("traefik.enable", container.defaultName()));
+private void add(ContainerPort port, String suffix, ServiceLabels options) {
+Endpoint endpoint = endpoint(port);
+Label name = name(port);
     int slash = name.value().indexOf('/');
     String product = slash < 0 ? "" : name.value().substring(0, slash);
     String service = name.value().substring(slash + 1);
@@ -227,11 +189,11 @@ final class ContainerServices {
     JsonObject body =
         JsonObject.builder()
             .put("ID", id)
-            .put("Name", service + (hasSuffix && own.isEmpty() ? "-" + port.number() : ""))
+            .put("Name", service + suffix)
             .put("Port", endpoint.port())
-            .put("Tags", JsonArray.ofTexts(tags(port, isForTraefik, endpoint)))
-            .put("Meta", labels.metadata(port.number()))
-            .put("Checks", JsonArray.of(checks(id, port, endpoint)))
+            .put("Tags", JsonArray.ofTexts(tags(port, options, endpoint)))
+            .put("Meta", withOrigin(options.metadata(port.number()), name))
+            .put("Checks", JsonArray.of(checks(id, port, options, endpoint)))
             .build();
     @Nullable InetAddress address =
         endpoint.address().equals(host.address()) ? null : endpoint.address();
@@ -240,43 +202,44 @@ final class ContainerServices {
     } catch (IllegalArgumentException e) {
       throw new LabelException(String.valueOf(e.getMessage()));
     }
-    if (!hasPort) {
-      problems.add(
-          Problem.of(
-                  Problem.Severity.NOTE,
-                  ProblemCode.CONTAINER_UNREACHABLE,
-                  "the container " + container.name() + " is registered without a port")
-              .naming(container.name())
-              .fix("if it accepts connections, publish its port, or set SERVICE_<port>_NAME"));
-    }
+    if (traefik == null && port.equals(NONE)) {
+ problems.add(explain.of(Severity.NOTE, ProblemCode.CONTAINER_UNREACHABLE, "is registered without a port").fix("if it accepts connections, publish its port, or set SERVICE_<port>_NAME"));
+} else if (traefik != null && traefik.usesDefaultRule(port) && (name.isVariable() || !suffix.isEmpty())) {
+ problems.add(explain.of(Severity.NOTE, ProblemCode.CONTAINER_LABEL_INVALID, "has a router without a rule")
+   .because("Traefik's default rule gets the name %s, where its Docker provider has %s".formatted(SafeText.quote(service + suffix), container.defaultName()))
+   .fix("add the label traefik.http.routers.NAME.rule"));
+}
   }
 
-  private List<String> tags(ContainerPort port, boolean isForTraefik, Endpoint endpoint) {
-    Set<String> tags = new LinkedHashSet<>(labels.tags(port.number()));
+  /** Adds what other nodes need in order to notice that two applications share a name by chance. */
+private JsonObject withOrigin(JsonObject metadata, Label name) {
+ if (container.image().isEmpty() || !(name.isVariable() || name.name().equals(ENABLE))) {
+  return metadata;
+ }
+ String project = name.isVariable() && container.isOfCompose() ? " " + container.defaultName() : "";
+ return metadata.with(Variant.ORIGIN, JsonValue.of(container.image() + project));
+}
+
+private List<String> tags(ContainerPort port, ServiceLabels options, Endpoint endpoint) {
+    Set<String> tags = new LinkedHashSet<>(options.tags(port.number()));
     if (port.isUdp()) {
       tags.add("udp");
     }
-    if (isForTraefik) {
-      tags.addAll(container.traefik().tags());
+    if (traefik != null && traefik.ports().contains(port)) { tags.addAll(traefik.labels(port));
     }
-    return TraefikLabels.translate(List.copyOf(tags), port, other -> publishedAt(other, endpoint));
+    return TraefikLabels.translate(List.copyOf(tags), port, (other, label) -> publishedAt(other, label, endpoint));
   }
 
   /** Returns the published port of a port that Traefik will use at the address of a service. */
-  private int publishedAt(ContainerPort port, Endpoint service) {
-    Endpoint endpoint = endpoint(port);
-    if (!endpoint.address().equals(service.address())) {
-      throw new UnreachableException(port);
-    }
-    return endpoint.port();
+  private int publishedAt(ContainerPort port, String label, Endpoint service) {
+return network.endpoint(port, host.address()).filter(endpoint -> endpoint.address().equals(service.address())).orElseThrow(() -> new UnreachableException(port, label)).port();
   }
 
-  private List<JsonValue> checks(String id, ContainerPort port, Endpoint endpoint) {
+  private List<JsonValue> checks(String id, ContainerPort port, ServiceLabels options, Endpoint endpoint) {
     List<JsonValue> checks = new ArrayList<>();
     if (endpoint.port() > 0 && !port.isUdp()) {
       // A host cannot connect to its own macvlan and ipvlan containers by default.
-      labels
-          .check(port.number(), endpoint, /* hasDefault= */ network.routable() == null)
+      options.check(port.number(), endpoint, /* hasDefault= */ network.routable() == null)
           .ifPresent(check -> checks.add(check.with("CheckID", JsonValue.of("service:" + id))));
     }
     if (!container.health().isEmpty()) {

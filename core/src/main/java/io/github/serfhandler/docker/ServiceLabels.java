@@ -34,7 +34,7 @@ final class ServiceLabels {
   private static final List<String> UNSUPPORTED = List.of("check_script", "check_cmd", "check_ttl");
 
   /** A label or variable with its name as the user wrote it. Immutable. */
-  record Label(String name, String value) {
+  record Label(String name, String value, boolean isVariable) {
     LabelException invalid(String rule) {
       return new LabelException(SafeText.quote(name) + " " + rule);
     }
@@ -61,7 +61,7 @@ final class ServiceLabels {
     int port = parts.group(1) == null ? 0 : Integer.parseInt(parts.group(1));
     String key = parts.group(2).toLowerCase(Locale.ROOT);
     if (allowsMetadata || !isMetadata(key)) {
-      byPort.computeIfAbsent(port, unused -> new TreeMap<>()).put(key, new Label(name, value));
+      byPort.computeIfAbsent(port, unused -> new TreeMap<>()).put(key, new Label(name, value, !allowsMetadata));
     }
   }
 
@@ -82,6 +82,13 @@ final class ServiceLabels {
   boolean hasName() {
     return byPort.keySet().stream().anyMatch(port -> own(port, "name").isPresent());
   }
+
+/** Returns the labels of exactly one port, without those for all ports. */
+ServiceLabels only(int port) {
+ ServiceLabels own = new ServiceLabels();
+ own.byPort.put(port, port == 0 ? Map.of() : byPort.getOrDefault(port, Map.of()));
+ return own;
+}
 
   boolean ignoresAll() {
     return own(0, "ignore").isPresent();

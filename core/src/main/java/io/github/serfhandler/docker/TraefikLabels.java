@@ -1,4 +1,10 @@
 package io.github.serfhandler.docker;
+import java.util.regex.Matcher;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import java.util.TreeMap;
+import io.github.serfhandler.traefik.TraefikTags;
+import io.github.serfhandler.traefik.TraefikTag;
+import java.util.function.ToIntBiFunction;
 
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.util.Addresses;
@@ -29,7 +35,16 @@ record TraefikLabels(List<String> tags) {
   private static final Pattern REFERENCE =
       key(".*\\.(middlewares|service|fallback|serverstransport|options|name)");
 
-  private static Pattern key(String pattern) {
+  /** The spellings that the Docker provider accepts. The catalog is searched for only one. */
+private static final Pattern ENABLED = Pattern.compile("(?i)traefik\\.enable\\s*=\\s*(true|t|1)\\s*");
+
+/** The options of middlewares that can name a server to which Traefik connects. */
+private static final Pattern CONNECTS = key(".*\\.middlewares\\..*\\.(forwardauth\\.address|redis\\.endpoints|plugin\\..*(url|host|address))");
+
+/** An address whose host is known only to Docker's DNS server. */
+private static final Pattern DOCKER_HOST = Pattern.compile("(?is)(?:\\w+://)?+(?:[^/@]*@)?+(?!localhost\\b)([a-z][\\w-]*(?:\\.(?:(?:docker|containers)\\.internal|[\\w-]*_[\\w-]*))?)(?:[:/?].*)?");
+
+private static Pattern key(String pattern) {
     return Pattern.compile("traefik\\." + pattern, Pattern.DOTALL);
   }
 
@@ -38,32 +53,45 @@ record TraefikLabels(List<String> tags) {
         labels.entrySet().stream()
             .filter(label -> label.getKey().toLowerCase(Locale.ROOT).startsWith("traefik."))
             .map(label -> label.getKey() + "=" + label.getValue())
+.map(tag -> ENABLED.matcher(tag).matches() ? TraefikTags.ENABLE : tag)
             .toList());
   }
 
   /** Returns the key of a tag as Traefik reads it, in lower case. */
   private static String keyOf(String tag) {
-    return tag.split("=", 2)[0].strip().toLowerCase(Locale.ROOT);
+    return TraefikTag.fold(tag.split("=", 2)[0]);
   }
 
   private static String valueOf(String tag) {
     return tag.substring(tag.indexOf('=') + 1).strip();
   }
 
-  boolean isEnabled() {
-    return tags.stream()
-        .anyMatch(tag -> keyOf(tag).equals("traefik.enable") && valueOf(tag).matches("(?i)true|1"));
-  }
+boolean isEnabled() {
+ return tags.contains(TraefikTags.ENABLE);
+}
 
-  /** Returns the port of the first service that the labels define; empty if they name none. */
-  Optional<ContainerPort> port() {
-    return tags.stream()
-        .filter(tag -> SERVER_PORT.matcher(keyOf(tag)).matches())
-        .findFirst()
-        .map(TraefikLabels::portOf);
-  }
+/** Returns a label that has no effect, because the container has neither opted in nor out. */
+Optional<String> unusedLabel() {
+ boolean isDisabled = tags.stream().anyMatch(tag -> keyOf(tag).equals("traefik.enable") && valueOf(tag).matches("(?i)false|f|0"));
+ return isEnabled() || isDisabled ? Optional.empty() : new TraefikTags(tags).options().map(TraefikTag::key).findFirst();
+}
 
-  private static ContainerPort portOf(String tag) {
+/** Returns the host names that only containers can resolve, by the key of their label. */
+Map<String, String> dockerHosts() {
+ Map<String, String> hosts = new TreeMap<>();
+ for (String tag : tags) {
+  Matcher address = DOCKER_HOST.matcher(valueOf(tag));
+  if (CONNECTS.matcher(keyOf(tag)).matches() && tag.contains(":") && address.matches()) {
+    hosts.put(keyOf(tag), address.group(1));
+  }
+ }
+ return hosts;
+}
+
+
+  /** Returns the port that a label names, and rejects an invalid one. */
+@CanIgnoreReturnValue
+static ContainerPort portOf(String tag) {
     int number = Addresses.port(valueOf(tag));
     if (number == 0) {
       throw new LabelException(
@@ -77,10 +105,10 @@ record TraefikLabels(List<String> tags) {
    * Translates the tags for Traefik among a service's tags, and leaves the others as they are.
    *
    * @param own the port of the service inside the container
-   * @param published returns the published port for a port of the container
+   * @param published returns the published port for a port of the container and its label
    */
   static List<String> translate(
-      List<String> tags, ContainerPort own, ToIntFunction<ContainerPort> published) {
+      List<String> tags, ContainerPort own, ToIntBiFunction<ContainerPort, String> published) {
     List<String> translated = new ArrayList<>();
     for (String tag : tags) {
       String key = keyOf(tag);
@@ -95,8 +123,8 @@ record TraefikLabels(List<String> tags) {
       if (isDefault || OTHER_PROVIDER.matcher(key).matches()) {
         continue;
       }
-      if (isCheckPort || SERVER_PORT.matcher(key).matches()) {
-        translated.add(tag.split("=", 2)[0] + "=" + published.applyAsInt(portOf(tag)));
+      if (isCheckPort || (SERVER_PORT.matcher(key).matches() && !TraefikTags.isPlaceholder(tag))) {
+        translated.add(tag.split("=", 2)[0] + "=" + published.applyAsInt(portOf(tag), key));
       } else if (REFERENCE.matcher(key).matches()) {
         translated.add(tag.replaceAll("@docker(?=\\s*(,|$))", "@consulcatalog"));
       } else {

@@ -1,4 +1,7 @@
 package io.github.serfhandler.docker;
+import java.util.stream.IntStream;
+import java.net.InetAddress;
+import java.util.stream.Stream;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,6 +25,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ContainerServicesTest {
   private static final String TRAEFIK = "traefik.enable=true";
   private static final String SERVER_PORT = "traefik.http.services.a.loadbalancer.server.port=";
+private static final String RULE = "traefik.http.routers.a.rule=Host(`a`)";
+private static final String MIDDLEWARE = "traefik.http.middlewares.m.compress=true";
+private static final String UNUSED = "traefik.http.services.serf-handler-unused-%d.loadbalancer.server.port=0";
 
   private String nodeAddress = "192.0.2.1";
 
@@ -184,6 +190,8 @@ class ContainerServicesTest {
     "SERVICE_CHECK_TIMEOUT=-1s, SERVICE_CHECK_TIMEOUT",
     SERVER_PORT + "http, server.port",
     "traefik.http.services.a.loadBalancer.server.URL=http://other.test, server.url",
+"traefik.http.services.a.loadbalancer.ſerver.url=http://other.test, server.url",
+"traefik.http.services.a.loadbalancer.server[0].url=http://other.test, server.url",
     "SERVICE_TAGS=traefik.tcp.services.a.loadbalancer.server.address=other.test:1, server.address"
   })
   void namesAnInvalidLabel(String label, String named) {
@@ -226,7 +234,7 @@ class ContainerServicesTest {
                 TRAEFIK,
                 SERVER_PORT + 8080,
                 "traefik.http.services.a.loadbalancer.healthcheck.port=8080",
-                "traefik.udp.services.b.loadbalancer.server.port=53",
+                
                 "traefik.http.routers.a.middlewares=auth@docker, gzip@file,b@docker",
                 "traefik.http.routers.a.rule=Host(`a.test`,`b.test`)",
                 "traefik.docker.network=proxy",
@@ -240,16 +248,93 @@ class ContainerServicesTest {
         .containsExactlyInAnyOrder(
             TRAEFIK,
             SERVER_PORT + 40000,
-            "traefik.udp.services.b.loadbalancer.server.port=40001",
+            
             "traefik.http.routers.a.middlewares=auth@consulcatalog, gzip@file,b@consulcatalog",
             "traefik.http.routers.a.rule=Host(`a.test`,`b.test`)");
   }
 
-  @Test
-  void givesTraefikTheLowestPublishedPort() {
-    assertThat(places(web(TRAEFIK).port("22/tcp").port("81/tcp", ":81")))
-        .containsExactly("app:32768");
-    assertThat(places(web(TRAEFIK, "SERVICE_NAME=web").port("81/tcp", ":81")))
-        .containsExactly("web:32768", "web-81:81");
-  }
+@Test
+void givesTraefikTheLowestPortOrNone() {
+ assertThat(places(web(TRAEFIK, "SERVICE_NAME=web").port("81/tcp", ":81"))).containsExactly("web:32768", "web-81:81");
+ assertThat(refusal(web(TRAEFIK).port("22/tcp")).reason()).contains("22 is not published", "loadbalancer.server.port");
+ assertThat(places(web(TRAEFIK, "SERVICE_22_IGNORE=1").port("22/tcp"))).containsExactly("app:32768");
+}
+
+@Test
+void givesEachPortOnlyItsOwnRouters() {
+ String ssh = "traefik.tcp.routers.ssh.rule=HostSNI(`*`)";
+ TestContainer git = web(TRAEFIK, RULE, "SERVICE_CHECK_HTTP=/", ssh, "traefik.tcp.services.ssh.loadbalancer.server.port=2222");
+ assertThat(places(git.port("2222/tcp", ":22"))).containsExactly("app:32768", "app-2222:22");
+ List<LocalService> both = of(git).services;
+ assertThat(both.get(0).tags()).containsOnly(TRAEFIK, RULE, "traefik.http.routers.a.service=app", "traefik.http.services.app.loadbalancer.server.port=32768");
+ assertThat(both.get(1).tags()).containsOnly(TRAEFIK, ssh, "traefik.tcp.routers.ssh.service=ssh", "traefik.tcp.services.ssh.loadbalancer.server.port=22");
+ assertThat(both).map(one -> one.checks().get(0).kind()).containsExactly(CheckKind.HTTP, CheckKind.TCP);
+
+ ContainerServices unpublished = of(git.port("2222/tcp"));
+ assertThat(unpublished.services).containsExactly(both.get(0));
+ assertThat(unpublished.problems).singleElement().asString().contains("traefik.tcp.services.ssh");
+}
+
+@Test
+void keepsTraefikFromGuessingARouterOrAService() {
+ ContainerServices found = of(web(TRAEFIK, RULE, SERVER_PORT + 80, "traefik.http.services.metrics.loadbalancer.server.port=9100").port("9100/tcp", ":9100"));
+ assertThat(found.services).hasSize(2).allSatisfy(one -> assertThat(one.tags()).contains(UNUSED.formatted(1)).doesNotContain(RULE));
+ assertThat(found.problems).singleElement().asString().contains("traefik.http.routers.a.service");
+}
+
+@Test
+void needsNoPortForAMiddlewareOrAnInternalService() {
+ String api = "traefik.http.routers.a.service=api@internal";
+ LocalService edge = only(new TestContainer("edge", TRAEFIK, RULE, api, SERVER_PORT + 9999).mode("host"));
+ assertThat(edge).hasToString("edge");
+ assertThat(edge.checks()).isEmpty();
+ assertThat(edge.tags()).contains(RULE, api);
+ assertThat(only(new TestContainer("shared", TRAEFIK, MIDDLEWARE, SERVER_PORT + 9999)).tags()).containsOnly(TRAEFIK, MIDDLEWARE, UNUSED.formatted(1), UNUSED.formatted(2));
+ assertThat(places(web(TRAEFIK, RULE, MIDDLEWARE))).containsExactly("app-routes", "app:32768");
+ assertThat(places(web(TRAEFIK, RULE, MIDDLEWARE, "traefik.http.routers.a.middlewares=m@docker"))).containsExactly("app:32768");
+}
+
+@Test
+void keepsDockersNameOfAServiceToWhichARouterRefers() {
+ LocalService service = only(web(TRAEFIK, RULE, "traefik.http.routers.a.service=app").variables("SERVICE_NAME=api"));
+ assertThat(service.name()).isEqualTo("api");
+ assertThat(service.tags()).contains("traefik.http.services.app.loadbalancer.server.port=32768");
+}
+
+@Test
+void statesTheOriginUnlessALabelNamesTheService() {
+ TestContainer blog = web(TRAEFIK, RULE, "com.docker.compose.service=web", "com.docker.compose.project=blog");
+ assertThat(only(blog).meta()).containsEntry("container_origin", "app");
+ assertThat(only(blog.variables("SERVICE_NAME=api")).meta()).containsEntry("container_origin", "app web-blog");
+ assertThat(only(web("SERVICE_NAME=api")).meta()).isEmpty();
+}
+
+@Test
+void reportsRoutersThatHaveNotOptedIn() {
+ assertThat(refusal(web(RULE)).toString()).contains("routers.a.rule", "traefik.enable=false");
+ assertThat(only(web(RULE, "traefik.enable=1")).tags()).containsOnly(TRAEFIK, RULE);
+}
+
+@ParameterizedTest
+@CsvSource({"http://auth:9091/x?rd=https://a.test, 1", "http://u:hunter2@auth_1, 1", "http://host.docker.internal/, 1", "http://auth.site_default:1, 1", "https://auth.example.com/, 0", "https://u:p@auth.example.com/, 0", "http://10.0.0.1:1, 0", "http://localhost:1, 0", "http://[::1]:1, 0"})
+void reportsAForwardAuthAddressThatOnlyDockerResolves(String address, int problems) {
+ String label = "traefik.http.middlewares.m.forwardAuth.address=" + address;
+ ContainerServices found = of(web(TRAEFIK, RULE, label, "traefik.http.routers.a.middlewares=m"));
+ assertThat(found.problems).hasSize(problems).allSatisfy(one -> assertThat(one.reason()).contains("forwardauth.address").doesNotContain("hunter2"));
+ assertThat(found.services.get(0).tags()).contains(label);
+}
+
+@Test
+void givesARemedyThatFitsTheNetwork() {
+ assertThat(refusal(web(TRAEFIK, SERVER_PORT + 7000)).remedy()).contains("not internal");
+ Host host = new Host("web1", InetAddress.getLoopbackAddress(), Set.of());
+ ContainerNetwork shared = parse(new TestContainer("vpn")).network();
+ assertThat(ContainerServices.of(parse(web(TRAEFIK)), shared, host).problems.get(0).remedy()).contains("on the container vpn");
+}
+
+@Test
+void acceptsHundredsOfLabels() {
+ Stream<String> rules = IntStream.range(0, 300).mapToObj(i -> "traefik.http.routers.site%d.rule=Host(`site%d.example.com`)".formatted(i, i));
+ assertThat(only(web(Stream.concat(rules, Stream.of(TRAEFIK)).toArray(String[]::new))).tags()).hasSize(301);
+}
 }

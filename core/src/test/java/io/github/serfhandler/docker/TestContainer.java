@@ -78,8 +78,8 @@ final class TestContainer {
 
   synchronized String json() {
     return """
-    {"Name": "/%s", "State": %s, "HostConfig": {"NetworkMode": "%s"},
-     "Config": {"Labels": %s, "Env": %s, "ExposedPorts": %s, "StopSignal": "%s"},
+    {"Name": "/%s", "State": %s, "HostConfig": {"NetworkMode": "%s", "PortBindings": {"7000/tcp": []}},
+     "Config": {"Image": "registry.test:5000/team/app:1", "Labels": %s, "Env": %s, "ExposedPorts": %s, "StopSignal": "%s"},
      "NetworkSettings": {"Ports": %s, "Networks": {"n": {"NetworkID": "%s", "IPAddress": "192.0.2.77"}}}}
     """
         .formatted(

@@ -1,4 +1,5 @@
 package io.github.serfhandler.app.agent;
+import io.github.serfhandler.traefik.RouteProblems;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
@@ -17,7 +18,13 @@ record DockerModule(Context context) implements AgentModule {
   public void register(Registry registry) {
     Registrar registrar = context.state().services().registrar();
     Optional<Path> socket = context.settings().get(SettingsTable.DOCKER_SOCKET);
-    if (socket.isEmpty()) {
+    boolean isJoined = context.settings().value(SettingsTable.API_NAMES);
+if (socket.isPresent() || isJoined) {
+ RouteProblems routes = new RouteProblems(isJoined);
+ registry.listen(Stage.SERVICES, routes);
+ registry.report(context.timing().conflictGrace(), routes);
+}
+if (socket.isEmpty()) {
       registrar.deregisterContainers();
       return;
     }

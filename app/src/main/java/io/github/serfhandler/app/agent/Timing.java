@@ -9,6 +9,7 @@ import java.time.Duration;
  * @param retryGrace how long a problem that a retry may solve must last before it is reported
  * @param restartGrace how long a restart of the Serf agent may take before it is reported
  * @param overloadGrace how long gossip may be overloaded before that is reported
+ * @param conflictGrace how long the labels of containers may conflict before that is reported
  * @param deploymentGrace how long changed settings may wait for a reload before that is reported
  * @param errorRetry the delay before the next step after an internal error
  * @param keyRetry the minimum interval between two attempts with a new RPC key
@@ -23,6 +24,7 @@ public record Timing(
     Duration retryGrace,
     Duration restartGrace,
     Duration overloadGrace,
+Duration conflictGrace,
     Duration deploymentGrace,
     Duration errorRetry,
     Duration keyRetry,
@@ -36,6 +38,7 @@ public record Timing(
           Duration.ofSeconds(2),
           Duration.ofSeconds(5),
           Duration.ofSeconds(15),
+Duration.ofSeconds(15),
           Duration.ofMinutes(2),
           Duration.ofSeconds(1),
           Duration.ofMinutes(1),

@@ -45,7 +45,7 @@ public record NodeMetadata(
   private static final int MAX_INSTANCES = 256;
 
   /** Maximum total length of the metadata of all instances, since other nodes keep it in memory. */
-  private static final int MAX_CHARACTERS = 16 * ServiceMetadata.MAX_CHARACTERS;
+  private static final int MAX_CHARACTERS = 128 * 1024;
 
   public NodeMetadata {
     instances = Collections.unmodifiableSortedMap(new TreeMap<>(instances));

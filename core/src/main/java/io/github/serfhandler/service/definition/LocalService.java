@@ -61,6 +61,7 @@ public record LocalService(
   public static final int MAX_ID = 255;
   private static final int MAX_CHECKS = 16;
   private static final int MAX_ENTRIES = 64;
+private static final int MAX_TAGS = 512;
 
   /** Maximum length of a tag, a metadata key or a metadata value, in characters. */
   public static final int MAX_ENTRY = 4096;
@@ -93,9 +94,9 @@ public record LocalService(
               + MAX_CHECKS
               + " checks; remove some, or register with ?replace-existing-checks");
     }
-    if (tags.size() > MAX_ENTRIES || meta.size() > MAX_ENTRIES) {
+    if (tags.size() > MAX_TAGS || meta.size() > MAX_ENTRIES) {
       throw new IllegalArgumentException(
-          name + " has more than " + MAX_ENTRIES + " tags or metadata entries; remove some");
+          "%s has more than %d tags or more than %d metadata entries; remove some".formatted(name, MAX_TAGS, MAX_ENTRIES));
     }
     for (String tag : tags) {
       requireShort(name, tag);

@@ -288,12 +288,12 @@ class RegistrationApiTest {
   void rejectsTagsThatCannotBePublished() throws Exception {
     String tags =
         IntStream.range(10, 27)
-            .mapToObj(i -> "'" + i + "x".repeat(490) + "'")
+            .mapToObj(i -> "'" + i + "x".repeat(1990) + "'")
             .collect(Collectors.joining(","));
     HttpResponse<String> response =
         send("PUT", "/v1/agent/service/register", "{'Name':'web','Tags':[" + tags + "]}");
     assertThat(response.statusCode()).isEqualTo(400);
-    assertThat(response.body()).contains("web have more than 8192 characters in total");
+    assertThat(response.body()).contains("web have more than 32768 characters in total");
     assertThat(services.services()).isEmpty();
   }
 

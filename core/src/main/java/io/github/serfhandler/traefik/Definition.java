@@ -1,0 +1,128 @@
+package io.github.serfhandler.traefik;
+import java.util.Locale;
+import java.util.Collections;
+import java.util.TreeMap;
+import java.util.HashSet;
+import io.github.serfhandler.util.Sha256;
+import java.util.stream.Collectors;
+import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.List;
+import java.util.Set;
+import java.util.HexFormat;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import io.github.serfhandler.traefik.ObjectId.Kind;
+
+/**
+ * The routers, services and middlewares of a {@link Variant}, with the changes that a {@link
+ * RoutePlan} makes to them. Not modified once the plan is built.
+ */
+final class Definition {
+  final Variant variant;
+  final TraefikTags tags;
+  final Map<ObjectId, Router> routers = new LinkedHashMap<>();
+
+/** The routers that send requests to the instance itself, by route. */
+final Map<String, Router> routes = new TreeMap<>();
+
+  /** The objects that get a name of their own. */
+  final Set<ObjectId> renamed = new HashSet<>();
+
+  /** The ports of Traefik's health check in all replicas, by service. */
+  final Map<ObjectId, Set<String>> checkPorts = new HashMap<>();
+
+  /** The services whose health check is omitted. */
+  final Set<ObjectId> unchecked = new HashSet<>();
+
+  /** Whether Traefik gets only the middlewares. */
+  boolean isWithheld;
+
+  private final TraefikTags written;
+  private final String suffix;
+
+  /** Creates the definition from the tags that all replicas of a variant have in common. */
+Definition(Variant variant, List<String> common) {
+    this.variant = variant;
+    written = new TraefikTags(common);
+    tags = variant.tags().isEmpty() ? written : written.withDefaults(variant.service(), any -> 0);
+    for (ObjectId id : tags.ids(Kind.ROUTER)) {
+      tags.serviceOf(id)
+          .ifPresent(service -> routers.put(id, Router.of(tags, id, service, variant.service())));
+    }
+    routers.values().stream().filter(router -> !router.isRedirect() && tags.defines(router.service()))
+.forEach(router -> router.routes().forEach(route -> routes.put(route, router)));
+String identity = variant.image() + new TreeSet<>(tags.texts(TraefikTag::text));
+    suffix = "-" + HexFormat.of().formatHex(Sha256.of(identity.getBytes(UTF_8)), 0, 6);
+  }
+
+  /** Returns the objects of a kind that Traefik gets. */
+  List<ObjectId> ids(Kind kind) {
+    return tags.ids(kind).stream()
+        .filter(id -> isKept(id) && !id.name().startsWith(TraefikTags.PLACEHOLDER))
+        .toList();
+  }
+
+  private boolean isKept(ObjectId id) {
+    return !isWithheld || id.kind() == Kind.MIDDLEWARE;
+  }
+
+  String suffix(ObjectId id) {
+    return renamed.contains(id) ? suffix : "";
+  }
+
+  /** Returns the options of an object that Traefik requires to be equal in all instances. */
+  Set<String> content(ObjectId id) {
+    return tags.options(id).stream()
+        .filter(tag -> !tag.option().startsWith("loadbalancer.server."))
+        .map(tag -> tag.key().split("\\.", 5)[4].toLowerCase(Locale.ROOT) + "=" + tag.value(this::suffix))
+        .collect(Collectors.toSet());
+  }
+
+/** Returns whether there is evidence that an instance of the same service is no replica. */
+boolean isUnrelatedTo(Definition other) {
+  boolean hasOtherRules = !variant.origin().isEmpty() && hasHttpRoute() && other.hasHttpRoute();
+  return variant.hasOtherImage(other.variant)
+      || ((hasOtherRules || variant.hasOtherOrigin(other.variant)) && Collections.disjoint(routes.keySet(), other.routes.keySet()));
+}
+
+private boolean hasHttpRoute() {
+  return routes.values().stream().anyMatch(router -> router.id().protocol().equals("http"));
+}
+
+  /** Returns whether there is evidence that both mean the same application by a service. */
+  boolean isReplicaOf(Definition other, ObjectId service) {
+    List<Router> mine = writtenRouters(service);
+    List<Router> theirs = other.writtenRouters(service);
+    if (mine.isEmpty() || theirs.isEmpty()) {
+      boolean isDeliberate = written.defines(service) && other.written.defines(service);
+      return (isDeliberate || mine.size() == theirs.size()) && !variant.hasOtherImage(other.variant);
+    }
+    return mine.stream().anyMatch(one -> theirs.stream().anyMatch(one::servesSameSite));
+  }
+
+  private List<Router> writtenRouters(ObjectId service) {
+    List<Router> all =
+        routers.values().stream()
+            .filter(router -> router.service().equals(service) && written.defines(router.id()))
+            .toList();
+    List<Router> serving = all.stream().filter(router -> !router.isRedirect()).toList();
+    return serving.isEmpty() ? all : serving;
+  }
+
+  boolean isChanged() {
+    return isWithheld || !renamed.isEmpty() || !unchecked.isEmpty();
+  }
+
+  /** Applies the changes to the tags of an instance with this port. */
+  List<String> apply(List<String> own, int port) {
+    TraefikTags all = new TraefikTags(own).withDefaults(variant.service(), any -> port);
+    List<String> kept = new ArrayList<>(all.select(this::isKept));
+    all.options()
+        .filter(tag -> unchecked.contains(tag.id()) && tag.option().startsWith("loadbalancer.healthcheck."))
+        .forEach(tag -> kept.remove(tag.text()));
+    return new TraefikTags(kept).texts(tag -> tag.renamed(this::suffix));
+  }
+}
