@@ -9,11 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The service IDs, names and checks of an instance as its application registered them, for the
- * Consul-compatible catalog. Immutable. These strings can contain any visible characters, so only
- * the HTTP API shows them.
+ * Consul-compatible catalog. Immutable. These strings can contain any visible characters, so
+ * generated files do not contain them.
  *
  * @param entries one entry for each registration at this address and port (several, for example,
  *     for workers without a port); empty if the instance is only defined by settings or tags
@@ -32,6 +33,7 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
 
   private static final int MAX_TEXT = 300;
   private static final int MAX_CHECKS = 64;
+  private static final Pattern CONTAINER_ID = Pattern.compile("^[^/]+:([\\w.-]+):\\d+(?::udp)?$");
 
   /**
    * One service registration. Immutable.
@@ -131,6 +133,16 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
 
   public Listing {
     entries = List.copyOf(entries);
+  }
+
+  /** Returns the container in an ID of the form {@code NODE:CONTAINER:PORT[:udp]}, else the ID. */
+  public static String nameOf(String id) {
+    return CONTAINER_ID.matcher(id).replaceFirst("$1");
+  }
+
+  /** Returns whether a user has typed this ID or the name of its container. */
+  public static boolean isNamed(String id, String typed) {
+    return typed.equals(id) || typed.equals(nameOf(id));
   }
 
   /** Adds the JSON fields that {@link #of} reads. Empty fields are omitted. */

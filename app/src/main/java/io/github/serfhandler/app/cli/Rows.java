@@ -10,6 +10,8 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Rows of a result, printed as a table or as JSON. Not thread-safe. */
@@ -26,12 +28,19 @@ public final class Rows {
 
   private final String[] names;
   private final List<@Nullable Object[]> rows = new ArrayList<>();
+  private List<String> optional = List.of();
 
   /**
    * Creates an empty result. The names become JSON field names or, in upper case, column headers.
    */
   public Rows(String... names) {
     this.names = names.clone();
+  }
+
+  /** Makes the table omit these columns if no row has a value for them. */
+  public Rows optional(String... columns) {
+    optional = List.of(columns);
+    return this;
   }
 
   /** Adds a row. A cell is a string, an integer, a JSON value, or null for a missing value. */
@@ -76,21 +85,26 @@ public final class Rows {
 
   /** Prints aligned columns, as kubectl does. Unsafe characters are escaped. */
   public void printTable(PrintStream out) {
+    int[] shown =
+        IntStream.range(0, names.length)
+            .filter(
+                i -> !optional.contains(names[i]) || rows.stream().anyMatch(row -> row[i] != null))
+            .toArray();
     List<String[]> lines = new ArrayList<>();
-    String[] heads = new String[names.length];
+    String[] heads = new String[shown.length];
     for (int i = 0; i < heads.length; i++) {
-      heads[i] = names[i].toUpperCase(Locale.ROOT);
+      heads[i] = names[shown[i]].toUpperCase(Locale.ROOT);
     }
     lines.add(heads);
     for (@Nullable Object[] row : rows) {
-      String[] cells = new String[row.length];
+      String[] cells = new String[shown.length];
       for (int i = 0; i < cells.length; i++) {
-        String text = row[i] == null ? "" : row[i].toString();
+        String text = Objects.toString(row[shown[i]], "");
         cells[i] = text.isEmpty() ? "-" : SafeText.escape(text);
       }
       lines.add(cells);
     }
-    int[] widths = new int[names.length];
+    int[] widths = new int[shown.length];
     for (String[] cells : lines) {
       for (int i = 0; i < widths.length; i++) {
         widths[i] = Math.max(widths[i], width(cells[i]));

@@ -3,6 +3,7 @@ package io.github.serfhandler.cluster.status;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.NaturalOrder;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
@@ -87,6 +88,9 @@ public final class ClusterProblems {
     /** The alive nodes on which the port of the service has only just closed. */
     final Set<String> restarting = new TreeSet<>();
 
+    /** The container or ID to which the reason of a node applies, as a prefix for that reason. */
+    final Map<String, String> names = new TreeMap<>();
+
     /** Returns whether closed ports are the only unplanned reason for instances being down. */
     boolean mayBeRestarting() {
       return !restarting.isEmpty() && broken.isEmpty();
@@ -110,10 +114,23 @@ public final class ClusterProblems {
     void add(ServiceRegistration service, Node node, DownReasons all) {
       Reason reason =
           all.of(service.product(), service.service(), node.instance(service)).orElse(Reason.NONE);
-      reasons.put(node.name(), reason);
+      reasons.merge(node.name(), reason, (first, next) -> next.isPlanned() ? first : next);
       // Without a reason, no health check is involved: the tag was set manually.
       if (!reason.equals(Reason.NONE) && !reason.isPlanned() && !service.isStandby()) {
         (reason.code() == Code.PORT_CLOSED ? restarting : broken).add(node.name());
+        List<NamedInstance> ids = NamedInstance.of(node.name(), service);
+        names.put(node.name(), ids.size() == 1 ? ids.get(0).name() + ": " : "");
+        addFailingIds(service, node);
+      }
+    }
+
+    void addFailingIds(ServiceRegistration service, Node node) {
+      for (NamedInstance one : NamedInstance.of(node.name(), service)) {
+        if (one.isDown() && !one.reason().isPlanned()) {
+          reasons.put(node.name(), one.reason());
+          (restarting.contains(node.name()) ? restarting : broken).add(node.name());
+          names.put(node.name(), one.name() + ": ");
+        }
       }
     }
 
@@ -125,6 +142,7 @@ public final class ClusterProblems {
               .map(
                   node ->
                       (nodes.size() == 1 ? "" : node + ": ")
+                          + names.getOrDefault(node, "")
                           + reasons.getOrDefault(node, Reason.NONE).text())
               .collect(Collectors.joining("; "));
       return known.isEmpty() ? "a check fails or the instance is drained" : known;
@@ -298,9 +316,10 @@ public final class ClusterProblems {
                   undrainable.add(name);
                 }
               } else if (!service.broken.isEmpty()) {
+                String suffix = count.used() < count.all() ? "; " + count : "";
                 broken.add(
                     Problem.warning(ProblemCode.INSTANCE_UNHEALTHY, name + " is " + UNHEALTHY)
-                        .because(service.reason(service.broken) + "; " + count)
+                        .because(service.reason(service.broken) + suffix)
                         .fix("for details, run: serf-handler why " + name)
                         .naming(name)
                         .on(service.broken));
@@ -396,6 +415,9 @@ public final class ClusterProblems {
           service.failsOpen = snapshot.catalog().isAllDown(one.product(), one.service());
         } else {
           service.inService++;
+          if (one.port() == 0 && !ServiceMetadata.isActiveStandby(one.metadata().labels().meta())) {
+            service.addFailingIds(one, node); // On a port, a failing ID may be an inactive role.
+          }
         }
       }
     }

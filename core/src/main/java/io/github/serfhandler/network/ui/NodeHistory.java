@@ -5,6 +5,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.status.NamedInstance;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -54,8 +55,16 @@ final class NodeHistory {
               .filter(ServiceRegistration::isStandby)
               .map(ServiceRegistration::toString)
               .toList();
+      List<JsonValue> names = new ArrayList<>();
+      for (ServiceRegistration service : node.services()) {
+        for (NamedInstance one : NamedInstance.of(node.name(), service)) {
+
+          names.add(JsonArray.ofTexts(List.of(service.toString(), one.name(), one.describe())));
+        }
+      }
       return JsonObject.builder()
           .put("key", node.name())
+          .put("names", JsonArray.of(names))
           .put("address", node.addr() == null ? "" : Addresses.text(node.addr()))
           .put("port", node.member().port())
           .put("since", since)

@@ -33,7 +33,7 @@ public final class WarningNotice {
    * Returns advice on turning a warning into a failure. The option {@code warning} exists only in
    * the settings file.
    */
-  private static String remedy(LocalService service, CheckKind kind) {
+  public static String remedy(LocalService service, CheckKind kind) {
     if (service.hasDerivedId()) {
       return "add \"warning: fails\" to the check";
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * running daemon executes it. If no daemon is running, the command executes it with {@link
  * #applyToFiles}.
  *
- * @param typed the service as the user typed it; null for all services of the node
+ * @param typed the service, container or ID as the user typed it; null for all services of the node
  * @param inUse true to undrain, false to drain
  * @param reason the reason to show while the service is drained
  * @param mustExist false if the service may register later
@@ -29,7 +29,7 @@ public record DrainRequest(
   /**
    * The result of a drain request. Immutable.
    *
-   * @param service the service with its product, or {@link LocalServices#ALL}
+   * @param service the service with its product, a container or ID, or {@link LocalServices#ALL}
    * @param isNodeDrained whether nothing changed because the whole node is drained, so that a
    *     single service cannot be undrained
    * @param changed the instances that were drained or undrained
@@ -37,13 +37,15 @@ public record DrainRequest(
    *     manually
    * @param unsaved why the change could not be saved and exists only in memory; empty if it was
    *     saved
+   * @param awaited the services whose change other nodes can confirm
    */
   public record Outcome(
       String service,
       boolean isNodeDrained,
       List<String> changed,
       List<String> downByHand,
-      String unsaved) {
+      String unsaved,
+      List<String> awaited) {
     /** Serializes this outcome for the daemon's response. */
     public JsonObject json() {
       return JsonObject.builder()
@@ -52,6 +54,7 @@ public record DrainRequest(
           .put("changed", JsonArray.ofTexts(changed))
           .put("downByHand", JsonArray.ofTexts(downByHand))
           .put("unsaved", unsaved)
+          .put("awaited", JsonArray.ofTexts(awaited))
           .build();
     }
 
@@ -62,7 +65,9 @@ public record DrainRequest(
           json.required("isNodeDrained").asBoolean(),
           texts(json.required("changed")),
           texts(json.required("downByHand")),
-          json.required("unsaved").asText());
+          json.required("unsaved").asText(),
+          // Earlier releases do not send this field.
+          texts(json.member("awaited").orElse(JsonArray.of(json.required("service")))));
     }
 
     private static List<String> texts(JsonValue list) {

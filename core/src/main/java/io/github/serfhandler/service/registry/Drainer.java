@@ -11,7 +11,10 @@ import io.github.serfhandler.service.registry.DrainRequest.Outcome;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -54,18 +57,25 @@ public final class Drainer {
       boolean unused = drains.refresh(); // Another command may have changed the file a moment ago.
       drains.expectRestarts();
       services.changed();
-      String typed = request.typed();
+      String typed = Objects.requireNonNullElse(request.typed(), LocalServices.ALL);
       boolean inUse = request.inUse();
-      String service = typed == null ? LocalServices.ALL : find(typed, request.mustExist());
+      List<Registration> named = named(typed);
+      List<String> entries = isService(typed) ? List.of() : entries(typed, named);
+      boolean isNamed = !entries.isEmpty();
+      String service =
+          isNamed || request.typed() == null ? typed : find(typed, request.mustExist());
       boolean isAll = service.equals(LocalServices.ALL);
       if (inUse && !isAll && isNodeDrained()) {
-        return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "");
+        return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "", List.of());
       }
-      Set<String> before = drained();
+      Map<String, String> before = drained();
       String unsaved = "";
       try {
         if (!inUse) {
-          drain(service, request.reason());
+          List<String> added = isNamed ? entries : List.of(service);
+          drains.add(added, request.reason(), announcer.report().known(), Owner.OPERATOR);
+        } else if (isNamed) {
+          undrainOnly(named, entries);
         } else if (isAll) {
           undrainAll();
         } else {
@@ -74,17 +84,69 @@ public final class Drainer {
       } catch (StoreException e) { // A node with a full disk must still be drainable.
         unsaved = String.valueOf(e.getMessage());
       }
-      Set<String> after = drained();
-      Set<String> changed = inUse ? before : after;
-      changed.removeAll(inUse ? after : before);
+      Map<String, String> after = drained();
+      Map<String, String> byId = inUse ? before : after;
+      byId.keySet().removeAll((inUse ? after : before).keySet());
+      Set<String> changed = new TreeSet<>(isNamed ? byId.keySet() : byId.values());
+      changed.remove("");
       List<String> byHand = inUse ? announcer.report().downByHand() : List.of();
       return new Outcome(
           service,
           /* isNodeDrained= */ false,
           List.copyOf(changed),
           byHand.stream().filter(one -> isAll || ServiceTags.matches(one, service)).toList(),
-          unsaved);
+          unsaved,
+          isNamed ? awaited(named, inUse) : List.of(service));
     }
+  }
+
+  private boolean isService(String name) {
+    String service = find(name, /* mustExist= */ false);
+    return name.startsWith(LocalServices.ALL)
+        || announcer.report().known().stream()
+            .anyMatch(one -> ServiceTags.matches(one.toString(), service));
+  }
+
+  /** Returns the services of the container with this name, or else the service with this ID. */
+  private List<Registration> named(String name) {
+    List<Registration> all = new ArrayList<>(registrations.all());
+    all.removeIf(one -> !Listing.isNamed(one.id(), name));
+    List<Registration> containers = all.stream().filter(Registration::isContainer).toList();
+    return containers.isEmpty() ? all : containers;
+  }
+
+  /**
+   * Returns the drain entries for a name: endpoints, or IDs where an endpoint covers others too.
+   */
+  private List<String> entries(String name, List<Registration> named) {
+    List<String> entries = new ArrayList<>(drains.now().entries()); // Finds stopped containers.
+    entries.removeIf(one -> !Drains.isOfId(one) || !Listing.isNamed(Drains.idOf(one), name));
+    for (Registration one : named) {
+      boolean isAlone =
+          one.service.port() > 0 && named.containsAll(registrations.at(one.endpoint()));
+      entries.add(isAlone ? one.endpoint() : Drains.entryOf(registrations.effectiveFor(one)));
+    }
+    return entries;
+  }
+
+  private void undrainOnly(List<Registration> named, List<String> entries) {
+    DrainedServices rest = drains.now().without(entries::contains);
+    for (Registration one : named) {
+      if (rest.of(one.inCatalog(), one.owner(), registrations.products()).isPresent()) {
+        throw new IllegalArgumentException(
+            "cannot undrain one instance of a drained service; run: serf-handler undrain " + one);
+      }
+    }
+    drains.change(present -> present.without(entries::contains));
+  }
+
+  /** Returns the endpoints to wait for, without those that other IDs keep in rotation. */
+  private List<String> awaited(List<Registration> named, boolean inUse) {
+    List<String> places = new ArrayList<>(named.stream().map(Registration::endpoint).toList());
+    registrations.effective().stream()
+        .filter(one -> !inUse && drains.of(one).isEmpty())
+        .forEach(one -> places.removeIf(one.endpoint()::equals));
+    return places.stream().distinct().toList();
   }
 
   /**
@@ -110,11 +172,16 @@ public final class Drainer {
     return service;
   }
 
-  private Set<String> drained() {
-    Set<String> drained = new TreeSet<>(services.drainedWithoutChecks().keySet());
+  /** Returns the endpoint of each drained ID; it is empty for a stopped container. */
+  private Map<String, String> drained() {
+    Map<String, String> drained = new HashMap<>();
+    services.drainedWithoutChecks().keySet().forEach(one -> drained.put(one, one));
+    drains.now().entries().stream()
+        .filter(Drains::isOfId)
+        .forEach(entry -> drained.put(Drains.idOf(entry), ""));
     for (ServiceState state : services.services()) {
       if (state.drained()) {
-        drained.add(state.service().toString());
+        drained.put(state.service().id(), state.service().toString());
       }
     }
     return drained;

@@ -127,6 +127,14 @@ final class Drains {
     return entry.startsWith(ID_PREFIX);
   }
 
+  static String idOf(String entry) {
+    return entry.substring(ID_PREFIX.length());
+  }
+
+  private static boolean isOfContainer(String entry) {
+    return isOfId(entry) && !Listing.nameOf(entry).equals(entry);
+  }
+
   private Optional<Drain> ofId(Registration service) {
     return drained.entries().isEmpty()
         ? Optional.empty()
@@ -136,14 +144,13 @@ final class Drains {
 
   /** Returns the service whose ID an entry names; empty for other entries and for unknown IDs. */
   private Optional<Registration> named(String entry) {
-    return isOfId(entry)
-        ? Optional.ofNullable(registrations.find(entry.substring(ID_PREFIX.length())))
-        : Optional.empty();
+    return isOfId(entry) ? Optional.ofNullable(registrations.find(idOf(entry))) : Optional.empty();
   }
 
   /** Returns whether a client of the HTTP API has drained this ID or its address. */
   boolean isInMaintenance(Registration service) {
-    return ofId(service).isPresent() || isInMaintenance(service.inCatalog(), service.owner());
+    return ofId(service).filter(drain -> !drain.owner().equals(Owner.OPERATOR)).isPresent()
+        || isInMaintenance(service.inCatalog(), service.owner());
   }
 
   /** Returns the drain of a service that exists only in the Serf agent's tags. */
@@ -330,7 +337,7 @@ final class Drains {
         .forEach(
             (entry, drain) -> {
               // Older releases did not store the owner.
-              boolean isKnown = !drain.owner().equals(Owner.TRUSTED);
+              boolean isKnown = !drain.owner().equals(Owner.TRUSTED) || isOfContainer(entry);
               if (filter.test(entry) && isKnown && !by.mayChange(drain.owner())) {
                 String name = named(entry).map(Registration::endpoint).orElse(entry);
                 throw new NotAllowedException(
@@ -343,35 +350,53 @@ final class Drains {
 
   /** Lets a drain of exactly this port follow the service to its new port or address. */
   void move(String before, Registration after) {
-    Drain drain = drained.drains().get(before);
-    if (drain == null || registrations.at(before).isEmpty()) {
-      move(before, after.endpoint());
+    handOver(before, after.endpoint());
+  }
+
+  private void handOver(String endpoint, String entry) {
+    Drain drain = drained.drains().get(endpoint);
+    if (drain == null || registrations.at(endpoint).isEmpty()) {
+      move(endpoint, entry);
+    } else if (!endpoint.equals(entry)) {
       // The IDs that remain at the old endpoint stay drained.
-    } else if (!before.equals(after.endpoint())) {
-      change(present -> present.with(after.endpoint(), drain));
+      change(present -> present.with(entry, drain));
     }
   }
 
   /** Passes the drain of an ID on to the registration that replaces it. */
   void rename(Registration before, Registration after) {
-    move(entryOf(before), entryOf(after));
+    if (ownsDrain(before)) {
+      move(entryOf(before), entryOf(after));
+    }
   }
 
   /** Keeps the drain of a stopped container's port under its ID, because the port may change. */
   void suspend(Registration removed) {
-    move(removed.endpoint(), entryOf(removed));
+    // Without a port, the endpoint names the whole service.
+    if (removed.service.port() > 0) {
+      handOver(removed.endpoint(), entryOf(removed));
+    }
   }
 
   /** Undoes {@link #suspend} for the container's new port. */
   void resume(Registration added) {
-    move(entryOf(added), added.endpoint());
+    if (added.service.port() > 0 && !registrations.sharesAddress(added)) {
+      move(entryOf(added), added.endpoint());
+    }
   }
 
   /** Ends the drain of an ID that was deregistered. */
   void forget(Registration removed) {
-    if (drained.entries().contains(entryOf(removed))) {
+    if (ownsDrain(removed)) {
       change(present -> present.without(entryOf(removed)::equals));
     }
+  }
+
+  /** Any user can register the ID of a stopped container, which must not end its drain. */
+  private boolean ownsDrain(Registration service) {
+    Drain drain = drained.drains().get(entryOf(service));
+    return drain != null
+        && (service.owner().mayChange(drain.owner()) || !isOfContainer(entryOf(service)));
   }
 
   private void move(String before, String place) {

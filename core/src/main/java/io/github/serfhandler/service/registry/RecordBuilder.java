@@ -124,7 +124,9 @@ record RecordBuilder(
                   && (listed.contains(worst)
                       ? drains.isInMaintenance(worst)
                       : drains.isInMaintenance(worst.inCatalog(), Owner.OPERATOR));
-          Listing listing = new Listing(entries(listed), isInMaintenance);
+          // Workers of several owners share the entry, and each needs its own health.
+          List<Registration> ids = worst.service.port() == 0 && !listed.isEmpty() ? all : listed;
+          Listing listing = new Listing(entries(ids, guests), isInMaintenance);
           CheckProfile profile =
               CheckProfiles.of(
                   listed.stream().map(one -> one.service).toList(),
@@ -143,7 +145,7 @@ record RecordBuilder(
   }
 
   /** Returns the entries of Consul's catalog for the registrations at one address. */
-  private List<Listing.Entry> entries(List<Registration> listed) {
+  private List<Listing.Entry> entries(List<Registration> listed, Set<Registration> guests) {
     if (listed.stream().allMatch(one -> one.service.hasDerivedId())) {
       return List.of();
     } else if (listed.size() == 1) {
@@ -153,7 +155,7 @@ record RecordBuilder(
         .map(
             one ->
                 withState(
-                    entry(one, /* hasLabels= */ true),
+                    entry(one, /* hasLabels= */ !guests.contains(one)),
                     states.get(one) == TagPlan.State.HEALTHY,
                     report.state(one)))
         .toList();

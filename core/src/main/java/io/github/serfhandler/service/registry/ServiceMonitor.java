@@ -18,6 +18,7 @@ import io.github.serfhandler.service.check.CheckRunner;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.service.check.WarningNotice;
 import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Backoff;
@@ -30,6 +31,7 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +63,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   public static final String PRIVATE_STATUS_FILE = "checks-private.json";
 
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+  private static final Duration LASTING_WARNING = Duration.ofSeconds(30);
 
   /** Minimum average interval between tag updates, because each update is gossiped to all nodes. */
   private static final long TAG_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
@@ -430,7 +434,28 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
                             : checks.size() + " checks cannot run")
                     .because((checks.size() == 1 ? "" : Names.of(checks) + ": ") + reason)
                     .fix("list the affected services: serf-handler checks")));
+    warningNote(services, Instant.now()).ifPresent(found::add);
     return found;
+  }
+
+  /** Returns one note for all lasting warnings, because a status response has little room. */
+  static Optional<Problem> warningNote(LocalServices services, Instant now) {
+    Map<String, String> remedies = new TreeMap<>();
+    for (CheckState one : services.checks()) {
+      boolean lasts =
+          one.status() == HealthStatus.WARNING && one.since().plus(LASTING_WARNING).isBefore(now);
+      ServiceState state = lasts ? services.service(one.serviceId()).orElse(null) : null;
+      if (state != null && !state.drained() && state.status() == HealthStatus.WARNING) {
+        String remedy = WarningNotice.remedy(state.service(), one.check().kind());
+        remedies.put("check " + one.check() + " of " + state.service(), remedy);
+      }
+    }
+    String text = "an instance stays in rotation although its check keeps warning";
+    Problem note =
+        Problem.of(Problem.Severity.NOTE, ProblemCode.CHECK_WARNING, text)
+            .because(Names.of(remedies.keySet()))
+            .fix("to take it out, " + String.join(", or ", new TreeSet<>(remedies.values())));
+    return remedies.isEmpty() ? Optional.empty() : Optional.of(note);
   }
 
   /** Reports the number of checks by status as metrics. */

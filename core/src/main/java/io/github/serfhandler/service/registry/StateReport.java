@@ -211,8 +211,8 @@ record StateReport(
     List<String> places = ManagedTags.entries(service);
     return registrations.effective().stream()
         .filter(one -> places.contains(one.endpoint()))
-        .findFirst()
         .map(this::state)
+        .max(Comparator.comparing(ServiceState::drained).thenComparing(ServiceState::status))
         .orElse(null);
   }
 

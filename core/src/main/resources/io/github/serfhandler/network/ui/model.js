@@ -93,7 +93,10 @@ function instance(node, text, isKept, reasons, codes) {
   const downState = PLANNED[code] ?? (node.standby?.includes(text) ? 'standby' : why ? 'unhealthy' : 'unknown')
   const word = works ? '' : isDown ? downState : isKept ? 'retained' : `node ${node.state}`
   const isBroken = node.isAway || word === 'unhealthy'
-  return { node, text, service: text.split(':', 1)[0], works, isInUse: works || isKept, isDrained, isBroken, word, why, level: '', unreached: [] }
+  const ids = (node.names ?? []).filter(([service]) => service === text) // [service, container or ID, why it is down]
+  const names = [...new Set(ids.map(([, name]) => safe(name)))]
+  const downIds = isAlive ? ids.map(([, , finding]) => finding).filter(Boolean) : []
+  return { node, text, names, downIds, service: text.split(':', 1)[0], works, isInUse: works || isKept, isDrained, isBroken, word, why, level: '', unreached: [] }
 }
 
 /** Returns a service, and adds to each of its instances a level and the consumers that cannot reach it. */
@@ -134,7 +137,7 @@ function service(name, instances, uses, problems, listed) {
 function searchText(node) {
   const words = [node.name, node.address, node.state, node.level, ...node.products, ...node.services, ...node.tags]
   if (node.isAway || node.instances.some(one => !one.works && !one.isDrained && !node.isGone)) words.push('down')
-  words.push(...new Set(node.instances.map(one => one.word)))
+  words.push(...new Set(node.instances.map(one => one.word)), ...node.instances.flatMap(one => one.names))
   if (node.invalid) words.push('invalid tags')
   if (isProblem(node.level)) words.push('problem')
   return [...words, ...new Set(node.uses.map(use => use.program))].join(' ').toLowerCase()

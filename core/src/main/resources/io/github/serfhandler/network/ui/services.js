@@ -25,13 +25,16 @@ function reaches({ reached, instances, skipsSome }) {
 const markOf = instance => instance.level || (instance.works ? 'fine' : 'out')
 
 /** Returns an instance's state and the consumers that cannot reach it; empty if it is healthy and reachable. */
-function finding({ works, isInUse, isBroken, word, why, unreached }) {
+function finding({ works, isInUse, isBroken, word, why, downIds, unreached }) {
   const kept = !isInUse ? '' : word === 'retained' ? ' in rotation by the mass-loss guard' : ', but still in rotation (fail-open)'
   const own = works ? [] : [(isBroken && why ? `${word}: ${explanation(why)}` : word) + kept]
   const seen = [...grouped(unreached, one => one.why)].map(([reason, all]) =>
     `unreachable from ${safe(list([...new Set(all.map(({ user }) => user.node))]))}${reason && `: ${explanation(reason)}`}`)
-  return [...own, ...seen].join('; ')
+  return [...own, ...downIds.slice(0, MAX_NAMES).map(text => explanation(text)), ...seen].join('; ')
 }
+
+/** The containers or service IDs of an instance. */
+const Names = ({ of: { names } }) => names.length > 0 && html` <span class="quiet">${list(names)}</span>`
 
 const User = user => html`<li class=${user.level}><a href=${link('node', user.node)}>
   <span class="name">${user.level && html`<${Mark} of=${user.level}/>`}<b>${safe(user.node)}</b> <span class="quiet">${safe(user.program)}</span></span>${' '}
@@ -56,7 +59,7 @@ function Instances({ service: { name, instances } }) {
   const more = text => html`<a class="rest" href=${link('service', name)}>${text}</a>`
   const Line = ([text, some]) => {
     const count = some.length > MAX_NAMES + 1 ? MAX_NAMES : some.length
-    return html`<li>${some.slice(0, count).map(one => html`<${NodeLink} name=${one.node.key} mark=${markOf(one)}><${Zone} of=${one.node}/></> `)}
+    return html`<li>${some.slice(0, count).map(one => html`<${NodeLink} name=${one.node.key} mark=${markOf(one)}><${Zone} of=${one.node}/><${Names} of=${one}/></> `)}
       ${count < some.length && more(`+${number(some.length - count)} more`)}
       ${text && html` <span class="finding">${text}</span>`}</li>`
   }
@@ -97,7 +100,7 @@ function endpoint({ node, text, service }) {
 export function InstanceDetails({ instance, children }) {
   const { node, text, service, why, word, isDrained, isBroken } = instance
   const found = finding(isBroken || !why ? instance : { ...instance, word: isDrained ? explanation(why) : `${word}: ${explanation(why)}` })
-  return html`<li><${Mark} of=${markOf(instance)}/> ${children} <span class="address">${endpoint(instance)}</span>
+  return html`<li><${Mark} of=${markOf(instance)}/> ${children}<${Names} of=${instance}/> <span class="address">${endpoint(instance)}</span>
     ${found && html`<p>${found}</p>`}
     ${isDrained && html`<p class="remedy">To undrain it, run on ${node.name}: <${Command} text=${`serf-handler undrain ${service}`}/></p>`}
     <${Checks} node=${node} service=${text}/></li>`

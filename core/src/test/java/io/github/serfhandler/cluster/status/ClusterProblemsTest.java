@@ -22,7 +22,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.CheckProfile;
 import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
@@ -30,6 +32,7 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.KnownNodes.Port;
 import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
@@ -71,6 +74,39 @@ class ClusterProblemsTest {
                             key -> LegacyReasons.readDown(texts.getOrDefault(key, ""))))));
     Evidence evidence = new Evidence(new DownReasons(received), known, isFailedForOthers);
     return ClusterProblems.of(snapshot, evidence, NOW);
+  }
+
+  private List<Problem> withOneFailingId(String service) {
+    Listing.Check check = new Listing.Check("c", "", "ttl", "critical", "", "stuck", false);
+    Listing listing =
+        new Listing(
+            List.of(
+                new Listing.Entry(
+                    "web1:job-1:0",
+                    "",
+                    false,
+                    List.of(check),
+                    JsonObject.EMPTY,
+                    ServiceMetadata.NONE),
+                new Listing.Entry(
+                    "other", "", false, List.of(), JsonObject.EMPTY, ServiceMetadata.NONE)),
+            false);
+    Catalog members = Catalog.of(List.of(node(1, ALIVE, "svc=" + service)));
+    return problems(
+        members.with(
+            List.of(
+                members
+                    .nodes()
+                    .get(0)
+                    .with(one -> one.with(InstanceMetadata.NONE.with(listing))))));
+  }
+
+  @Test
+  void namesAFailingWorkerButNotAnInactiveRole() {
+    assertThat(withOneFailingId("shop/job"))
+        .map(Problem::reason)
+        .containsExactly("job-1: check c is critical: stuck");
+    assertThat(withOneFailingId("shop/pg:5432")).isEmpty();
   }
 
   @Test

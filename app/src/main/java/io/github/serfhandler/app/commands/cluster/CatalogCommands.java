@@ -18,11 +18,11 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Reachability;
 import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.catalog.TagSecrets;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.status.InstanceState;
+import io.github.serfhandler.cluster.status.NamedInstance;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.discovery.GuardStateFile;
 import io.github.serfhandler.json.JsonArray;
@@ -42,6 +42,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -272,23 +273,33 @@ public final class CatalogCommands {
   }
 
   /**
-   * Builds the result table. It has a reason column only if an instance is down or labels are
-   * included.
+   * Builds the result table. A table has a row for each named instance; JSON has an object for each
+   * address.
    *
    * @param isJson whether to print the JSON status values instead of the {@link InstanceState}, and
    *     to add the tags and metadata that applications have registered
    */
   static Rows table(List<Row> rows, Catalog catalog, DownReasons reasons, boolean isJson) {
-    String[] names = {
-      "product", "service", "node", "addr", "port", "status", "reason", "labels", "meta"
-    };
-    boolean isAnyDown = rows.stream().anyMatch(row -> row.status().equals(DOWN));
-    int columns = isJson ? names.length : isAnyDown ? names.length - 2 : names.length - 3;
-    Rows table = new Rows(Arrays.copyOf(names, columns));
+    Rows table =
+        new Rows(
+                "product",
+                "service",
+                "node",
+                "addr",
+                "port",
+                "status",
+                "reason",
+                "labels",
+                "meta",
+                isJson ? "instances" : "name")
+            .optional("reason", "labels", "meta", "name");
     for (Row row : rows) {
       Instance instance = row.instance();
       Integer port = instance.port() == 0 ? null : instance.port();
       String addr = Addresses.text(instance.addr());
+      boolean failsOpen =
+          row.status().equals(DOWN) && RotationCount.failsOpen(instance.source(), catalog);
+      String suffix = failsOpen ? WhyInstance.FAIL_OPEN_SUFFIX : "";
       String reason =
           row.status().equals(DOWN)
               ? reasons
@@ -298,30 +309,40 @@ public final class CatalogCommands {
                           "no response from "
                               + instance.node()
                               + "; run on that node: serf-handler checks")
-                  + (RotationCount.failsOpen(instance.source(), catalog)
-                      ? WhyInstance.FAIL_OPEN_SUFFIX
-                      : "")
+                  + suffix
               : null;
-      JsonObject labels = instance.source().metadata().content();
-      List<String> tags = instance.source().metadata().labels().tags();
-      if (!isJson && !tags.isEmpty()) {
-        labels = labels.with("tags", JsonArray.ofTexts(TagSecrets.masked(tags)));
+      JsonObject labels = isJson ? instance.source().metadata().content() : JsonObject.EMPTY;
+      InstanceState state = state(row, catalog, reasons);
+      List<NamedInstance> named = NamedInstance.of(instance.node(), instance.source());
+      Set<Health> lines = new LinkedHashSet<>();
+      Rows ids = new Rows("id", "name", "state", "reason");
+      for (NamedInstance one : named) {
+        String own = one.isDown() ? one.reason().text() + suffix : reason;
+        lines.add(new Health(one.state(state).word(), own, one.name()));
+        ids.add(one.id(), one.name(), one.state(state).word(), own);
       }
-      @Nullable Object[] cells = {
-        row.product(),
-        row.service(),
-        instance.node(),
-        addr,
-        port,
-        isJson ? row.status() : state(row, catalog, reasons).word(),
-        reason,
-        labels.member("tags").orElse(null),
-        labels.member("meta").orElse(null)
-      };
-      table.add(Arrays.copyOf(cells, columns));
+      Health whole =
+          new Health(
+              isJson ? row.status() : state.word(), reason, ids.isEmpty() ? null : ids.json());
+      for (Health line : isJson || lines.isEmpty() ? Set.of(whole) : lines) {
+        table.add(
+            row.product(),
+            row.service(),
+            instance.node(),
+            addr,
+            port,
+            line.status(),
+            line.reason(),
+            labels.member("tags").orElse(null),
+            labels.member("meta").orElse(null),
+            line.names());
+      }
     }
     return table;
   }
+
+  /** The cells that can differ between the IDs at one address. */
+  private record Health(String status, @Nullable String reason, @Nullable Object names) {}
 
   private static InstanceState state(Row row, Catalog catalog, DownReasons reasons) {
     if (row.status().equals(HELD)) {

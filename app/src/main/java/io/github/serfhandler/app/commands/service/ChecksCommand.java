@@ -7,12 +7,14 @@ import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.Rows;
 import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.doctor.StartingAgent;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.registry.ServiceMonitor;
 import java.util.Optional;
 
@@ -32,8 +34,8 @@ public final class ChecksCommand {
   private static int run(Invocation invocation) {
     AgentClient agent = new AgentClient(invocation.settings());
     StartingAgent.await(invocation.settings(), agent);
-    Rows rows = new Rows("service", "status", "since", "checks", "reason");
     boolean isJson = invocation.value(Rows.FORMAT);
+    Rows rows = new Rows("service", "status", "since", "checks", "reason", "name").optional("name");
     boolean isCurrent = agent.isRunning();
     boolean hasWarning = false;
     try {
@@ -98,11 +100,16 @@ public final class ChecksCommand {
       shown = InstanceState.ofLocal(service).word();
       reason = status.equals("warning") ? "warning: " + reason : reason;
     }
+    String id = service.required("id").asText();
+    String endpoint = service.required("service").asText();
+    boolean isContainer = service.required("source").asText().equals("docker");
+    boolean hasName = !LocalService.isNode(id) && !("/" + endpoint + ":").contains("/" + id + ":");
     rows.add(
-        service.required("service").asText(),
+        endpoint,
         isCurrent ? shown : "unknown",
         service.required("since").asText(),
         isJson ? checks : checks.size(),
-        isCurrent ? (isJson ? reason : SafeText.shorten(reason, MAX_REASON)) : "was " + shown);
+        isCurrent ? (isJson ? reason : SafeText.shorten(reason, MAX_REASON)) : "was " + shown,
+        isContainer ? Listing.nameOf(id) : hasName ? id : null);
   }
 }

@@ -146,7 +146,11 @@ public final class DrainCommands {
       return ExitStatus.DONE;
     }
     // Wait only for the undrained services, because the others may be failing their checks.
-    List<String> awaited = inUse && isAll ? outcome.changed() : List.of(outcome.service());
+    List<String> awaited = inUse && isAll ? outcome.changed() : outcome.awaited();
+    if (awaited.isEmpty() && !isAll) {
+      invocation.warn("not waiting: " + name + " is stopped, or shares an address in rotation");
+      return ExitStatus.DONE;
+    }
     if (inUse) {
       return wait.awaitInRotation(name, awaited, hasDaemon);
     }
@@ -174,7 +178,8 @@ public final class DrainCommands {
         throw new FailedException(outcome.unsaved());
       }
       if (hasSerf && hasDaemon && agent.timeoutWarning().isEmpty()) {
-        awaitStatusFile(outcome.changed());
+        boolean isService = outcome.awaited().contains(outcome.service());
+        awaitStatusFile(outcome.changed(), isService ? "service" : "id");
       }
       return outcome;
     } catch (IllegalArgumentException e) {
@@ -189,11 +194,11 @@ public final class DrainCommands {
   }
 
   /** Gives the daemon a moment to notice the change, so that the next command shows it. */
-  private void awaitStatusFile(List<String> changed) throws InterruptedException {
+  private void awaitStatusFile(List<String> changed, String field) throws InterruptedException {
     Function<JsonValue, Boolean> isOutdated =
         status ->
             status.required("services").asArray().elements().stream()
-                .filter(one -> changed.contains(one.required("service").asText()))
+                .filter(one -> changed.contains(one.required(field).asText()))
                 .anyMatch(one -> one.required("drained").asBoolean() == inUse);
     long end = System.nanoTime() + STATUS_TIMEOUT.toNanos();
     while (agent.saved(ServiceMonitor.STATUS_FILE, false, isOutdated)

@@ -27,11 +27,13 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
+import io.github.serfhandler.cluster.status.NamedInstance;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.config.ConfigRenderer;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.render.ServiceName;
@@ -98,11 +100,17 @@ public final class WhyCommand {
   private static int run(Invocation invocation) throws InterruptedException {
     try (SerfReader client = RelayClient.reader(invocation.settings())) {
       WhyCommand command = new WhyCommand(invocation, client);
-      String service = command.service(invocation.arguments().get(0));
-      List<WhyInstance> instances = command.explain(service, invocation.argument(1));
+      String typed = invocation.arguments().get(0);
+      Set<String> named = command.servicesOf(typed);
+      String service = named.isEmpty() ? command.service(typed) : typed;
+      List<WhyInstance> instances = new ArrayList<>();
+      for (String one : named.isEmpty() ? Set.of(service) : named) {
+        instances.addAll(
+            command.explain(one, invocation.argument(1), named.isEmpty() ? "" : typed));
+      }
       command.warnings.forEach(invocation::warn);
       command.agent.timeoutWarning().ifPresent(invocation::warn);
-      if (!invocation.value(Rows.FORMAT)) {
+      if (named.isEmpty() && !invocation.value(Rows.FORMAT)) {
         command.printOtherConsumers(service, invocation.argument(1));
       }
       return command.print(service, instances);
@@ -149,7 +157,31 @@ public final class WhyCommand {
   /** An instance that a node announces. */
   private record Announced(Node node, ServiceRegistration service) {}
 
-  private List<WhyInstance> explain(String service, Optional<String> node)
+  /** Returns the services of a container or ID; none if a service has that name. */
+  private Set<String> servicesOf(String name) {
+    Set<String> found = new TreeSet<>();
+    Predicate<Node> counts = RotationCount.counted(snapshot.catalog());
+    for (Node node : snapshot.nodes()) {
+      boolean isAsked = invocation.argument(1).map(node.name()::equals).orElse(counts.test(node));
+      for (ServiceRegistration one : node.services()) {
+        String full = name.contains("/") ? name : one.product() + "/" + name;
+        if (ServiceTags.matches(one.toString(), full)) {
+          return Set.of();
+        } else if (isAsked && !name.isEmpty() && !ids(node, one, name).isEmpty()) {
+          found.add(one.product() + "/" + one.service());
+        }
+      }
+    }
+    return found;
+  }
+
+  private static List<NamedInstance> ids(Node node, ServiceRegistration service, String name) {
+    return NamedInstance.of(node.name(), service).stream()
+        .filter(one -> name.isEmpty() || name.equals(one.id()) || name.equals(one.name()))
+        .toList();
+  }
+
+  private List<WhyInstance> explain(String service, Optional<String> node, String id)
       throws InterruptedException {
     ServiceRegistration wanted;
     try {
@@ -163,6 +195,7 @@ public final class WhyCommand {
       for (ServiceRegistration other : one.services()) {
         if (other.product().equals(wanted.product())
             && other.service().equals(wanted.service())
+            && (id.isEmpty() || !ids(one, other, id).isEmpty())
             && (node.isPresent() ? node.get().equals(one.name()) : counts.test(one))
             && (wanted.port() == 0 || wanted.port() == other.port())) {
           found.add(new Announced(one, other));
@@ -170,17 +203,23 @@ public final class WhyCommand {
       }
     }
     if (found.isEmpty()) {
-      return List.of(
+      WhyInstance missing =
           new WhyMissing(
                   snapshot,
                   ClusterReport.knownNodes(settings),
                   nodes -> ClusterReport.reasons(settings, client, nodes),
                   name -> LocalInstance.reason(agent, name))
-              .explain(wanted, node));
+              .explain(wanted, node);
+      List<Problem> problems = new ArrayList<>();
+      if (agent.isRunning()) {
+        problems.addAll(ClusterReport.read(settings, agent, true, Optional.empty()).problems());
+      }
+      node.ifPresent(name -> problems.removeIf(one -> !one.nodes().contains(name)));
+      return List.of(WhyMissing.withContainers(missing, wanted.service(), problems));
     }
     Knowledge known = knowledge(wanted, found);
     return found.stream()
-        .map(one -> WhyInstance.of(one.node, one.service, known))
+        .map(one -> WhyInstance.of(one.node, one.service, ids(one.node, one.service, id), known))
         .sorted(Comparator.comparing(WhyInstance::worst).reversed())
         .toList();
   }
@@ -284,19 +323,26 @@ public final class WhyCommand {
         instances.stream().allMatch(WhyInstance::isUsable)
             && instances.stream().anyMatch(WhyInstance::isUsed);
     if (invocation.value(Rows.FORMAT)) {
-      Rows rows = new Rows("instance", "used", "answer", "remedy", "steps");
+      Rows rows = new Rows("instance", "used", "answer", "remedy", "steps", "names");
       for (WhyInstance one : instances) {
         Rows steps = new Rows("result", "subject", "finding", "remedy");
         for (Step step : one.steps()) {
           steps.add(step.result().word(), step.subject(), step.finding(), step.remedy());
         }
-        rows.add(one.name(), JsonValue.of(one.isUsed()), one.answer(), one.remedy(), steps.json());
+        JsonArray names = JsonArray.ofTexts(one.names());
+        rows.add(
+            one.name(),
+            JsonValue.of(one.isUsed()),
+            one.answer(),
+            one.remedy(),
+            steps.json(),
+            names);
       }
       rows.print(invocation);
       return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
     }
     if (instances.size() == 1) {
-      explain(instances.get(0).name(), instances);
+      explain(instances.get(0).title(), instances);
       return isUsed ? ExitStatus.DONE : ExitStatus.FAILED;
     }
     int used = (int) instances.stream().filter(WhyInstance::isUsed).count();
@@ -307,7 +353,7 @@ public final class WhyCommand {
     }
     byFault.forEach(
         (faults, same) -> {
-          String names = NodeReasons.names(same.stream().map(WhyInstance::name).toList());
+          String names = NodeReasons.names(same.stream().map(WhyInstance::title).toList());
           if (faults.isEmpty()) {
             print("");
             print("in rotation: " + names);

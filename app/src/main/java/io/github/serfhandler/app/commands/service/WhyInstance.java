@@ -9,6 +9,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.status.InstanceState;
+import io.github.serfhandler.cluster.status.NamedInstance;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
@@ -17,6 +18,7 @@ import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.Names;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  * it may lack a new instance, or still contain a drained one.
  *
  * @param name the service and its node: {@code shop/web:8080 on web3}
+ * @param names the containers or service IDs at the address
  */
-public record WhyInstance(String name, List<Step> steps) {
+public record WhyInstance(String name, List<String> names, List<Step> steps) {
   /**
    * Suffix for the reason of an instance that is in rotation only because the service fails open,
    * see {@link RotationCount#failsOpen}.
@@ -110,17 +113,30 @@ public record WhyInstance(String name, List<Step> steps) {
 
   /** Returns the trace of an instance that its node does not announce. */
   static WhyInstance unannounced(String name, String finding, String remedy) {
-    return new WhyInstance(name, List.of(condition(Result.FAIL, "tag", finding, remedy)));
+    return new WhyInstance(
+        name, List.of(), List.of(condition(Result.FAIL, "tag", finding, remedy)));
   }
 
-  /** Traces an instance that a node announces. */
-  static WhyInstance of(Node node, ServiceRegistration service, Knowledge known) {
+  /** Traces an instance that a node announces, with those of its IDs that are of interest. */
+  static WhyInstance of(
+      Node node, ServiceRegistration service, List<NamedInstance> ids, Knowledge known) {
+    String name = service + " on " + node.name();
+    List<String> names = ids.stream().map(NamedInstance::name).distinct().toList();
     Instance instance = node.instance(service);
     List<Step> steps = new ArrayList<>();
     steps.add(condition(Result.OK, "tag", node.name() + " announces " + service, ""));
     steps.add(ofNode(node, instance, known.snapshot));
     if (node.status() == MemberStatus.ALIVE) {
       steps.add(ofService(node, service, instance, known));
+      List<NamedInstance> down = ids.stream().filter(NamedInstance::isDown).toList();
+      boolean isOut = !service.down() && !ids.isEmpty() && down.equals(ids);
+      for (NamedInstance one : down) {
+        String remedy = remedy(node, service, one.reason());
+        steps.add(condition(isOut ? Result.FAIL : Result.WARN, "instance", one.describe(), remedy));
+      }
+      if (isOut) {
+        return new WhyInstance(name, names, steps); // The outputs list the address for other IDs.
+      }
     }
     boolean isSeen = known.snapshot.subscription().sees(service.product(), service.service());
     steps.add(ofProduct(service, isSeen, known.snapshot));
@@ -128,7 +144,12 @@ public record WhyInstance(String name, List<Step> steps) {
       WhySelection.step(instance, known.snapshot, known.zones).ifPresent(steps::add);
       addOutputSteps(steps, service, instance, known);
     }
-    return new WhyInstance(service + " on " + node.name(), steps);
+    return new WhyInstance(name, names, steps);
+  }
+
+  /** Returns the name for people: {@code shop/web:8080 on web3 (blog-web-1)}. */
+  String title() {
+    return names.isEmpty() ? name : name + " (" + Names.of(names) + ")";
   }
 
   static Step condition(Result result, String subject, String finding, String remedy) {
@@ -403,7 +424,7 @@ public record WhyInstance(String name, List<Step> steps) {
 
   /** Returns the verdict as one sentence without a full stop. */
   String answer() {
-    return answer(name + " is");
+    return answer(title() + " is");
   }
 
   /**

@@ -1,16 +1,21 @@
 package io.github.serfhandler.app.commands.service;
 
+import io.github.serfhandler.app.commands.service.WhyInstance.Result;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Names;
 import io.github.serfhandler.util.advice.NameSuggestions;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -89,6 +94,30 @@ record WhyMissing(
             + (isSilent(answers, name) ? ", and serf-handler did not respond there" : "")
             + hint(service, names(node), node.problems());
     return on(name, service, reason.isEmpty() ? finding : reason);
+  }
+
+  /**
+   * Adds the problems of containers to an explanation. A rejected container has no service, so the
+   * words of the name are compared: {@code admin-blog} matches the container {@code blog-admin-1}.
+   */
+  static WhyInstance withContainers(WhyInstance missing, String name, List<Problem> problems) {
+    List<WhyInstance.Step> steps = new ArrayList<>(missing.steps());
+    for (Problem one : problems) {
+      boolean isContainer = one.code().name().startsWith("CONTAINER_");
+      if (isContainer && words(one.about()).containsAll(words(name))) {
+        steps.add(
+            0,
+            WhyInstance.condition(Result.FAIL, "container", one.fix("").toString(), one.remedy()));
+      } else if ((isContainer && !one.isNote()) || one.code() == ProblemCode.MORE_PROBLEMS) {
+        String finding = "possibly related: " + one.because("").fix("");
+        steps.add(WhyInstance.condition(Result.WARN, "container", finding, one.remedy()));
+      }
+    }
+    return new WhyInstance(missing.name(), List.of(), steps);
+  }
+
+  private static List<String> words(String name) {
+    return List.of(name.toLowerCase(Locale.ROOT).split("[-_.]", -1));
   }
 
   /** Returns whether a node that may run serf-handler has not responded. */

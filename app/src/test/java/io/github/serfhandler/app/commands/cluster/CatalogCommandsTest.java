@@ -7,12 +7,14 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.GuardSettings;
 import io.github.serfhandler.catalog.GuardState;
 import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.MassLossGuard;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
@@ -74,6 +76,30 @@ class CatalogCommandsTest {
             product1   web       test10    10.0.0.10   80     unknown       no response from test10; run on that node: serf-handler checks
             product2   public    test10    10.0.0.10   90     healthy       -
             """);
+  }
+
+  private static Listing.Entry worker(String id, String status) {
+    Listing.Check check = new Listing.Check("c", "", "ttl", status, "", "", false);
+    return new Listing.Entry(id, "", false, List.of(check), JsonObject.EMPTY, ServiceMetadata.NONE);
+  }
+
+  @Test
+  void showsTheNameAndHealthOfEachWorker() {
+    Listing listing =
+        new Listing(
+            List.of(worker("a:job-1:0", "passing"), worker("app:prod:1", "critical")), false);
+    Catalog members = Catalog.of(List.of(member("a", 1, MemberStatus.ALIVE, "svc", "p/job")));
+    Node node = members.nodes().get(0).with(one -> one.with(InstanceMetadata.NONE.with(listing)));
+    Catalog catalog = members.with(List.of(node));
+    List<CatalogCommands.Row> rows = CatalogCommands.rows(catalog, GuardState.EMPTY, NOW);
+    assertThat(printed(CatalogCommands.table(rows, catalog, DownReasons.NONE, false)))
+        .containsPattern(
+            "REASON +NAME\n.* healthy +- +job-1\n.* unhealthy +check c is critical +app:prod:1\n");
+    assertThat(CatalogCommands.table(rows, catalog, DownReasons.NONE, true).json().elements())
+        .map(one -> one.compact())
+        .singleElement()
+        .asString()
+        .contains("\"status\":\"alive\"", "\"id\":\"a:job-1:0\"", "\"state\":\"unhealthy\"");
   }
 
   @Test

@@ -77,6 +77,7 @@ class WhyInstanceTest {
     return WhyInstance.of(
         node,
         node.services().get(0),
+        List.of(),
         new Knowledge(
             snapshot,
             ZonePreference.NONE,

@@ -1,0 +1,56 @@
+package io.github.serfhandler.cluster.status;
+
+import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One service ID of an announced instance, as commands and the dashboard show it. Immutable.
+ *
+ * @param name the container's name, or else the ID
+ * @param reason why this ID is out of rotation, if it shares its address with others; {@link
+ *     Reason#NONE} if it has the state of the address
+ */
+public record NamedInstance(String id, String name, Reason reason) {
+  /** Returns the IDs of an instance; none if its only ID is the name of its service. */
+  public static List<NamedInstance> of(String node, ServiceRegistration service) {
+    List<Listing.Entry> entries = service.metadata().listing().entries();
+    List<NamedInstance> named = new ArrayList<>();
+    for (Listing.Entry one : entries) {
+      String name = one.id().startsWith(node + ":") ? Listing.nameOf(one.id()) : one.id();
+      named.add(new NamedInstance(one.id(), name, entries.size() > 1 ? reason(one) : Reason.NONE));
+    }
+    return named.size() == 1 && named.get(0).id.equals(service.service()) ? List.of() : named;
+  }
+
+  private static Reason reason(Listing.Entry entry) {
+    for (Listing.Check check : entry.checks()) {
+      if (check.type().equals(Listing.Check.MAINTENANCE)) {
+        // A full service record omits the output.
+        return LegacyReasons.readDown(check.output().isEmpty() ? "drained" : check.output());
+      } else if (check.isCritical()) {
+        String output = check.output().isEmpty() ? "" : ": " + check.output();
+        return Reason.other("check " + check.id() + " is critical" + output);
+      }
+    }
+    return Reason.NONE;
+  }
+
+  public boolean isDown() {
+    return !reason.equals(Reason.NONE);
+  }
+
+  /** Returns the state of this ID, given the state of its address. */
+  public InstanceState state(InstanceState address) {
+    InstanceState own = reason.isPlanned() ? InstanceState.DRAINED : InstanceState.UNHEALTHY;
+    return isDown() && address.compareTo(InstanceState.DRAINED) <= 0 ? own : address;
+  }
+
+  /** Returns why this ID is down, as a sentence; empty if it is not. */
+  public String describe() {
+    return isDown() ? name + " is " + state(InstanceState.HEALTHY).describe(reason) : "";
+  }
+}
