@@ -11,8 +11,7 @@ import java.util.List;
  * One service ID of an announced instance, as commands and the dashboard show it. Immutable.
  *
  * @param name the container's name, or else the ID
- * @param reason why this ID is out of rotation, if it shares its address with others; {@link
- *     Reason#NONE} if it has the state of the address
+ * @param reason why this ID of a shared address is down; otherwise {@link Reason#NONE}
  */
 public record NamedInstance(String id, String name, Reason reason) {
   /** Returns the IDs of an instance; none if its only ID is the name of its service. */

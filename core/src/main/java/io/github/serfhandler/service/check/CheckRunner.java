@@ -185,7 +185,7 @@ public final class CheckRunner implements Closeable {
     try {
       programThreads.execute(() -> run(spec, done));
     } catch (OutOfMemoryError e) { // No thread could be created.
-      done.accept(CheckResult.problem(e.getMessage() + "; raise serf-handler's resource limits"));
+      done.accept(fault(spec, e));
     }
   }
 
@@ -217,6 +217,7 @@ public final class CheckRunner implements Closeable {
 
   private static CheckResult fault(CheckSpec spec, Throwable fault) {
     if (fault instanceof OutOfMemoryError) {
+      LOG.log(Level.DEBUG, "cannot run a check", fault);
       return CheckResult.problem(fault.getMessage() + "; raise serf-handler's resource limits");
     }
     LOG.log(Level.ERROR, "internal error in the check " + spec.id(), fault);
@@ -583,6 +584,7 @@ public final class CheckRunner implements Closeable {
             wakeup();
           });
     } catch (OutOfMemoryError e) { // No thread could be created.
+      LOG.log(Level.DEBUG, "cannot start a lookup", e);
       resolved(lookup, List.of());
     }
   }
@@ -591,6 +593,7 @@ public final class CheckRunner implements Closeable {
     try {
       return List.of(InetAddress.getAllByName(host));
     } catch (UnknownHostException | OutOfMemoryError e) {
+      LOG.log(Level.DEBUG, "cannot resolve the host of a check", e);
       return List.of();
     }
   }

@@ -22,10 +22,12 @@ public final class WarningNotice {
         && check.spec.kind() != CheckKind.ALIAS // The notice is logged for the aliased check.
         && !check.hasLoggedWarning) {
       check.hasLoggedWarning = true;
+      CheckKind kind = check.spec.kind();
+      String found = kind == CheckKind.RUN ? "exit status 1 (warning)" : "the status warning";
       log.log(
           Level.WARNING,
-          "check %s of %s has the status warning, which leaves the instance in rotation; to take it out of rotation, %s"
-              .formatted(check.spec.id(), service, remedy(service, check.spec.kind())));
+          "check %s of %s has %s, which leaves the instance in rotation; to take it out of rotation, %s"
+              .formatted(check.spec.id(), service, found, remedy(service, kind)));
     }
   }
 
@@ -34,7 +36,8 @@ public final class WarningNotice {
    * the settings file.
    */
   public static String remedy(LocalService service, CheckKind kind) {
-    if (service.hasDerivedId()) {
+    boolean isEndpoint = service.id().contains(":") && service.toString().endsWith(service.id());
+    if (service.hasDerivedId() || (service.configured() && isEndpoint)) {
       return "add \"warning: fails\" to the check";
     }
     return switch (kind) {

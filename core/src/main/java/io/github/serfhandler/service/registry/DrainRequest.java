@@ -35,8 +35,7 @@ public record DrainRequest(
    * @param changed the instances that were drained or undrained
    * @param downByHand the instances that stay out of rotation because the tag {@code down} was set
    *     manually
-   * @param unsaved why the change could not be saved and exists only in memory; empty if it was
-   *     saved
+   * @param unsaved why the change exists only in memory; empty if it was saved
    * @param awaited the services whose change other nodes can confirm
    */
   public record Outcome(

@@ -134,7 +134,7 @@ public final class Drainer {
     for (Registration one : named) {
       if (rest.of(one.inCatalog(), one.owner(), registrations.products()).isPresent()) {
         throw new IllegalArgumentException(
-            "cannot undrain one instance of a drained service; run: serf-handler undrain " + one);
+            "the whole service is drained; run: serf-handler undrain " + one.name());
       }
     }
     drains.change(present -> present.without(entries::contains));

@@ -34,7 +34,8 @@ class WarningNoticeTest {
     assertThat(notices(web, HealthStatus.WARNING, HealthStatus.PASSING, HealthStatus.WARNING))
         .singleElement()
         .asString()
-        .contains("shop/web:80", "leaves the instance in rotation", "warning: fails")
+        .contains(
+            "shop/web:80", "exit status 1", "leaves the instance in rotation", "warning: fails")
         .doesNotContain("secret");
   }
 

@@ -38,7 +38,6 @@ import java.net.InetAddress;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -390,26 +389,23 @@ public final class CatalogCommands {
       "name", "addr", "status", "roles", "products", "services", DOWN, "problems", "zone"
     };
     boolean hasZones = catalog.nodes().stream().anyMatch(node -> !node.zone().isEmpty());
-    int columns = hasZones ? names.length : names.length - 1;
-    Rows rows = new Rows(Arrays.copyOf(names, columns));
+    Rows rows = new Rows(names).optional("zone");
     for (Node node : catalog.nodes()) {
       InetAddress addr = node.addr();
       Rows problems = new Rows("tag", "value", "reason");
       node.problems().forEach(one -> problems.add(one.tag(), one.value(), one.reason()));
       List<String> services = node.services().stream().map(Object::toString).toList();
       List<String> down = node.down().stream().map(Object::toString).toList();
-      Object[] cells = {
-        node.name(),
-        addr == null ? "" : Addresses.text(addr),
-        node.status().word(),
-        isJson ? JsonArray.ofTexts(node.roles()) : String.join(":", node.roles()),
-        isJson ? JsonArray.ofTexts(node.products()) : String.join(":", node.products()),
-        isJson ? JsonArray.ofTexts(services) : services.size(),
-        isJson ? JsonArray.ofTexts(down) : down.size(),
-        isJson ? problems.json() : node.problems().size(),
-        node.zone()
-      };
-      rows.add(Arrays.copyOf(cells, columns));
+      rows.add(
+          node.name(),
+          addr == null ? "" : Addresses.text(addr),
+          node.status().word(),
+          isJson ? JsonArray.ofTexts(node.roles()) : String.join(":", node.roles()),
+          isJson ? JsonArray.ofTexts(node.products()) : String.join(":", node.products()),
+          isJson ? JsonArray.ofTexts(services) : services.size(),
+          isJson ? JsonArray.ofTexts(down) : down.size(),
+          isJson ? problems.json() : node.problems().size(),
+          hasZones ? node.zone() : null);
     }
     return rows;
   }

@@ -105,8 +105,7 @@ public final class WhyCommand {
       String service = named.isEmpty() ? command.service(typed) : typed;
       List<WhyInstance> instances = new ArrayList<>();
       for (String one : named.isEmpty() ? Set.of(service) : named) {
-        instances.addAll(
-            command.explain(one, invocation.argument(1), named.isEmpty() ? "" : typed));
+        instances.addAll(command.explain(one, named.isEmpty() ? "" : typed));
       }
       command.warnings.forEach(invocation::warn);
       command.agent.timeoutWarning().ifPresent(invocation::warn);
@@ -181,8 +180,8 @@ public final class WhyCommand {
         .toList();
   }
 
-  private List<WhyInstance> explain(String service, Optional<String> node, String id)
-      throws InterruptedException {
+  private List<WhyInstance> explain(String service, String id) throws InterruptedException {
+    Optional<String> node = invocation.argument(1);
     ServiceRegistration wanted;
     try {
       wanted = ServiceTags.parse(service);
