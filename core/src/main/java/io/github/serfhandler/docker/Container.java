@@ -16,6 +16,7 @@ import java.util.TreeSet;
  * @param isRunning false also while the container is paused or waiting for a restart
  * @param isRestarting whether the container has ended, and Docker will start it again
  * @param exitStatus the status with which the container has ended; 0 if it has not
+ * @param restarts how often the restart policy has started the container
  * @param startedAt identifies the current run
  * @param health "starting", "healthy" or "unhealthy"; empty without a HEALTHCHECK
  * @param stopSignal the number of the signal that {@code docker stop} sends
@@ -26,6 +27,7 @@ record Container(
     boolean isRunning,
     boolean isRestarting,
     int exitStatus,
+    long restarts,
     String startedAt,
     String health,
     int stopSignal,
@@ -72,6 +74,7 @@ boolean isOneOff,
             && !Fields.isTrue(json, "State", "Restarting"),
         Fields.isTrue(json, "State", "Restarting"),
         Fields.find(json, "State", "ExitCode").map(code -> (int) code.asLong()).orElse(0),
+        Fields.find(json, "RestartCount").map(JsonValue::asLong).orElse(0L),
         Fields.text(json, "State", "StartedAt"),
         Fields.text(json, "State", "Health", "Status").replace("none", ""),
         signal(Fields.text(json, "Config", "StopSignal")),

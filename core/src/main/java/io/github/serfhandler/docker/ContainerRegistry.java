@@ -8,7 +8,6 @@ import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.Registrar;
 import java.lang.System.Logger.Level;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -16,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the registered services in line with what is known about the containers. Not thread-safe.
@@ -29,35 +26,22 @@ import org.jspecify.annotations.Nullable;
 final class ContainerRegistry {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.docker");
 
-  /** How long a container stays deregistered after a stop signal that does not end it. */
-  private static final long STOPPING_NANOS = Duration.ofMinutes(5).toNanos();
-
   private static final int ENDED_BY_SIGTERM = 128 + Container.SIGTERM;
 
   /** A running container that asks to be registered. */
-  private static final class Entry {
-    final Container container;
-    final List<Problem> problems = new ArrayList<>();
-    List<LocalService> registered = List.of();
-
-    /** When the container got its stop signal; null if it has not. */
-    @Nullable Long stoppingSince;
-
-    Entry(Container container) {
-      this.container = container;
-    }
-  }
+  private record Entry(
+      Container container, List<Problem> problems, List<LocalService> registered) {}
 
   private final Registrar registrar;
-  private final LongSupplier nanoTime;
+  private final ContainerRuns runs;
   private final Map<String, Entry> entries = new TreeMap<>();
 
   /** The container that registered each service last. Two containers can have a name in turn. */
   private final Map<String, String> holders = new HashMap<>();
 
-  ContainerRegistry(Registrar registrar, LongSupplier nanoTime) {
+  ContainerRegistry(Registrar registrar, ContainerRuns runs) {
     this.registrar = registrar;
-    this.nanoTime = nanoTime;
+    this.runs = runs;
   }
 
   Set<String> ids() {
@@ -71,36 +55,42 @@ final class ContainerRegistry {
   /** Applies the result of inspecting a running container. */
   void update(String id, Container container, ContainerServices wanted) {
     Entry old = entries.get(id);
-    Entry next = new Entry(container);
-    if (old != null && !old.container.startedAt().equals(container.startedAt())) {
+    Entry next = new Entry(container, new ArrayList<>(), new ArrayList<>());
+    boolean isSameRun = old != null && old.container.startedAt().equals(container.startedAt());
+    boolean ownsPorts =
+        !isSameRun && runs.of(id).isNew && !container.network().published().isEmpty();
+    if (old != null && !isSameRun) {
       withdraw(id, old.registered); // It has restarted unnoticed, so its checks start again.
-    } else if (old != null && old.stoppingSince != null) {
-      boolean isStopping = nanoTime.getAsLong() - old.stoppingSince < STOPPING_NANOS;
-      next.stoppingSince = isStopping ? old.stoppingSince : null;
     }
     entries.put(id, next);
-    if (next.stoppingSince != null) {
-      return;
-    }
     next.problems.addAll(wanted.problems);
-    next.registered = wanted.services.stream().filter(one -> register(id, next, one)).toList();
+    if (attempt(next, () -> registrar.requireSpaceForContainer(wanted.services))) {
+      wanted.services.forEach(one -> attempt(next, () -> register(id, next, one, ownsPorts)));
+    }
     if (old != null) {
       Set<String> kept = next.registered.stream().map(LocalService::id).collect(Collectors.toSet());
+      old.registered.forEach(one -> attempt(next, () -> registrar.passDrain(one.id(), kept)));
       withdraw(id, old.registered.stream().filter(one -> !kept.contains(one.id())).toList());
     }
-    reportHealth(next);
+    reportHealth(id, next);
     next.problems.stream()
         .filter(problem -> !problem.isNote() && (old == null || !old.problems.contains(problem)))
         .forEach(problem -> LOG.log(Level.WARNING, problem.toString()));
   }
 
-  private boolean register(String id, Entry entry, LocalService service) {
+  private void register(String id, Entry entry, LocalService service, boolean ownsPorts) {
+    if (registrar.registerContainer(service, ownsPorts && service.port() > 0)) {
+      LOG.log(Level.INFO, "registered the container %s as %s".formatted(runs.of(id).name, service));
+    }
+    holders.put(service.id(), id);
+    entry.registered.add(service);
+  }
+
+  /** Runs a step of a registration. If it fails, adds a problem and returns false. */
+  private static boolean attempt(Entry entry, Runnable step) {
     String name = entry.container.name();
     try {
-      if (registrar.registerContainer(service)) {
-        LOG.log(Level.INFO, "registered the container %s as %s".formatted(name, service));
-      }
-      holders.put(service.id(), id);
+      step.run();
       return true;
     } catch (IllegalArgumentException | StoreException e) {
       entry.problems.add(
@@ -116,11 +106,11 @@ final class ContainerRegistry {
 
   /** Repeats the reports of Docker's health checks, because a rolling update needs recent ones. */
   void reportHealth() {
-    entries.values().forEach(this::reportHealth);
+    entries.forEach(this::reportHealth);
   }
 
-  private void reportHealth(Entry entry) {
-    String health = entry.container.health();
+  private void reportHealth(String id, Entry entry) {
+    String health = runs.of(id).health;
     if (health.isEmpty()) {
       return;
     }
@@ -128,7 +118,7 @@ final class ContainerRegistry {
     String output =
         switch (health) {
           case "healthy" -> "";
-          case "starting" -> "Docker's health check has not passed yet";
+          case "starting", "reset" -> "Docker's health check has not passed yet";
           default -> "Docker's health check fails; see docker inspect " + entry.container.name();
         };
     HealthStatus status = output.isEmpty() ? HealthStatus.PASSING : HealthStatus.CRITICAL;
@@ -143,20 +133,7 @@ final class ContainerRegistry {
     }
   }
 
-  /** Takes a container out of rotation if the signal asks it to stop. */
-  void signalled(String id, int signal) {
-    Entry entry = entries.get(id);
-    if (entry != null
-        && (signal == entry.container.stopSignal()
-            || signal == Container.SIGTERM
-            || signal == Container.SIGKILL)) {
-      entry.stoppingSince = nanoTime.getAsLong();
-      withdraw(id, entry.registered);
-      entry.registered = List.of();
-    }
-  }
-
-  /** Removes a container that has ended with this exit status. */
+  /** Removes a container that has ended with this exit status, or is stopping (status 0). */
   void ended(String id, int status) {
     Entry entry = entries.get(id);
     // Podman does not announce a stop signal.

@@ -6,6 +6,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.docker.ContainerServices.Host;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.registry.Registrar;
@@ -16,6 +17,7 @@ import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -63,7 +65,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private @Nullable Host host;
 
   @GuardedBy("this")
-  private final CrashLoops crashLoops = new CrashLoops();
+  private final ContainerRuns runs;
 
   /** The containers that an event has named since their last inspection began. */
   @GuardedBy("this")
@@ -105,16 +107,18 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private boolean hasNewListing;
 
   /** Creates a watcher, which starts when the node's address and products are known. */
-  public ContainerWatcher(Path socket, Registrar registrar) {
-    this(socket, registrar, LIST_INTERVAL, TIMEOUT);
+  public ContainerWatcher(Path socket, Registrar registrar, StateFile state) {
+    this(socket, registrar, state, LIST_INTERVAL, TIMEOUT);
   }
 
-  ContainerWatcher(Path socket, Registrar registrar, Duration listInterval, Duration timeout) {
+  ContainerWatcher(
+      Path socket, Registrar registrar, StateFile state, Duration listInterval, Duration timeout) {
     this.socket = socket;
     this.engine = new DockerEngine(socket, timeout);
     this.registrar = registrar;
     this.listNanos = listInterval.toNanos();
-    this.registry = new ContainerRegistry(registrar, System::nanoTime);
+    this.runs = new ContainerRuns(state, Clock.systemUTC());
+    this.registry = new ContainerRegistry(registrar, runs);
   }
 
   @Override
@@ -193,10 +197,9 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
         if (event.kind() == ContainerEvent.Kind.IRRELEVANT || unlabelled.contains(event.id())) {
           return;
         }
-        switch (event.kind()) {
-          case SIGNALLED -> registry.signalled(event.id(), event.number());
-          case ENDED -> registry.ended(event.id(), event.number());
-          default -> {}
+        if (runs.stops(event)) {
+          registry.ended(
+              event.id(), event.kind() == ContainerEvent.Kind.ENDED ? event.number() : 0);
         }
         if (changed.size() < MAX_PENDING) {
           changed.add(event.id());
@@ -228,6 +231,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
         listed.remove(id);
       } else {
         removeStale();
+        runs.save();
         if (nextListing - now > 0) {
           return Math.min(nextListing - now, HEALTH_NANOS);
         }
@@ -268,6 +272,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
         names = new HashMap<>(running);
         listFailure = "";
         hasNewListing = true;
+        runs.listed(running.keySet());
         unlabelled.retainAll(running.keySet());
         failures.keySet().retainAll(running.keySet());
         for (String id : registry.ids()) {
@@ -295,10 +300,15 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
               : null;
       synchronized (this) {
         failures.remove(id);
+        if (container == null) {
+          runs.forget(id);
+        } else if (container.asksForRegistration()) {
+          runs.inspected(id, container); // In a fast crash loop, events overtake every result.
+        }
         Host node = host;
         if (changed.contains(id)) {
           return; // An event has overtaken the result.
-        } else if (container != null && network != null && node != null) {
+        } else if (container != null && network != null && node != null && !runs.isStopping(id)) {
           ContainerServices wanted = ContainerServices.of(container, network, node);
           registry.update(id, container, wanted);
           if (isEvent && wanted.services.isEmpty()) {
@@ -308,7 +318,6 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
           unlabelled.add(id);
         } else {
           registry.ended(id, container == null ? 0 : container.exitStatus());
-          crashLoops.stopped(id, container, System.nanoTime());
         }
       }
     } catch (IOException e) {
@@ -323,7 +332,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   /** Returns the problems with Docker and with single containers. */
   public synchronized List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(registry.problems());
-    problems.addAll(crashLoops.problems(System.nanoTime()));
+    problems.addAll(runs.problems());
     String failure = streamFailure.isEmpty() ? listFailure : streamFailure;
     if (!failure.isEmpty()) {
       problems.add(unreachable(failure));
@@ -359,5 +368,8 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   @Override
   public void close() {
     WorkerThread.closeAll(List.of(events, inspector), TIMEOUT);
+    synchronized (this) {
+      runs.save();
+    }
   }
 }

@@ -19,6 +19,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -64,6 +65,8 @@ final class DockerEngine {
   /** The beginning of each path, which selects the API version. */
   private volatile String prefix = "";
 
+  private volatile boolean isPodman;
+
   DockerEngine(Path socket, Duration timeout) {
     this.socket = UnixDomainSocketAddress.of(socket);
     this.timeout = timeout;
@@ -76,6 +79,7 @@ final class DockerEngine {
     if (!version.find()) {
       throw new IOException("the response to /_ping names no Docker API version");
     }
+    isPodman = ping.head().contains("\nLibpod-");
     prefix = "/v1." + Math.min(NEWEST_MINOR_VERSION, Integer.parseInt(version.group(1)));
   }
 
@@ -191,8 +195,10 @@ final class DockerEngine {
 
   /** Passes the events of containers to a listener until the stream fails or is interrupted. */
   void stream(EventListener listener) throws IOException {
+    // Past events include a stop signal during a reload. Podman logs no stop signals.
+    String since = isPodman ? "" : "&since=" + Instant.now().minusSeconds(60).getEpochSecond();
     try (SocketChannel channel = SocketChannel.open(socket)) {
-      Channels.newOutputStream(channel).write(request(prefix + EVENTS));
+      Channels.newOutputStream(channel).write(request(prefix + EVENTS + since));
       InputStream in = new BufferedInputStream(Channels.newInputStream(channel));
       String head = head(in);
       if (status(head) != OK) {

@@ -65,7 +65,12 @@ class ContainerWatcherTest {
 
   private void watch(Duration listInterval) {
     watcher =
-        new ContainerWatcher(folder.resolve("s"), services.registrar(), listInterval, timeout);
+        new ContainerWatcher(
+            folder.resolve("s"),
+            services.registrar(),
+            ContainerRunsTest.file(folder),
+            listInterval,
+            timeout);
     watcher.runOn(new Host("web1", requireNonNull(Addresses.parse("192.0.2.1")), Set.of("shop")));
   }
 
@@ -133,6 +138,33 @@ class ContainerWatcherTest {
     web.port("80/tcp", ":4").state("StartedAt", "\"later\"");
     engine.event("start", "web", "");
     awaitServices("web:4", "first:2", "second:3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStoppingContainerStaysDeregisteredAfterAReload(boolean isDuringReload) throws IOException {
+    String kill =
+        """
+        {"Action": "kill", "Actor": {"ID": "web", "Attributes": {"signal": "15"}}}\
+        """;
+    add("web", 1);
+    follow("web:1");
+    if (isDuringReload) {
+      engine.pastEvents = kill + "\n";
+    } else {
+      engine.line(kill);
+      awaitServices();
+    }
+    requireNonNull(watcher).close();
+    add("witness", 2); // Inspected after web.
+    follow("witness:2");
+  }
+
+  @Test
+  void asksPodmanForNoPastEvents() {
+    engine.replaced.put("/_ping", "HTTP/1.0 200 OK\nApi-Version: 1.41\nLibpod-Api-Version: 4\n\n");
+    follow();
+    assertThat(engine.requests).noneMatch(line -> line.contains("since"));
   }
 
   @Test

@@ -30,6 +30,9 @@ final class FakeEngine implements AutoCloseable {
   /** Complete responses that replace the normal ones, by path without the API version. */
   final Map<String, String> replaced = new ConcurrentHashMap<>();
 
+  /** The lines with which a stream begins if it asks for past events. */
+  volatile String pastEvents = "";
+
   /** The request lines so far. */
   final List<String> requests = new CopyOnWriteArrayList<>();
 
@@ -68,7 +71,7 @@ final class FakeEngine implements AutoCloseable {
             .formatted(action, id, attributes));
   }
 
-  void line(String text) throws IOException {
+  synchronized void line(String text) throws IOException {
     for (SocketChannel stream : streams) {
       write(stream, text + "\n");
     }
@@ -107,8 +110,10 @@ final class FakeEngine implements AutoCloseable {
     if (response.equals(HANG)) {
       hanging.add(channel);
     } else if (path.equals("/events") && response.startsWith(OK)) {
-      write(channel, response);
-      streams.add(channel);
+      synchronized (this) {
+        streams.add(channel);
+        write(channel, response + (request.contains("&since=") ? pastEvents : ""));
+      }
     } else {
       try (channel) {
         write(channel, response);

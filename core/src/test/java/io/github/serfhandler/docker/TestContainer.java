@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ final class TestContainer {
   private final Map<String, JsonValue> exposed = new TreeMap<>();
   private final Map<String, JsonValue> ports = new TreeMap<>();
   private final Map<String, JsonValue> state = new TreeMap<>();
+  private int restarts;
   private String mode = "bridge";
   private String stopSignal = "";
 
@@ -76,14 +78,22 @@ final class TestContainer {
     return this;
   }
 
+  /** Begins a new run, as a restart policy does. */
+  @CanIgnoreReturnValue
+  synchronized TestContainer restart() {
+    restarts++;
+    return state("StartedAt", "\"" + Instant.ofEpochSecond(restarts) + "\"");
+  }
+
   synchronized String json() {
     return """
-    {"Name": "/%s", "State": %s, "HostConfig": {"NetworkMode": "%s", "PortBindings": {"7000/tcp": []}},
+    {"Name": "/%s", "RestartCount": %d, "State": %s, "HostConfig": {"NetworkMode": "%s", "PortBindings": {"7000/tcp": []}},
      "Config": {"Image": "registry.test:5000/team/app:1", "Labels": %s, "Env": %s, "ExposedPorts": %s, "StopSignal": "%s"},
      "NetworkSettings": {"Ports": %s, "Networks": {"n": {"NetworkID": "%s", "IPAddress": "192.0.2.77"}}}}
     """
         .formatted(
             name,
+            restarts,
             JsonObject.of(state).compact(),
             mode,
             JsonObject.of(labels).compact(),

@@ -28,7 +28,8 @@ if (socket.isEmpty()) {
       registrar.deregisterContainers();
       return;
     }
-    ContainerWatcher watcher = new ContainerWatcher(socket.get(), registrar);
+    ContainerWatcher watcher =
+        new ContainerWatcher(socket.get(), registrar, context.stateFile("containers.json"));
     registry.lifecycle.add(Part.CONTAINERS, watcher::close);
     registry.listen(Stage.SERVICES, watcher);
     registry.report(context.timing().restartGrace(), watcher::problems);

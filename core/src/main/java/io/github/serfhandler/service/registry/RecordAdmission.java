@@ -21,6 +21,8 @@ import java.util.stream.Collectors;
  * LocalServices}.
  */
 final class RecordAdmission {
+  private static final int LARGE_CONTAINER_BYTES = 16 * 1024;
+
   private final Registrations registrations;
   private final AnnouncedTags tags;
 
@@ -81,6 +83,25 @@ final class RecordAdmission {
             atEndpoint.mostIds(),
             elsewhere + atEndpoint.bytes() + RecordUsage.of(List.of(), inTags).bytes());
     return upperBound.excess(new RecordUsage(0, 0, 0)).isEmpty();
+  }
+
+  /**
+   * Requires that the services of one container fit. Containers are never evicted, so they must
+   * leave a quarter of the record to other services. A large container must leave half of it, so
+   * that ordinary containers still fit. A container that does not grow always fits.
+   */
+  void admitContainer(List<LocalService> wanted) {
+    Set<String> ids = wanted.stream().map(LocalService::id).collect(Collectors.toSet());
+    List<Registration> all =
+        registrations.all().stream().filter(Registration::isContainer).toList();
+    long others = bytes(all.stream().filter(one -> !ids.contains(one.id())).toList());
+    long own = bytes(wanted.stream().map(one -> candidate(one, Owner.DOCKER)).toList());
+    int limit = RecordLimits.MAX_BYTES / 4 * (own > LARGE_CONTAINER_BYTES ? 2 : 3);
+    if (others + own > Math.max(limit, bytes(all))) {
+      throw new IllegalArgumentException(
+          "it needs %d bytes and the other containers use %d, but the limit is %d; shorten the labels, or register fewer ports"
+              .formatted(own, others, limit));
+    }
   }
 
   /** Returns why the services of new settings do not fit; empty if they do. */

@@ -117,15 +117,50 @@ public final class Registrar {
     }
   }
 
-  /** Registers the service of a container, and returns false if it was registered already. */
-  public boolean registerContainer(LocalService service) {
+  /** Requires that all services of one container fit into the containers' part of the record. */
+  public void requireSpaceForContainer(List<LocalService> wanted) {
     synchronized (services) {
+      new RecordAdmission(registrations, tags).admitContainer(wanted);
+    }
+  }
+
+  /**
+   * Registers the service of a container, and returns false if it was registered already. Checks
+   * that were added through the API stay.
+   *
+   * @param ownsPort whether another container at this endpoint must have lost its port, as after a
+   *     restart of the engine. That container is deregistered, and keeps its drain
+   */
+  public boolean registerContainer(LocalService wanted, boolean ownsPort) {
+    synchronized (services) {
+      LocalService service = withSeparateChecks(wanted, Owner.DOCKER);
       Registration old = registrations.find(service.id());
       if (old != null && old.isContainer() && old.service.equals(service)) {
         return false;
       }
+      for (Registration other : registrations.at(registrations.resolved(service).toString())) {
+        if (ownsPort && !other.equals(old) && other.service.isUdp() == service.isUdp()) {
+          boolean unused = deregisterContainer(other.id());
+        }
+      }
+      List<Registration> replaced = registrations.replacedBy(service, Owner.DOCKER);
       register(service, Owner.DOCKER);
+      replaced.stream()
+          .filter(one -> !one.isContainer())
+          .forEach(one -> logEviction(one, service, "a container has the same ID or address"));
       return true;
+    }
+  }
+
+  /** Passes the drain of a renamed container's service to its new ID, which is one of these. */
+  public void passDrain(String id, Set<String> newIds) {
+    synchronized (services) {
+      Registration old = registrations.find(id);
+      if (old != null && !newIds.contains(id)) {
+        registrations.at(old.endpoint()).stream()
+            .filter(one -> newIds.contains(one.id()) && one.service.isUdp() == old.service.isUdp())
+            .forEach(one -> drains.rename(old, one));
+      }
     }
   }
 
@@ -187,10 +222,12 @@ public final class Registrar {
 
   /**
    * Evicts one registration when the number of services is at its limit. An application that keeps
-   * crashing may leave a registration at a new port each time.
+   * crashing may leave a registration at a new port each time. Containers are exempt.
    */
   private void evictForCount(LocalService added, Owner by) {
-    Optional<ServiceState> failed = announcer.report().longestFailed(by);
+    Optional<ServiceState> failed =
+        by.equals(Owner.DOCKER) ? Optional.empty() : announcer.report().longestFailed(by);
+    failed = failed.filter(one -> !ownerOf(one.service().id()).equals(Owner.DOCKER));
     Optional<Registration> newest = registrations.newestOfHeaviestUser(by);
     String reason;
     if (failed.isPresent()) {
@@ -219,14 +256,17 @@ public final class Registrar {
   }
 
   private void evict(String id, LocalService added, String reason) {
+    logEviction(registrations.find(id), added, reason);
+    boolean unused = remove(id);
+  }
+
+  private static void logEviction(@Nullable Registration old, LocalService added, String reason) {
     LOG.log(
         Level.WARNING,
         Incident.loss(
             ProblemCode.SERVICE_EVICTED,
             "a service was deregistered to make room for another one",
-            "%s was deregistered to make room for %s, because %s"
-                .formatted(registrations.find(id), added, reason)));
-    boolean unused = remove(id);
+            "%s was deregistered to make room for %s, because %s".formatted(old, added, reason)));
   }
 
   /**

@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Registrations with different IDs may share a name, port and address; see {@link
  * SharedAddress}. Some applications choose a new ID at each start, so a new ID replaces an older
- * one at the same address if both have the same tags and checks. Workers without a port are the
- * same if they share a check ID. Two owners share an address only if exactly one has the tag {@code
- * udp}.
+ * one at the same address if both have the same tags and checks, and neither is a container.
+ * Workers without a port are the same if they share a check ID. Two owners share an address only if
+ * exactly one has the tag {@code udp}.
  *
  * <p>A configured service hides an API registration at the same address, although the application
  * can still register and report. The exception is a trusted registration that adds a tag to
@@ -363,7 +363,9 @@ final class Registrations {
   static void requireMayChange(Registration service, String id, Owner by) {
     if (!service.service.configured() && !by.mayChange(service.owner())) {
       throw new NotAllowedException(
-          "another user has registered %s through api.socket; send the request to the socket as that user, or add your user to api.allow"
+          (service.isContainer()
+                  ? "cannot change %s: a container has that ID or address; use another one"
+                  : "another user has registered %s through api.socket; send the request to the socket as that user, or add your user to api.allow")
               .formatted(SafeText.quote(id)));
     }
   }
@@ -569,6 +571,8 @@ final class Registrations {
     }
     boolean isRestart =
         !isUpdate
+            && !other.isContainer()
+            && !by.equals(Owner.DOCKER)
             && Set.copyOf(service.tags()).equals(Set.copyOf(other.service.tags()))
             && service.hasSameChecks(other.service);
     return !isRestart && by.mayChange(other.owner()) && other.owner().mayChange(by);
@@ -606,7 +610,7 @@ final class Registrations {
   /**
    * Returns the newest service of the local user with the most registrations, if the client would
    * still have fewer than that user. This keeps one user from taking all slots. The settings and
-   * token holders always take precedence.
+   * token holders always take precedence. All containers together claim one share.
    */
   Optional<Registration> newestOfHeaviestUser(Owner by) {
     return newestOfHeaviestUser(all(), by, List::size, 1);
@@ -622,7 +626,9 @@ final class Registrations {
         all.stream()
             .filter(one -> !one.isNode && one.isWithoutToken())
             .collect(Collectors.groupingBy(Registration::owner));
-    long own = by.isTrusted() ? 0 : amount.applyAsLong(shares.getOrDefault(by, List.of())) + added;
+    List<Registration> owned =
+        all.stream().filter(one -> !one.isNode && one.owner().equals(by)).toList();
+    long own = by.isTrusted() && !by.equals(Owner.DOCKER) ? 0 : amount.applyAsLong(owned) + added;
     return shares.values().stream()
         .max(Comparator.comparingLong(amount))
         .filter(most -> amount.applyAsLong(most) > own)

@@ -1,0 +1,178 @@
+package io.github.serfhandler.docker;
+
+import io.github.serfhandler.docker.ContainerEvent.Kind;
+import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Remembers what an inspection does not show about each container: whether it is stopping, whether
+ * it is in a crash loop, and its health before the engine restarted. The state is saved, so it
+ * survives a reload or restart of the daemon. Not thread-safe.
+ *
+ * <p>A run lasts from a start of the container to its end. The stop signal and the health belong to
+ * one run. For example, Docker 25 reports a healthy container as "starting" after a live restore,
+ * but with the same start time, so the container stays healthy until its check says otherwise.
+ */
+final class ContainerRuns {
+  /** How long a container stays deregistered after a stop signal that does not end it. */
+  private static final Duration STOPPING = Duration.ofMinutes(5);
+
+  /** Two restarts within this time are a loop. It exceeds Docker's longest pause between them. */
+  private static final Duration LOOP = Duration.ofSeconds(70);
+
+  /** How long an ended container is remembered. Podman does not show that it will restart one. */
+  private static final Duration ENDED = Duration.ofSeconds(10);
+
+  /** The latest run of a container. Times are epoch milliseconds, and 0 means never. */
+  static final class Run {
+    String name = "";
+    String health = "";
+    String started = "";
+    long signalled;
+    long ended;
+    long restarted;
+    long restarts;
+    long exitStatus;
+    long stopSignal;
+    boolean isLoop;
+    boolean isNew; // False for a run that was loaded from the file.
+
+    static Run parse(JsonValue json) {
+      Run run = new Run();
+      run.name = json.required("name").asText();
+      run.health = json.required("health").asText();
+      run.started = json.required("started").asText();
+      run.signalled = json.required("signalled").asLong();
+      run.restarted = json.required("restarted").asLong();
+      run.restarts = json.required("restarts").asLong();
+      run.exitStatus = json.required("exit_status").asLong();
+      run.stopSignal = json.required("stop_signal").asLong();
+      run.isLoop = json.required("loop").asBoolean();
+      return run;
+    }
+
+    JsonObject json() {
+      return JsonObject.builder()
+          .put("name", name)
+          .put("health", health)
+          .put("started", started)
+          .put("signalled", signalled)
+          .put("restarted", restarted)
+          .put("restarts", restarts)
+          .put("exit_status", exitStatus)
+          .put("stop_signal", stopSignal)
+          .put("loop", isLoop)
+          .build();
+    }
+  }
+
+  private final Map<String, Run> runs;
+  private final StateFile file;
+  private final InstantSource clock;
+
+  ContainerRuns(StateFile file, InstantSource clock) {
+    this.file = file;
+    this.clock = clock;
+    this.runs = file.read(new TreeMap<>(), ContainerRuns::parse);
+  }
+
+  private static Map<String, Run> parse(JsonValue json) {
+    Map<String, Run> saved = new TreeMap<>();
+    json.asObject().members().forEach((id, run) -> saved.put(id, Run.parse(run)));
+    return saved;
+  }
+
+  /** Forgets the containers that have ended, and writes the file if its content has changed. */
+  void save() {
+    runs.values().removeIf(run -> run.ended != 0 && !isWithin(ENDED, run.ended));
+    JsonObject.Builder json = JsonObject.builder();
+    runs.forEach((id, run) -> json.put(id, run.json()));
+    file.write(json.build().compact() + "\n");
+  }
+
+  /** Applies the result of an inspection. */
+  void inspected(String id, Container container) {
+    boolean isKnown = runs.containsKey(id);
+    Run run = runs.computeIfAbsent(id, unused -> new Run());
+    boolean isNewRun = !isKnown || !run.started.equals(container.startedAt());
+    boolean isWaiting = container.isRestarting();
+    boolean hasRestarted = container.restarts() > run.restarts || (isNewRun && isWaiting);
+    if ((isKnown && hasRestarted) || isWaiting) {
+      run.isLoop = (run.isLoop || hasRestarted) && isWithin(LOOP, run.restarted);
+      run.restarted = clock.millis();
+    }
+    run.isNew |= isNewRun;
+    run.signalled = isNewRun ? 0 : run.signalled;
+    run.health =
+        isNewRun || !container.health().equals("starting") ? container.health() : run.health;
+    run.ended = container.isRunning() || isWaiting ? 0 : clock.millis();
+    run.exitStatus = container.isRunning() ? run.exitStatus : container.exitStatus();
+    run.name = container.name();
+    run.started = container.startedAt();
+    run.restarts = container.restarts();
+    run.stopSignal = container.stopSignal();
+  }
+
+  /** Applies an event, and returns whether it stops or ends the latest run of a container. */
+  boolean stops(ContainerEvent event) {
+    Run run = of(event.id());
+    boolean isCurrent = !event.precedes(run.started);
+    if (event.kind() == Kind.ENDED) {
+      run.exitStatus = event.number();
+      return isCurrent;
+    }
+    List<Integer> signals = List.of((int) run.stopSignal, Container.SIGTERM, Container.SIGKILL);
+    boolean isStop =
+        isCurrent && event.kind() == Kind.SIGNALLED && signals.contains(event.number());
+    run.signalled = isStop ? clock.millis() : run.signalled;
+    return isStop;
+  }
+
+  /** Notes that all containers except these have ended. */
+  void listed(Set<String> running) {
+    runs.forEach(
+        (id, run) ->
+            run.ended = running.contains(id) || run.ended != 0 ? run.ended : clock.millis());
+  }
+
+  void forget(String id) {
+    runs.remove(id);
+  }
+
+  Run of(String id) {
+    return runs.getOrDefault(id, new Run());
+  }
+
+  boolean isStopping(String id) {
+    return isWithin(STOPPING, of(id).signalled);
+  }
+
+  private boolean isWithin(Duration period, long time) {
+    return Math.abs(clock.millis() - time) < period.toMillis(); // The clock may have been set back.
+  }
+
+  /** Returns the crash loops. Such containers are hardly ever registered, so no check fails. */
+  List<Problem> problems() {
+    return runs.values().stream()
+        .filter(run -> run.isLoop && isWithin(LOOP, run.restarted))
+        .map(ContainerRuns::problem)
+        .toList();
+  }
+
+  private static Problem problem(Run run) {
+    return Problem.warning(
+            ProblemCode.CONTAINER_CRASHING, "the container " + run.name + " keeps ending")
+        .because("it last ended with status " + run.exitStatus)
+        .fix("see: docker logs " + run.name)
+        .naming(run.name);
+  }
+}
