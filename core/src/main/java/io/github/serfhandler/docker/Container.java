@@ -21,6 +21,7 @@ import java.util.TreeSet;
  * @param health "starting", "healthy" or "unhealthy"; empty without a HEALTHCHECK
  * @param stopSignal the number of the signal that {@code docker stop} sends
  * @param image the name of the image without its registry, path and tag; empty for an ID
+ * @param composeService {@code PROJECT/SERVICE}; empty if Compose has not created the container
  */
 record Container(
     String name,
@@ -35,7 +36,7 @@ record Container(
     TraefikLabels traefik,
     String defaultName,
 String image,
-boolean isOfCompose,
+String composeService,
 boolean isOneOff,
     NavigableSet<ContainerPort> exposed,
     ContainerNetwork network) {
@@ -84,7 +85,7 @@ boolean isOneOff,
         (service.isEmpty() || project.isEmpty() ? name : service + "-" + project)
             .replaceAll("[^A-Za-z0-9]+", "-"),
         Fields.text(json, "Config", "Image").replaceAll("^(sha256:)?[0-9a-f]{12,}$|^.*/|[:@].*", ""),
-!service.isEmpty(),
+service.isEmpty() ? "" : project + "/" + service,
 Boolean.parseBoolean(labels.get(COMPOSE + "oneoff")),
         exposed,
         network);

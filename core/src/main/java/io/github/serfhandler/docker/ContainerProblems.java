@@ -34,16 +34,21 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
         .map(key -> label("is not exposed to Traefik").because("it has the label " + quote(key) + ", but not traefik.enable=true").fix("add traefik.enable=true, or traefik.enable=false to ignore the labels"))
         .ifPresent(found::add);
     if (traefik != null) {
-      container.traefik().dockerHosts().forEach((key, host) -> found.add(
-          label("has a middleware that does not work across hosts")
-              .because("%s names the host %s, which Traefik cannot resolve outside Docker's network".formatted(quote(key), host))
-              .fix("publish that server at a fixed port, and use its IP address or its full DNS name")));
+      container.traefik().localHosts().forEach((key, host) -> found.add(localHost(key, host)));
       traefik.unlinkedRouters().stream().findFirst()
           .map(router -> label("has a router without a service").because("it defines several services").fix("name one in the label " + quote(router + ".service")))
           .ifPresent(found::add);
     }
     return found;
   }
+
+private Problem localHost(String key, String host) {
+ boolean isLoopback = host.equals("localhost") || !Character.isLetter(host.charAt(0));
+ String fault = isLoopback ? "works only if Traefik runs on this machine" : "Traefik cannot resolve outside Docker's network";
+ return of(isLoopback ? Severity.NOTE : Severity.WARNING, ProblemCode.CONTAINER_LABEL_INVALID, "has a middleware that does not work across hosts")
+   .because("%s names the host %s, which %s".formatted(quote(key), host, fault))
+   .fix("publish that server at a fixed port, and use its IP address or its full DNS name");
+}
 
   private static String quote(String key) {
     return SafeText.quote(key, 200);
@@ -68,7 +73,7 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
         return problem.because("a label names the port %s, which is the port on the host%s".formatted(port, note)).fix("name the port inside the container instead: " + other.number());
       }
     }
-    return problem.because("its port " + port + " is not published" + note).fix(howToPublish(port));
+    return problem.because("its port " + port + " is not published" + note).fix(severity == Severity.NOTE ? "publish the port if it serves requests; the middlewares work without it" : howToPublish(port));
   }
 
   private String howToPublish(ContainerPort port) {

@@ -203,7 +203,7 @@ Label name = name(port);
       throw new LabelException(String.valueOf(e.getMessage()));
     }
     if (traefik == null && port.equals(NONE)) {
- problems.add(explain.of(Severity.NOTE, ProblemCode.CONTAINER_UNREACHABLE, "is registered without a port").fix("if it accepts connections, publish its port, or set SERVICE_<port>_NAME"));
+ problems.add(explain.of(Severity.NOTE, ProblemCode.CONTAINER_UNREACHABLE, "is registered without a port").fix("if it accepts connections, publish its port, or name it in a label like SERVICE_80_NAME"));
 } else if (traefik != null && traefik.usesDefaultRule(port) && (name.isVariable() || !suffix.isEmpty())) {
  problems.add(explain.of(Severity.NOTE, ProblemCode.CONTAINER_LABEL_INVALID, "has a router without a rule")
    .because("Traefik's default rule gets the name %s, where its Docker provider has %s".formatted(SafeText.quote(service + suffix), container.defaultName()))
@@ -216,8 +216,8 @@ private JsonObject withOrigin(JsonObject metadata, Label name) {
  if (container.image().isEmpty() || !(name.isVariable() || name.name().equals(ENABLE))) {
   return metadata;
  }
- String project = name.isVariable() && container.isOfCompose() ? " " + container.defaultName() : "";
- return metadata.with(Variant.ORIGIN, JsonValue.of(container.image() + project));
+ String origin = container.image() + " " + container.composeService();
+return metadata.with(Variant.ORIGIN, JsonValue.of(origin.strip()));
 }
 
 private List<String> tags(ContainerPort port, ServiceLabels options, Endpoint endpoint) {

@@ -36,13 +36,13 @@ record TraefikLabels(List<String> tags) {
       key(".*\\.(middlewares|service|fallback|serverstransport|options|name)");
 
   /** The spellings that the Docker provider accepts. The catalog is searched for only one. */
-private static final Pattern ENABLED = Pattern.compile("(?i)traefik\\.enable\\s*=\\s*(true|t|1)\\s*");
+private static final Pattern ENABLED = Pattern.compile("traefik\\.(?i)enable=\\s*(true|t|1)\\s*");
 
 /** The options of middlewares that can name a server to which Traefik connects. */
 private static final Pattern CONNECTS = key(".*\\.middlewares\\..*\\.(forwardauth\\.address|redis\\.endpoints|plugin\\..*(url|host|address))");
 
-/** An address whose host is known only to Docker's DNS server. */
-private static final Pattern DOCKER_HOST = Pattern.compile("(?is)(?:\\w+://)?+(?:[^/@]*@)?+(?!localhost\\b)([a-z][\\w-]*(?:\\.(?:(?:docker|containers)\\.internal|[\\w-]*_[\\w-]*))?)(?:[:/?].*)?");
+/** An address whose host is loopback, or is known only to Docker's DNS server. */
+private static final Pattern LOCAL_HOST = Pattern.compile("(?is)(?:\\w+://)?+(?:[^/@]*@)?+(127[.\\d]+|\\[::1]|[a-z][\\w-]*(?:\\.(?:(?:docker|containers)\\.internal|[\\w-]*_[\\w-]*))?)(?:[:/?].*)?");
 
 private static Pattern key(String pattern) {
     return Pattern.compile("traefik\\." + pattern, Pattern.DOTALL);
@@ -76,11 +76,11 @@ Optional<String> unusedLabel() {
  return isEnabled() || isDisabled ? Optional.empty() : new TraefikTags(tags).options().map(TraefikTag::key).findFirst();
 }
 
-/** Returns the host names that only containers can resolve, by the key of their label. */
-Map<String, String> dockerHosts() {
+/** Returns the hosts that have a meaning only on this machine, by the key of their label. */
+Map<String, String> localHosts() {
  Map<String, String> hosts = new TreeMap<>();
  for (String tag : tags) {
-  Matcher address = DOCKER_HOST.matcher(valueOf(tag));
+  Matcher address = LOCAL_HOST.matcher(valueOf(tag));
   if (CONNECTS.matcher(keyOf(tag)).matches() && tag.contains(":") && address.matches()) {
     hosts.put(keyOf(tag), address.group(1));
   }
@@ -101,6 +101,12 @@ static ContainerPort portOf(String tag) {
     return new ContainerPort(number, keyOf(tag).startsWith("traefik.udp."));
   }
 
+/** Returns the port of the service to which the port of a health check belongs. */
+private static Optional<ContainerPort> serverPort(List<String> tags, String checkKey) {
+ String key = checkKey.replace(TraefikTag.CHECK_PORT, TraefikTag.SERVER_PORT);
+ return tags.stream().filter(tag -> keyOf(tag).equals(key)).findFirst().map(TraefikLabels::portOf);
+}
+
   /**
    * Translates the tags for Traefik among a service's tags, and leaves the others as they are.
    *
@@ -119,7 +125,7 @@ static ContainerPort portOf(String tag) {
       }
       // The service's own port is the default, and Traefik drops a service whose instances differ
       // in it.
-      boolean isDefault = isCheckPort && portOf(tag).equals(own);
+      boolean isDefault = isCheckPort && portOf(tag).equals(serverPort(tags, key).orElse(own));
       if (isDefault || OTHER_PROVIDER.matcher(key).matches()) {
         continue;
       }

@@ -1,4 +1,5 @@
 package io.github.serfhandler.docker;
+import io.github.serfhandler.client.SafeText;
 import java.util.TreeMap;
 import io.github.serfhandler.traefik.TraefikTags;
 import java.util.HashSet;
@@ -48,7 +49,7 @@ final class TraefikPorts {
   TraefikPorts(Container container, Function<ContainerPort, String> names, Predicate<ContainerPort> isReachable) {
     labels = container.traefik().tags();
     written = new TraefikTags(labels);
-    written.options().filter(tag -> tag.option().equals(TraefikTag.SERVER_PORT)).forEach(tag -> TraefikLabels.portOf(tag.text()));
+    written.options().forEach(TraefikPorts::validate);
     Set<ObjectId> used = new HashSet<>();
     written.options().forEach(tag -> used.addAll(tag.references()));
     ToIntFunction<String> lowest = protocol -> lowestPort(container, protocol.equals("udp"));
@@ -70,7 +71,7 @@ final class TraefikPorts {
       boolean isReal = !isDummy || container.exposed().contains(port);
       if (!port.equals(NONE) && isReachable.test(port)) {
         homes.put(service, isReal ? port : NONE);
-      } else if (isReal) {
+      } else if (!isDummy || (isReal && written.ids(Kind.ROUTER).isEmpty())) {
         unreachable.put(port, written.option(service, TraefikTag.SERVER_PORT).map(TraefikTag::key).orElse(""));
       }
       if (!isDummy) {
@@ -96,6 +97,14 @@ final class TraefikPorts {
         .min()
         .orElse(0);
   }
+
+private static void validate(TraefikTag tag) {
+ if (tag.option().equals(TraefikTag.SERVER_PORT)) {
+  TraefikLabels.portOf(tag.text());
+ } else if (tag.id().kind() == Kind.SERVICE && !tag.option().matches("loadbalancer.*|middlewares")) {
+  throw new LabelException(SafeText.quote(tag.key(), 200) + " is not possible in a label; use Traefik's file provider");
+ }
+}
 
   private static ContainerPort portOf(TraefikTags tags, ObjectId service) {
     return tags.option(service, TraefikTag.SERVER_PORT)
@@ -132,6 +141,9 @@ final class TraefikPorts {
     Predicate<ObjectId> belongs =
         id -> id.kind() == Kind.MIDDLEWARE ? port.equals(NONE) || protocols.contains(id.protocol()) : port.equals(homes.get(id));
     boolean isUndivided = !port.equals(NONE) && tags.options().map(TraefikTag::id).allMatch(belongs);
-    return isUndivided && !usesDockersName ? labels : tags.select(belongs);
+    // Without the router for /admin, for example, its requests would reach the port for / instead.
+Map<ObjectId, ObjectId> overriding = tags.overriding(belongs);
+Predicate<ObjectId> overrides = id -> overriding.containsKey(id) || (overriding.containsValue(id) && homes.containsKey(id));
+return isUndivided && !usesDockersName ? labels : tags.select(belongs.or(overrides));
   }
 }

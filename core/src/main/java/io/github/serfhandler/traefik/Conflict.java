@@ -12,16 +12,17 @@ import io.github.serfhandler.problem.Problem.Severity;
  */
 record Conflict(Type type, String subject, Variant other) {
   private static final String UPDATE = "finish the update, so that all replicas have the same labels";
-  private static final String NAME = "give each application its own label SERVICE_NAME";
+  private static final String NAME = "give each application its own rule, service name and label SERVICE_NAME";
 
   /** The types of conflict, worst first. A reason takes the subject and the other instance. */
   enum Type {
     UNPROTECTED("gets no requests", "%s, which %s has", UPDATE + ", or rename the router"),
     AMBIGUOUS("gets no requests", "%s claims the same requests as %s, which is another application", "change one of the rules; replicas need the same router and service names"),
-    UNRESOLVED("gets no requests", "it uses %s, which %s and another instance define differently", "define it once, for example in Traefik's file provider"),
+    SHARED("gets no requests", "it uses %s, as %s does for another application", "give the service a unique name in each application"),
+UNRESOLVED("gets no requests", "it uses %s, which %s and another instance define differently", "define it once, for example in Traefik's file provider"),
     UNDEFINED("has a router that Traefik cannot use", "no instance in rotation defines %s", "start the container that defines it, or append its provider to the name, as in NAME@file"),
     SAME_RULE("may get no requests", "%s claims the same requests as %s", "change one of the rules, or set a priority"),
-    MIXED("shares its service with another application", "%s also contains %s, whose image, project or rules differ", NAME + "; replicas need the same one"),
+    MIXED("shares its service with another application", "%s also contains %s, whose image, project or rules differ", NAME + "; replicas need the same ones"),
     DIFFERENT("differs from its replicas", "%s is different in %s", UPDATE + ", or " + NAME),
     UNCHECKED("runs without Traefik's health check", "%s is published at different ports, and Traefik accepts only one", "replace the healthcheck labels with Docker's HEALTHCHECK, or publish a fixed port"),
     RENAMED("has another name in Traefik", "%s also belongs to %s, so both names get a suffix", "choose a unique name, in particular if Traefik's own files refer to it");

@@ -37,8 +37,13 @@ final Map<String, Router> routes = new TreeMap<>();
   /** The services whose health check is omitted. */
   final Set<ObjectId> unchecked = new HashSet<>();
 
-  /** Whether Traefik gets only the middlewares. */
-  boolean isWithheld;
+  /** The versions that protect the same requests better. */
+final Set<Definition> safer = new HashSet<>();
+
+/** Whether no request may reach the instances. Their middlewares stay. */
+boolean isWithheld;
+
+private boolean isBlocked;
 
   private final TraefikTags written;
   private final String suffix;
@@ -66,12 +71,31 @@ String identity = variant.image() + new TreeSet<>(tags.texts(TraefikTag::text));
   }
 
   private boolean isKept(ObjectId id) {
-    return !isWithheld || id.kind() == Kind.MIDDLEWARE;
+    return !isWithheld || id.kind() == Kind.MIDDLEWARE || (isBlocked && routers.containsKey(id));
   }
+
+/** Makes the routers respond with an error, so that no other router gets their requests. */
+void block() {
+ isBlocked = true;
+ renamed.addAll(routers.keySet());
+}
+
+/** Returns the names of which another version of the application keeps at least one. */
+List<Object> names() {
+ List<Object> names = new ArrayList<>(List.of(variant.service()));
+ names.addAll(ids(Kind.ROUTER));
+ names.addAll(ids(Kind.SERVICE));
+ return names;
+}
 
   String suffix(ObjectId id) {
     return renamed.contains(id) ? suffix : "";
   }
+
+/** Returns the services of other instances that the routers use. */
+List<ObjectId> foreignServices() {
+ return routers.values().stream().map(Router::service).filter(id -> !tags.defines(id) && !id.name().contains("@")).distinct().toList();
+}
 
   /** Returns the options of an object that Traefik requires to be equal in all instances. */
   Set<String> content(ObjectId id) {
@@ -103,7 +127,8 @@ private boolean hasHttpRoute() {
     return mine.stream().anyMatch(one -> theirs.stream().anyMatch(one::servesSameSite));
   }
 
-  private List<Router> writtenRouters(ObjectId service) {
+  /** Returns the routers in the labels that use a service; redirects only if there is no other. */
+List<Router> writtenRouters(ObjectId service) {
     List<Router> all =
         routers.values().stream()
             .filter(router -> router.service().equals(service) && written.defines(router.id()))
@@ -120,9 +145,13 @@ private boolean hasHttpRoute() {
   List<String> apply(List<String> own, int port) {
     TraefikTags all = new TraefikTags(own).withDefaults(variant.service(), any -> port);
     List<String> kept = new ArrayList<>(all.select(this::isKept));
-    all.options()
-        .filter(tag -> unchecked.contains(tag.id()) && tag.option().startsWith("loadbalancer.healthcheck."))
-        .forEach(tag -> kept.remove(tag.text()));
-    return new TraefikTags(kept).texts(tag -> tag.renamed(this::suffix));
+for (TraefikTag tag : all.options().toList()) {
+ boolean isLink = isBlocked && tag.id().kind() == Kind.ROUTER && !tag.references().isEmpty();
+ boolean isCheck = unchecked.contains(tag.id()) && tag.option().startsWith("loadbalancer.healthcheck.");
+ if (isLink || isCheck) {
+  kept.remove(tag.text()); // A router without a link uses the only service, a placeholder.
+ }
+}
+return new TraefikTags(kept).texts(tag -> tag.renamed(this::suffix));
   }
 }

@@ -48,8 +48,10 @@ public final class RoutePlan {
       definitions.put(variant, one);
     }
     all = List.copyOf(distinct.values());
-    forPairs(one -> one.ids(Kind.ROUTER), this::compareProtections);
+    forPairs(Definition::names, (name, one, other) -> compareProtections(one, other));
     forPairs(one -> one.routes.keySet(), this::compareApplications);
+Map<ObjectId, List<Definition>> services = groups(one -> one.ids(Kind.SERVICE));
+forPairs(Definition::foreignServices, (id, one, other) -> compareUsers(id, services.getOrDefault(id, List.of()), one, other));
     shared(one -> List.of(one.variant.service())).forEach(this::compareOrigins);
     shared(one -> one.ids(Kind.SERVICE)).forEach(this::separateApplications);
     for (long before = -1; before != renamedCount(); ) {
@@ -59,7 +61,11 @@ public final class RoutePlan {
       }
     }
     checkReferences();
-    groups(one -> one.checkPorts.keySet().stream().map(id -> Map.entry(id, one.suffix(id))).toList())
+for (Definition one : all) {
+  boolean hasSuccessor = one.safer.stream().anyMatch(other -> !other.isWithheld);
+  if (one.isWithheld && !hasSuccessor) {
+    one.block(); } }
+groups(one -> one.checkPorts.keySet().stream().map(id -> Map.entry(id, one.suffix(id))).toList())
         .forEach((name, group) -> compareCheckPorts(name.getKey(), group));
   }
 
@@ -123,37 +129,52 @@ public final class RoutePlan {
   /** Withholds all routers, because a less protected one may match the same requests. */
   private void withhold(Definition one, Type type, Object subject, Definition other) {
     one.isWithheld = true;
+if (type == Type.UNPROTECTED) {
+one.safer.add(other);
+}
     report(one, type, subject, other);
   }
 
-  private void compareProtections(ObjectId id, Definition one, Definition other) {
-    Router mine = one.routers.get(id);
-    Router theirs = other.routers.get(id);
-    if (mine != null && theirs != null && mine.mayOverlap(theirs)) {
-      for (String protection : theirs.protections()) {
-        if (!mine.protections().contains(protection)) {
-          withhold(one, Type.UNPROTECTED, id + " lacks " + protection, other);
-        }
-      }
-    }
+/** Compares the versions of each router, which an update may also have renamed. */
+private void compareProtections(Definition one, Definition other) {
+ for (Router mine : one.routers.values()) {
+  for (Router theirs : other.routers.values()) {
+   boolean isRenamed = !mine.isRedirect() && !other.tags.defines(mine.id()) && !one.tags.defines(theirs.id()) && mine.path().equals(theirs.path());
+   if ((isRenamed || mine.id().equals(theirs.id())) && mine.mayOverlap(theirs)) {
+     theirs.protections().stream().filter(protection -> !mine.protections().contains(protection))
+       .forEach(protection -> withhold(one, Type.UNPROTECTED, mine.id() + " lacks " + protection, other));
+   }
   }
+ }
+}
 
   private void compareApplications(String route, Definition one, Definition other) {
     Router mine = requireNonNull(one.routes.get(route));
     Router theirs = requireNonNull(other.routes.get(route));
     boolean isOneService = mine.service().equals(theirs.service());
-    if (mine.hasDefaultRule() && one.variant.hasOtherOrigin(other.variant)) {
-      withhold(one, Type.AMBIGUOUS, "the default rule of " + mine.id(), other);
-    } else if (!mine.servesSameSite(theirs)) {
-      report(one, Type.SAME_RULE, mine.id(), other);
-    } else if (!isOneService && one.variant.hasOtherImage(other.variant)) {
-      withhold(one, Type.AMBIGUOUS, mine.id(), other);
-    } else if (!isOneService && mine.id().equals(theirs.id()) && !isOneName(one, other)) {
-      withhold(one, Type.AMBIGUOUS, mine.id(), other);
-    } else if (!isOneService) {
-      report(one, Type.SAME_RULE, mine.id(), other);
-    }
+    boolean isOneRouter = mine.id().equals(theirs.id());
+boolean areRivals = one.variant.hasOtherImage(other.variant)
+   ? !(isOneService && isOneRouter && mine.routes().equals(theirs.routes()))
+   : isOneRouter && !isOneService && !isOneName(one, other);
+if (mine.hasDefaultRule() && one.variant.hasOtherOrigin(other.variant)) {
+ withhold(one, Type.AMBIGUOUS, "the default rule of " + mine.id(), other);
+} else if (areRivals && mine.servesSameSite(theirs)) {
+ withhold(one, Type.AMBIGUOUS, mine.id(), other);
+} else if (!isOneService || !mine.servesSameSite(theirs)) {
+ report(one, Type.SAME_RULE, mine.id(), other);
+} else if (one.variant.hasOtherImage(other.variant)) {
+ report(one, Type.MIXED, mine.service(), other);
+}
   }
+
+/** Withholds routers of different sites that each mean the service of their own project. */
+private void compareUsers(ObjectId service, List<Definition> owners, Definition one, Definition other) {
+ Predicate<Definition> hasItsOwn = user -> owners.stream().anyMatch(owner -> owner.variant.project().equals(user.variant.project()));
+ boolean areApart = isOneName(one, other) || !one.variant.project().equals(other.variant.project());
+ if (areApart && !one.isReplicaOf(other, service) && hasItsOwn.test(one) && hasItsOwn.test(other)) {
+  withhold(one, Type.SHARED, service, other);
+ }
+}
 
   private static boolean isOneName(Definition one, Definition other) {
     return one.variant.service().equals(other.variant.service());
@@ -170,9 +191,13 @@ public final class RoutePlan {
   }
 
   private void separateApplications(ObjectId id, List<Definition> group) {
-    if (!group.stream().allMatch(one -> group.stream().allMatch(other -> one.isReplicaOf(other, id)))) {
-      rename(id, group);
-    }
+    if (!group.stream().allMatch(one -> group.stream().allMatch(other -> one.isReplicaOf(other, id)))) { rename(id, group); }
+else if (group.stream().allMatch(one -> one.writtenRouters(id).isEmpty())) {
+ for (Definition one : group) {
+  group.stream().filter(other -> one.variant.hasOtherOrigin(other.variant) && !one.variant.project().equals(other.variant.project()))
+    .findFirst().ifPresent(other -> report(one, Type.MIXED, id, other));
+ }
+}
   }
 
   private void separateVersions(ObjectId id, List<Definition> group) {

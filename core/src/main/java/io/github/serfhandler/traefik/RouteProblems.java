@@ -1,4 +1,5 @@
 package io.github.serfhandler.traefik;
+import java.util.LinkedHashMap;
 import io.github.serfhandler.discovery.SnapshotListener;
 import java.util.stream.Stream;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -65,7 +66,7 @@ if (!basis.equals(examined)) { examined = basis;
               .values()
               .stream()
               .flatMap(all -> examine(all.stream().flatMap(this::members).toList(), current))
-              .distinct()
+              
               .toList();
     }
     return problems;
@@ -92,7 +93,7 @@ private Stream<Member> members(Instance instance) {
             entry ->
                 new Member(
                     instance.node(),
-                    entry.id().replaceFirst(".+:([^:]+):\\d+(:udp)?$", "$1"),
+                    Listing.nameOf(entry.id()),
                     service,
                     Variant.of(name, entry.id(), entries.size() > 1 ? entry.labels() : labels)));
   }
@@ -103,15 +104,15 @@ private Stream<Member> members(Instance instance) {
     RoutePlan plan = new RoutePlan(examples.keySet());
     // A Traefik that reads all products may find an object that this product lacks.
     boolean seesAll = isJoined || current.catalog().products().size() < 2;
-    List<Problem> found = new ArrayList<>();
+    Map<List<?>, Problem> found = new LinkedHashMap<>();
     for (Member one : members) {
       Conflict conflict = plan.conflict(one.variant()).orElse(null);
       if (conflict != null && (isJoined || one.node().equals(current.self())) && one.variant().isContainer()) {
         boolean isNote = conflict.type() == Type.RENAMED || (conflict.type() == Type.UNDEFINED && !seesAll);
         String other = examples.getOrDefault(conflict.other(), "");
-        found.add(conflict.problem(isNote ? Severity.NOTE : Severity.WARNING, one.name(), other).naming(one.service()));
+        found.putIfAbsent(List.of(one.name(), conflict.type()), conflict.problem(isNote ? Severity.NOTE : Severity.WARNING, one.name(), other).naming(one.service()));
       }
     }
-    return found.stream();
+    return found.values().stream();
   }
 }

@@ -19,6 +19,7 @@ import io.github.serfhandler.traefik.ObjectId.Kind;
  *
  * @param routes the alternatives of the rule, each with the options that decide where it applies
  * @param hosts the host names in the rule; empty if it may match any
+ * @param path the beginning of all paths that the rule matches; may be empty
  * @param entryPoints empty if the router uses all
  * @param protections the types of the middlewares that may deny access, the names of those that are
  *     defined elsewhere, and the TLS options, which may demand a client certificate
@@ -30,11 +31,13 @@ record Router(
     boolean hasDefaultRule,
     Set<String> routes,
     Set<String> hosts,
-    List<String> entryPoints,
-    Set<String> protections,
+    String path,
+long priority,
+List<String> entryPoints, Set<String> protections,
     boolean isRedirect) {
   private static final Pattern HOST = Pattern.compile("\\(*host(?:sni)?\\(`([^`*]+)`\\).*");
-  private static final Pattern OR = Pattern.compile("\\|\\|");
+  private static final Pattern PATH = Pattern.compile("[^|!]*path(?:prefix)?\\(`([^`{]+)`\\)[^|!]*");
+private static final Pattern OR = Pattern.compile("\\|\\|");
 
   /** The types of middleware that do not decide who gets access. */
   private static final Pattern HARMLESS =
@@ -49,11 +52,12 @@ record Router(
     String text = rule.orElse(isHttp ? "Host(`" + name + "`)" : "").toLowerCase(Locale.ROOT);
     List<String> entryPoints =
         tags.option(id, "entrypoints").map(TraefikTag::names).orElse(List.of());
-    String scope =
+    String priority = tags.option(id, "priority").map(TraefikTag::value).orElse("");
+boolean hasTls = tags.options(id).stream().anyMatch(tag -> tag.option().startsWith("tls"));
+String scope =
         id.protocol()
             + new TreeSet<>(entryPoints)
-            + tags.option(id, "priority").map(TraefikTag::value).orElse("")
-            + tags.options(id).stream().anyMatch(tag -> tag.option().startsWith("tls"));
+            + priority + hasTls;
     text = text.replaceAll("\\s", "").replace('"', '`');
     List<String> alternatives = OR.splitAsStream(text).toList();
     List<Matcher> hosts = alternatives.stream().map(HOST::matcher).toList();
@@ -63,7 +67,8 @@ record Router(
     boolean isRedirect = types.equals(Set.of("redirectscheme")) || service.name().endsWith("@internal");
     types.removeIf(Router::isHarmless);
     tags.option(id, "tls.options").ifPresent(tag -> types.add("tls.options=" + tag.value()));
-    return new Router(
+    Matcher path = PATH.matcher(text);
+return new Router(
         id,
         service,
         isHttp && rule.isEmpty(),
@@ -71,9 +76,11 @@ record Router(
         hosts.stream().allMatch(Matcher::matches)
             ? hosts.stream().map(host -> host.group(1)).collect(Collectors.toSet())
             : Set.of(),
+path.matches() ? path.group(1) : "",
+priority.matches("-?[1-9]\\d{0,17}") ? Long.parseLong(priority) : rule.orElse("").length(),
         entryPoints,
         types,
-        isRedirect && !scope.endsWith("true"));
+        isRedirect && !hasTls);
   }
 
   /** Returns the types of an object's middlewares, or the names of those defined elsewhere. */
@@ -107,7 +114,7 @@ boolean servesSameSite(Router other) {
 
   /** Returns false only if no request can match both routers. */
   boolean mayOverlap(Router other) {
-    return mayOverlap(hosts, other.hosts) && mayOverlap(entryPoints, other.entryPoints);
+    return mayOverlap(hosts, other.hosts) && mayOverlap(entryPoints, other.entryPoints) && (path.startsWith(other.path) || other.path.startsWith(path));
   }
 
   private static boolean mayOverlap(Collection<String> one, Collection<String> other) {

@@ -22,7 +22,7 @@ public record TraefikTag(String text, ObjectId id, String option) {
 
   private static final Pattern KEY =
       Pattern.compile(
-          "traefik\\.(http|tcp|udp)\\.(?ius)(router|service|middleware)s\\.([^.=]+)\\.([^=]+)=.*");
+          "traefik\\.(?ius)(http|tcp|udp)\\.(router|service|middleware)s\\.([^.=]+)\\.([^=]+)=.*");
   private static final Pattern INDEX = Pattern.compile("\\[[^\\]]*]");
   private static final Pattern OWN_PROVIDER = Pattern.compile("@(docker|consulcatalog)$");
 
@@ -33,7 +33,7 @@ public record TraefikTag(String text, ObjectId id, String option) {
       return Optional.empty();
     }
     Kind kind = Kind.valueOf(fold(key.group(2)).toUpperCase(Locale.ROOT));
-    ObjectId id = new ObjectId(key.group(1), kind, fold(key.group(3)));
+    ObjectId id = new ObjectId(fold(key.group(1)), kind, fold(key.group(3)));
     return Optional.of(new TraefikTag(text, id, fold(key.group(4))));
   }
 

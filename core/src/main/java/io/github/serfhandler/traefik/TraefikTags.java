@@ -1,4 +1,5 @@
 package io.github.serfhandler.traefik;
+import java.util.stream.Collectors;
 import java.util.function.ToIntFunction;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -69,6 +70,17 @@ public final class TraefikTags {
     return option(router, "service").flatMap(tag -> tag.references().stream().findFirst());
   }
 
+/** Returns the HTTP routers that take requests away from any of these, with their services. */
+public Map<ObjectId, ObjectId> overriding(Predicate<ObjectId> isOwn) {
+ List<Router> routers = ids("http", Kind.ROUTER).stream()
+   .flatMap(id -> serviceOf(id).map(service -> Router.of(this, id, service, "")).stream())
+   .filter(router -> !router.hasDefaultRule()).toList();
+ List<Router> own = routers.stream().filter(router -> isOwn.test(router.id()) && !router.isRedirect()).toList();
+ return routers.stream()
+   .filter(router -> defines(router.service()) && own.stream().anyMatch(one -> router.priority() > one.priority() && router.mayOverlap(one)))
+   .collect(Collectors.toMap(Router::id, Router::service));
+}
+
   /** Returns all tags, with those of objects in the given form. */
   List<String> texts(Function<TraefikTag, String> form) {
     return Stream.concat(others.stream(), options().map(form)).toList();
@@ -130,16 +142,27 @@ public final class TraefikTags {
    */
   public List<String> select(Predicate<ObjectId> isKept) {
     TraefikTags kept = new TraefikTags(others);
-    options().filter(tag -> isKept.test(tag.id())).forEach(tag -> kept.add(tag.text()));
+    for (TraefikTag tag : options().filter(one -> isKept.test(one.id())).toList()) {
+ if (tag.option().equals("service") && tag.references().stream().anyMatch(id -> defines(id) && !isKept.test(id))) {
+  kept.add(tag.key() + "=" + PLACEHOLDER + 1); // The router responds with an error.
+  kept.add(placeholder(tag.id().protocol(), 1));
+ } else {
+  kept.add(tag.text());
+ }
+}
     for (String protocol : kept.protocols()) {
       int needed = protocol.equals("http") && kept.ids(protocol, Kind.ROUTER).isEmpty() ? 2 : 1;
       for (int i = 1; kept.ids(protocol, Kind.SERVICE).size() < needed; i++) {
         kept.add(
-            new ObjectId(protocol, Kind.SERVICE, PLACEHOLDER + i) + "." + TraefikTag.SERVER_PORT + "=0");
+            placeholder(protocol, i));
       }
     }
     return kept.texts(TraefikTag::text);
   }
+
+private static String placeholder(String protocol, int number) {
+ return new ObjectId(protocol, Kind.SERVICE, PLACEHOLDER + number) + "." + TraefikTag.SERVER_PORT + "=0";
+}
 
 /** Returns whether {@link #select} has added a tag. */
 public static boolean isPlaceholder(String tag) {

@@ -1,4 +1,5 @@
 package io.github.serfhandler.traefik;
+import io.github.serfhandler.catalog.Listing;
 import java.util.Collection;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import java.util.List;
@@ -14,11 +15,10 @@ import java.util.regex.Pattern;
 public record Variant(String service, String origin, boolean isContainer, List<String> tags) {
   /**
    * The metadata key that says what runs in a container whose service no label has named: the
-   * image, which a space and the Compose service may follow.
+   * image, and for Compose a space and {@code PROJECT/SERVICE}.
    */
   public static final String ORIGIN = "container_origin";
 
-  private static final Pattern CONTAINER_ID = Pattern.compile(".+:[^:]+:\\d+(:udp)?");
   private static final String PORT = TraefikTag.SERVER_PORT + "=";
 
   /** Returns the variant of a registration, whose ID is empty if it was generated. */
@@ -26,7 +26,7 @@ public record Variant(String service, String origin, boolean isContainer, List<S
     return new Variant(
         service,
         labels.meta().getOrDefault(ORIGIN, ""),
-        CONTAINER_ID.matcher(id).matches(),
+        !Listing.nameOf(id).equals(id),
         isEnabled(labels.tags())
             ? labels.tags().stream()
                 .filter(tag -> tag.startsWith("traefik."))
@@ -50,6 +50,11 @@ public record Variant(String service, String origin, boolean isContainer, List<S
   String image() {
     return origin.split(" ", 2)[0];
   }
+
+/** Returns the Compose project; empty if it is unknown. */
+String project() {
+ return origin.replaceAll("^\\S*\\s?|/.*", "");
+}
 
   boolean hasOtherOrigin(Variant other) {
     return !origin.isEmpty() && !other.origin.isEmpty() && !origin.equals(other.origin);

@@ -80,7 +80,8 @@ private static final String UNUSED = "traefik.http.services.serf-handler-unused-
                 web("SERVICE_TAGS=a", "SERVICE_NAME="),
                 web("traefik.enable=false", SERVER_PORT + 80),
                 web(TRAEFIK).variables("SERVICE_IGNORE=false"),
-                web(TRAEFIK, "com.docker.compose.oneoff=True")))
+                web("Traefik.Enable=true"),
+web(TRAEFIK, "com.docker.compose.oneoff=True")))
         .noneMatch(container -> parse(container).asksForRegistration());
   }
 
@@ -192,6 +193,7 @@ private static final String UNUSED = "traefik.http.services.serf-handler-unused-
     "traefik.http.services.a.loadBalancer.server.URL=http://other.test, server.url",
 "traefik.http.services.a.loadbalancer.ſerver.url=http://other.test, server.url",
 "traefik.http.services.a.loadbalancer.server[0].url=http://other.test, server.url",
+"traefik.http.services.a.weighted.services[0].name=b, weighted",
     "SERVICE_TAGS=traefik.tcp.services.a.loadbalancer.server.address=other.test:1, server.address"
   })
   void namesAnInvalidLabel(String label, String named) {
@@ -276,6 +278,18 @@ void givesEachPortOnlyItsOwnRouters() {
 }
 
 @Test
+void keepsTheRequestsForAMissingPortAwayFromTheOthers() {
+ String admin = "traefik.http.routers.admin.rule=Host(`a`) && PathPrefix(`/admin`)";
+ String link = "traefik.http.routers.admin.service=";
+ TestContainer site = web(TRAEFIK, RULE, "traefik.http.routers.a.service=a", SERVER_PORT + 80, admin, link + "admin", "traefik.http.services.admin.loadbalancer.server.port=81");
+ assertThat(of(site).services.get(0).tags()).contains(RULE, admin, link + "serf-handler-unused-1", UNUSED.formatted(1));
+
+ List<LocalService> both = of(site.port("81/tcp", ":8081")).services;
+ assertThat(both.get(0).tags()).contains(RULE).containsAll(both.get(1).tags());
+ assertThat(both.get(1).tags()).contains(admin).doesNotContain(RULE);
+}
+
+@Test
 void keepsTraefikFromGuessingARouterOrAService() {
  ContainerServices found = of(web(TRAEFIK, RULE, SERVER_PORT + 80, "traefik.http.services.metrics.loadbalancer.server.port=9100").port("9100/tcp", ":9100"));
  assertThat(found.services).hasSize(2).allSatisfy(one -> assertThat(one.tags()).contains(UNUSED.formatted(1)).doesNotContain(RULE));
@@ -304,8 +318,8 @@ void keepsDockersNameOfAServiceToWhichARouterRefers() {
 @Test
 void statesTheOriginUnlessALabelNamesTheService() {
  TestContainer blog = web(TRAEFIK, RULE, "com.docker.compose.service=web", "com.docker.compose.project=blog");
- assertThat(only(blog).meta()).containsEntry("container_origin", "app");
- assertThat(only(blog.variables("SERVICE_NAME=api")).meta()).containsEntry("container_origin", "app web-blog");
+ assertThat(only(web(TRAEFIK)).meta()).containsEntry("container_origin", "app");
+ assertThat(only(blog.variables("SERVICE_NAME=api")).meta()).containsEntry("container_origin", "app blog/web");
  assertThat(only(web("SERVICE_NAME=api")).meta()).isEmpty();
 }
 
@@ -316,8 +330,8 @@ void reportsRoutersThatHaveNotOptedIn() {
 }
 
 @ParameterizedTest
-@CsvSource({"http://auth:9091/x?rd=https://a.test, 1", "http://u:hunter2@auth_1, 1", "http://host.docker.internal/, 1", "http://auth.site_default:1, 1", "https://auth.example.com/, 0", "https://u:p@auth.example.com/, 0", "http://10.0.0.1:1, 0", "http://localhost:1, 0", "http://[::1]:1, 0"})
-void reportsAForwardAuthAddressThatOnlyDockerResolves(String address, int problems) {
+@CsvSource({"http://auth:9091/x?rd=https://a.test, 1", "http://u:hunter2@auth_1, 1", "http://host.docker.internal/, 1", "http://auth.site_default:1, 1", "https://auth.example.com/, 0", "https://u:p@auth.example.com/, 0", "http://10.0.0.1:1, 0", "http://localhost:1, 1", "http://[::1]:1, 1"})
+void reportsAForwardAuthAddressThatIsLocalToTheMachine(String address, int problems) {
  String label = "traefik.http.middlewares.m.forwardAuth.address=" + address;
  ContainerServices found = of(web(TRAEFIK, RULE, label, "traefik.http.routers.a.middlewares=m"));
  assertThat(found.problems).hasSize(problems).allSatisfy(one -> assertThat(one.reason()).contains("forwardauth.address").doesNotContain("hunter2"));

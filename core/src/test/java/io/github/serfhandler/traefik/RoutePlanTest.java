@@ -30,7 +30,7 @@ class RoutePlanTest {
 
  private Variant add(String service, String id, String origin, String... labels) {
   List<String> tags = new ArrayList<>(List.of(TraefikTags.ENABLE));
-  Stream.of(labels).forEach(label -> tags.add((label.startsWith("tcp.") ? "traefik." : "traefik.http.") + label));
+  Stream.of(labels).forEach(label -> tags.add((label.startsWith("tcp.") ? "traefik." : "traefik.HTTP.") + label));
   Variant variant = Variant.of(service, id, new ServiceMetadata(tags, Map.of(Variant.ORIGIN, origin)));
   all.add(variant);
   return variant;
@@ -59,7 +59,7 @@ class RoutePlanTest {
  }
 
  private void assertWithheld(Variant one, Type type) {
-  assertThat(targets(one)).isEmpty();
+  assertThat(targets(one)).map(ObjectId::name).isEqualTo(type == Type.UNPROTECTED ? List.of() : List.of(TraefikTags.PLACEHOLDER + 1));
   assertThat(served(one).ids(Kind.SERVICE)).allMatch(id -> id.name().startsWith(TraefikTags.PLACEHOLDER));
   assertThat(conflict(one)).contains(type);
  }
@@ -106,6 +106,28 @@ class RoutePlanTest {
   assertSeparate(web(rule, "tcp.routers.db.entrypoints=a"), web(rule, "tcp.routers.db.entrypoints=b"));
  }
 
+@Test
+void tellsRoutersApartByTheirPaths() {
+ assertSeparate(web("routers.web.rule=PathPrefix(`/a`)"), web("routers.web.rule=PathPrefix(`/b`)", USES, PASSWORD + "a"));
+}
+
+@Test
+void mergesOtherImagesOnlyIfAllNamesAndRulesAreEqual() {
+ Variant old = web(BLOG, SERVICE);
+ assertThat(targets(container("next", "caddy", BLOG, SERVICE))).isNotEmpty().isEqualTo(targets(old));
+ assertThat(conflict(old)).contains(Type.MIXED);
+ assertWithheld(container("wiki", "wiki", BLOG + " || Host(`wiki`)", SERVICE), Type.AMBIGUOUS);
+}
+
+@Test
+void withholdsRoutersWhoseProjectsEachDefineTheService() {
+ Variant blog = container("front-blog", "x blog/front", BLOG, "routers.web.service=web", "services.own.loadbalancer.server.port=1");
+ Variant wiki = container("front-wiki", "x wiki/front", "routers.wiki.rule=Host(`wiki`)", "routers.wiki.service=web");
+ assertUnchanged(blog, wiki, container("back-blog", "x blog/back", SERVICE));
+ assertThat(conflict(container("back-wiki", "x wiki/back", SERVICE))).contains(Type.MIXED);
+ assertWithheld(wiki, Type.SHARED);
+}
+
  @Test
  void keepsAllReplicasWhileAnUpdateAddsAHostName() {
   Variant old = web(BLOG);
@@ -126,12 +148,13 @@ class RoutePlanTest {
   Variant guarded = web((BLOG + " " + labels).split(" ", -1));
   assertWithheld(web(BLOG + " || Host(`www`)", "routers.other.rule=PathPrefix(`/`)"), Type.UNPROTECTED);
   assertWithheld(web(BLOG, USES, COMPRESS), Type.UNPROTECTED);
+assertWithheld(web("routers.former.rule=Host(`blog`)"), Type.UNPROTECTED);
   assertThat(targets(guarded)).isNotEmpty();
  }
 
  @Test
  void withholdsApplicationsThatClaimTheSameRequests() {
-  List<Variant> rivals = List.of(container("a", "nginx", BLOG), container("b", "nginx", BLOG), container("api", "python web-blog"), container("api", "python web-payroll"));
+  List<Variant> rivals = List.of(container("a", "nginx", BLOG), container("b", "nginx", BLOG), container("api", "python blog/web"), container("api", "python payroll/web"));
   rivals.forEach(one -> assertWithheld(one, Type.AMBIGUOUS));
  }
 

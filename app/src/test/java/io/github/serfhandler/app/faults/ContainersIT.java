@@ -202,6 +202,8 @@ void keepsApplicationsApartThatShareAVariable() {
    .filteredOn(tag -> tag.matches("traefik.http.routers.web-(\\w+).service=api-\\1"))
    .hasSize(2).doesNotHaveDuplicates();
  fleet.awaitProblem("route_conflict", "the container blog", "payroll on docker1");
+Host.Output why = fleet.host().command("why blog", Waiting.PATIENT);
+assertThat(why.out()).contains("on docker1 (blog)").doesNotContain("(payroll)");
 
  fleet.docker().run("rm", "--force", "payroll");
  assertThat(tags(fleet.awaitInRotation("api", fleet.endpoint("blog")).get(0))).containsOnly("traefik.enable=true", "traefik.http.routers.web.rule=Host(`blog`)");

@@ -55,7 +55,7 @@ class InstanceDrainTest {
   }
 
   private void run(String id, String name, int port) {
-    assertThat(registrar.registerContainer(service(id, name, port))).isTrue();
+    assertThat(registrar.registerContainer(service(id, name, port))).isTrue(, /* ownsPort= */ false);
   }
 
   private DrainRequest.Outcome drain(String name) {

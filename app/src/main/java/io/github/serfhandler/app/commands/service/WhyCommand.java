@@ -1,4 +1,6 @@
 package io.github.serfhandler.app.commands.service;
+import io.github.serfhandler.problem.ProblemCode;
+import org.jspecify.annotations.Nullable;
 
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
@@ -73,6 +75,7 @@ public final class WhyCommand {
   private final FileStore store = Factories.store(notice -> {});
   private final List<FileSpec> files;
   private final List<String> warnings = new ArrayList<>();
+private @Nullable List<Problem> reported;
 
   private WhyCommand(Invocation invocation, SerfReader client) {
     this.invocation = invocation;
@@ -107,7 +110,7 @@ public final class WhyCommand {
       for (String one : named.isEmpty() ? Set.of(service) : named) {
         instances.addAll(command.explain(one, named.isEmpty() ? "" : typed));
       }
-      command.warnings.forEach(invocation::warn);
+      command.warnings.stream().distinct().forEach(invocation::warn);
       command.agent.timeoutWarning().ifPresent(invocation::warn);
       if (named.isEmpty() && !invocation.value(Rows.FORMAT)) {
         command.printOtherConsumers(service, invocation.argument(1));
@@ -209,19 +212,28 @@ public final class WhyCommand {
                   nodes -> ClusterReport.reasons(settings, client, nodes),
                   name -> LocalInstance.reason(agent, name))
               .explain(wanted, node);
-      List<Problem> problems = new ArrayList<>();
-      if (agent.isRunning()) {
-        problems.addAll(ClusterReport.read(settings, agent, true, Optional.empty()).problems());
-      }
-      node.ifPresent(name -> problems.removeIf(one -> !one.nodes().contains(name)));
-      return List.of(WhyMissing.withContainers(missing, wanted.service(), problems));
+      return List.of(WhyMissing.withContainers(missing, wanted.service(), problems()));
     }
-    Knowledge known = knowledge(wanted, found);
+    boolean hasContainer = found.stream().flatMap(one -> ids(one.node, one.service, id).stream()).anyMatch(one -> !one.id().equals(one.name()));
+for (Problem one : hasContainer ? problems() : List.<Problem>of()) {
+  if (WhyMissing.concerns(one, id.isEmpty() ? wanted.service() : id) || (one.code() == ProblemCode.ROUTE_CONFLICT && one.about().equals(ServiceTags.withoutPort(service)))) {
+    warnings.add(one.toString());
+  }
+}
+Knowledge known = knowledge(wanted, found);
     return found.stream()
         .map(one -> WhyInstance.of(one.node, one.service, ids(one.node, one.service, id), known))
         .sorted(Comparator.comparing(WhyInstance::worst).reversed())
         .toList();
   }
+
+/** Returns the problems of the node in question, or of all nodes. They are queried only once. */
+private List<Problem> problems() throws InterruptedException {
+ if (reported == null) {
+  reported = agent.isRunning() ? ClusterReport.read(settings, agent, true, Optional.empty()).problems() : List.of();
+ }
+ return reported.stream().filter(one -> invocation.argument(1).map(one.nodes()::contains).orElse(true)).toList();
+}
 
   private Knowledge knowledge(ServiceRegistration service, List<Announced> found)
       throws InterruptedException {

@@ -103,18 +103,26 @@ record WhyMissing(
   static WhyInstance withContainers(WhyInstance missing, String name, List<Problem> problems) {
     List<WhyInstance.Step> steps = new ArrayList<>(missing.steps());
     for (Problem one : problems) {
-      boolean isContainer = one.code().name().startsWith("CONTAINER_");
-      if (isContainer && words(one.about()).containsAll(words(name))) {
+      if (concerns(one, name)) {
         steps.add(
             0,
             WhyInstance.condition(Result.FAIL, "container", one.fix("").toString(), one.remedy()));
-      } else if ((isContainer && !one.isNote()) || one.code() == ProblemCode.MORE_PROBLEMS) {
+      } else if ((isOfContainer(one) && !one.isNote()) || one.code() == ProblemCode.MORE_PROBLEMS) {
         String finding = "possibly related: " + one.because("").fix("");
         steps.add(WhyInstance.condition(Result.WARN, "container", finding, one.remedy()));
       }
     }
     return new WhyInstance(missing.name(), List.of(), steps);
   }
+
+/** Returns whether a problem concerns a container whose name has all words of this name. */
+static boolean concerns(Problem problem, String name) {
+ return isOfContainer(problem) && words(problem.about()).containsAll(words(name));
+}
+
+private static boolean isOfContainer(Problem problem) {
+ return problem.code().name().startsWith("CONTAINER_");
+}
 
   private static List<String> words(String name) {
     return List.of(name.toLowerCase(Locale.ROOT).split("[-_.]", -1));
