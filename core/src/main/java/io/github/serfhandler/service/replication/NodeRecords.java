@@ -95,6 +95,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     /** When the node lost the record tag; null while it has the tag. */
     @Nullable Long lostAt;
 
+    /** When this node's own record was restored, if it supersedes every other hash. */
+    @Nullable Long restoredAt;
+
     /** Cache of the last merge: this input node, whether the copy was newer, and the result. */
     @Nullable Node from;
 
@@ -408,6 +411,16 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     keep(copy, /* isInUse= */ true);
   }
 
+  /** Restores this node's own record, whose last changes may not have reached the tags. */
+  synchronized void restoreOwn(NodeRecord record) {
+    Copy copy = new Copy(record, Instant.now());
+    // The copy is saved before each tag update, so the tags cannot be newer than an equal record.
+    if (get(record.node()).filter(saved -> saved.hash().equals(record.hash())).isPresent()) {
+      copy.restoredAt = nanoTime.getAsLong();
+    }
+    keep(copy, /* isInUse= */ true);
+  }
+
   /** Stores this node's own record, which applies regardless of the tags. */
   void putOwn(NodeRecord record) {
     NodeRecord last;
@@ -491,7 +504,8 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   /** Returns since when a node's tags have lacked the hash of its copy; null if that is unknown. */
   private static @Nullable Long tagStaleSince(Copy copy, Node node) {
     String hash = node.tags().get(Node.RECORD);
-    return hash == null ? copy.lostAt : copy.replaced.get(hash);
+    boolean isRestored = copy.restoredAt != null && !copy.record.hash().equals(hash);
+    return hash == null ? copy.lostAt : isRestored ? copy.restoredAt : copy.replaced.get(hash);
   }
 
   /**

@@ -20,7 +20,6 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -250,7 +249,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     this.requests = new RecordRequests(records, this::sendsUnasked, random, now);
     this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
     files.read(records);
-    own.record().ifPresent(record -> records.restore(record, Instant.now()));
+    own.record().ifPresent(records::restoreOwn);
     records.onChange(listener);
     own.onFlush(() -> files.writeCopy(records, self));
     own.addListener(
