@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.config.TombstoneArchive.Deletion;
+import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
@@ -414,6 +415,7 @@ class ConfigFiles {
   /** Renames a history file that cannot be read, and returns its new path. */
   Path setRecordAside(Key key) {
     Path broken = beside(key, RECORD + BROKEN);
+    DamagedFiles.keep(store, record(key));
     batch.rename(record(key), broken);
     return broken;
   }

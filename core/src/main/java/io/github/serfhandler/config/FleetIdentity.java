@@ -1,5 +1,6 @@
 package io.github.serfhandler.config;
 
+import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.util.Sha256;
@@ -77,6 +78,9 @@ public final class FleetIdentity {
       String text =
           bytes.isPresent() ? new String(bytes.get(), StandardCharsets.US_ASCII).strip() : "";
       id = isValid(text) ? text : "";
+      if (bytes.isPresent() && id.isEmpty()) {
+        DamagedFiles.keep(store, file);
+      }
     }
     return id.isEmpty() ? Optional.empty() : Optional.of(id);
   }

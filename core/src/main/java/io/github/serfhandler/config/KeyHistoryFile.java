@@ -1,6 +1,7 @@
 package io.github.serfhandler.config;
 
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.FileStore.Part;
 import io.github.serfhandler.files.StoreException;
@@ -121,7 +122,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
     String access = "";
     int end = line;
     try {
-      JsonObject object = JsonValue.parse(Arrays.copyOf(bytes, line)).asObject();
+      JsonObject object = JsonValue.parse(Checksum.verify(Arrays.copyOf(bytes, line))).asObject();
       long format = object.required("format").asLong();
       if (format > FORMAT) {
         throw new NewerFormatException(format);
@@ -143,7 +144,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
         }
         contents.add(Arrays.copyOfRange(bytes, start, end));
       }
-    } catch (JsonException | RejectedException e) {
+    } catch (JsonException | RejectedException | IllegalArgumentException e) {
       throw new BrokenException(String.valueOf(e.getMessage()));
     }
     if (entries.isEmpty()) {
@@ -289,7 +290,7 @@ record KeyHistoryFile(List<Entry> entries, List<byte[]> contents, String access)
       first.put("access", access);
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.writeBytes(first.build().compact().getBytes(StandardCharsets.UTF_8));
+    out.writeBytes(Checksum.add(first.build().compact()).getBytes(StandardCharsets.UTF_8));
     out.write('\n');
     for (byte[] content : contents) {
       out.writeBytes(content);

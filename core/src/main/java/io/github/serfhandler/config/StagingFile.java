@@ -1,8 +1,9 @@
 package io.github.serfhandler.config;
 
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.nio.charset.StandardCharsets;
@@ -34,11 +35,11 @@ record StagingFile(LentVersion staged, Optional<JsonObject> content) {
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return Optional.empty();
     }
-    try {
-      return store.read(file, MAX_BYTES).flatMap(bytes -> parse(JsonValue.parse(bytes).asObject()));
-    } catch (JsonException | RejectedException | ArithmeticException e) {
-      return Optional.empty(); // The key's value file then counts as edited.
-    }
+    // If the file is damaged, the key's value file counts as edited.
+    return store
+        .read(file, MAX_BYTES)
+        .flatMap(bytes -> StateFile.parse(store, file, bytes, json -> parse(json.asObject())))
+        .orElse(Optional.empty());
   }
 
   private static Optional<StagingFile> parse(JsonObject object) {
@@ -86,7 +87,7 @@ record StagingFile(LentVersion staged, Optional<JsonObject> content) {
           JsonArray.ofTexts(staged.brokenBefore().stream().sorted().limit(MAX_BROKEN).toList()));
     }
     content.ifPresent(value -> object.put("content", value));
-    return (object.build().compact() + "\n").getBytes(StandardCharsets.UTF_8);
+    return Checksum.add(object.build().compact() + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
   /** Returns the file as it is after a rollback. */

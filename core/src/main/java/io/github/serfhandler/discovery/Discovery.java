@@ -20,6 +20,8 @@ import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfConnectionException;
+import io.github.serfhandler.files.Checksum;
+import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.Originals;
@@ -372,7 +374,8 @@ public final class Discovery {
         selection.productsToSave(
             snapshot.catalog(), snapshot.self(), snapshot.subscription(), lastProducts);
     if (!products.equals(lastProducts)) {
-      store.write(productsFile(confDir), (String.join(":", products) + "\n").getBytes(UTF_8));
+      store.write(
+          productsFile(confDir), Checksum.add(String.join(":", products) + "\n").getBytes(UTF_8));
       lastProducts = products;
     }
   }
@@ -391,9 +394,14 @@ public final class Discovery {
     try {
       Optional<byte[]> bytes = files.read(productsFile(confDir), MAX_PRODUCTS_BYTES);
       if (bytes.isPresent()) {
-        products.addAll(NameRules.parts(new String(bytes.get(), UTF_8)));
-        products.removeIf(product -> !NameRules.isLegal(product));
+        String text = new String(Checksum.verify(bytes.get()), UTF_8);
+        products.addAll(NameRules.parts(text));
+        if (products.removeIf(product -> !NameRules.isLegal(product)) || !text.endsWith("\n")) {
+          DamagedFiles.keep(files, productsFile(confDir));
+        }
       }
+    } catch (IllegalArgumentException e) {
+      DamagedFiles.keep(files, productsFile(confDir));
     } catch (StoreException e) {
       warnings.accept(String.valueOf(e.getMessage()));
     }

@@ -12,6 +12,8 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.discovery.legacy.LegacyGuardFormat;
+import io.github.serfhandler.files.Checksum;
+import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.util.Addresses;
@@ -51,7 +53,7 @@ import java.util.function.Consumer;
  * </pre>
  *
  * <p>Older versions omit the numbers after {@code false} in the {@code wave} line, and can also
- * read this format.
+ * read this format. That line ends with a {@link Checksum}.
  */
 public final class GuardStateFile {
   /** The name of the file. */
@@ -88,6 +90,7 @@ public final class GuardStateFile {
     } catch (StoreException e) {
       warnings.accept(String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+      DamagedFiles.keep(store, file);
       warnings.accept(
           file + " is corrupt and is ignored: " + SafeText.escape(String.valueOf(e.getMessage())));
     }
@@ -180,7 +183,7 @@ public final class GuardStateFile {
     out.append('\t').append(wave.last().toEpochMilli()).append('\t').append(wave.growing());
     out.append('\t').append(wave.alive()).append('\t').append(wave.left());
     out.append('\t').append(wave.lost()).append('\t').append(wave.forgotten());
-    return out.append('\n').append(END).toString();
+    return Checksum.add(out.append('\n').toString()) + END;
   }
 
   private static void instances(
@@ -222,6 +225,7 @@ public final class GuardStateFile {
     String product = "";
     String service = "";
     Wave wave = GuardState.EMPTY.wave();
+    Checksum.verify(text.substring(0, text.length() - END.length()).getBytes(UTF_8));
     String lines = text.substring(HEADER.length(), text.length() - END.length() - 1);
     for (String line : lines.split("\n", -1)) {
       String[] field = line.split("\t", -1);

@@ -2,10 +2,7 @@ package io.github.serfhandler.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.problem.Incident;
-import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
@@ -21,12 +18,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiFunction;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A private JSON file in {@link StateFile#FOLDER} whose changes can be appended to a journal, so
+ * A private JSON array in {@link StateFile#FOLDER} whose changes can be appended to a journal, so
  * that the cost of a change does not depend on the size of the file. Every write is durable. Not
  * thread-safe.
  *
@@ -35,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * space and one change in JSON. A process appends only to a journal that it has started itself, so
  * no change follows a line that a crash has left incomplete.
  *
+ * <p>{@code NAME.length} holds the acknowledged length of the journal, which distinguishes a
+ * truncation from a torn write. It is not synced, so it is only a lower bound.
+ *
  * <p>The file is rewritten and the journal deleted when the journal would become larger than the
  * file. A small file is always rewritten.
  */
@@ -42,13 +42,13 @@ public final class JournaledFile {
   /** The size below which a rewrite costs about as much as an append. */
   private static final int SMALL_BYTES = 16 * 1024;
 
-  private static final int MAX_BYTES = 64 * 1024 * 1024;
   private static final int CHECKSUM_BYTES = 4;
   private static final FileAccess PRIVATE = FileAccess.mode(0600);
 
   private final FileStore store;
   private final Path file;
   private final Path journal;
+  private final Path length;
   private final Logger log;
 
   /** The file as this process wrote it; missing if the next change has to rewrite it. */
@@ -68,64 +68,94 @@ public final class JournaledFile {
     this.store = store;
     this.file = confDir.resolve(StateFile.FOLDER).resolve(name + ".json");
     this.journal = file.resolveSibling(name + ".journal");
+    this.length = file.resolveSibling(name + ".length");
     this.log = log;
   }
 
   /**
-   * Reads the file and its journal, which another process may be writing. A corrupt file is ignored
-   * with a warning.
+   * Reads the file and its journal, which another process may be writing.
    *
-   * @param missing the result if the file is missing or unusable
-   * @param parser receives the content of the file and the changes since, and may throw {@link
-   *     JsonException}
+   * @param recovery returns the intact entries in the text of a damaged file
+   * @param replay applies the intact changes to the entries
    */
-  public <T> T read(T missing, BiFunction<JsonValue, List<JsonValue>, T> parser) {
-    // In this order, a concurrent rewrite only makes the journal void.
-    List<String> lines = readJournal();
-    try {
-      Optional<byte[]> bytes = store.read(file, MAX_BYTES);
-      if (bytes.isEmpty()) {
-        return missing;
+  public List<JsonValue> read(
+      Function<String, List<JsonValue>> recovery, BinaryOperator<List<JsonValue>> replay) {
+    // In this order, a concurrent rewrite only makes the length and the journal void.
+    Optional<String> acknowledged = text(length).flatMap(JournaledFile::content);
+    Optional<String> text = text(journal);
+    Optional<byte[]> saved = StateFile.bytes(store, file, log);
+    String savedText = saved.map(bytes -> new String(bytes, UTF_8)).orElse("");
+    Optional<List<JsonValue>> intact =
+        saved.flatMap(json -> StateFile.parse(store, file, json, all -> all.asArray().elements()));
+    List<JsonValue> entries = intact.orElseGet(() -> recovery.apply(savedText));
+    String actual = saved.map(JournaledFile::hash).orElse("");
+    long minBytes =
+        acknowledged
+            .filter(one -> one.startsWith(actual + " ") && Files.exists(length))
+            .map(one -> Long.parseLong(one.substring(actual.length() + 1)))
+            .orElse(0L);
+    isDue = minBytes > 0 || (saved.isPresent() && intact.isEmpty());
+    if (text.isEmpty() || (saved.isEmpty() && Files.exists(file))) {
+      if (minBytes > 0) {
+        DamagedFiles.keep(store, length);
       }
-      boolean applies = !lines.isEmpty() && lines.get(0).equals(hash(bytes.get()));
-      T result = parser.apply(JsonValue.parse(bytes.get()), applies ? changes(lines) : List.of());
-      isDue = !lines.isEmpty();
-      return result;
-    } catch (StoreException | JsonException e) {
-      warn("ignoring the saved state in " + file, e.getMessage());
-      return missing;
+      return entries;
     }
+    String[] lines = text.get().split("\n", -1);
+    List<JsonValue> replayed = replay.apply(entries, changes(lines, minBytes));
+    boolean isVoid = intact.isPresent() && isOtherHash(lines[0], actual);
+    isDue = true;
+    // Without a checksum, a replaced file cannot be distinguished from a damaged one.
+    if (isVoid
+        ? !Checksum.isIn(savedText) && !replayed.equals(entries)
+        : !lines[0].equals(actual)) {
+      DamagedFiles.keep(store, journal);
+    }
+    return isVoid ? entries : replayed;
   }
 
-  private List<String> readJournal() {
-    try {
-      return store
-          .read(journal, MAX_BYTES)
-          .map(bytes -> new String(bytes, UTF_8).lines().toList())
-          .orElse(List.of());
-    } catch (StoreException e) {
-      warn("ignoring the saved state in " + journal, e.getMessage());
-      return List.of();
-    }
+  /** Returns whether a header is the hash of another file, and not a damaged copy of this hash. */
+  private static boolean isOtherHash(String header, String hash) {
+    return header.matches("[0-9a-f]{64}")
+        && !header.startsWith(hash.substring(0, 16))
+        && !header.endsWith(hash.substring(48));
   }
 
-  private List<JsonValue> changes(List<String> lines) {
+  private Optional<String> text(Path path) {
+    return StateFile.bytes(store, path, log).map(bytes -> new String(bytes, UTF_8));
+  }
+
+  private List<JsonValue> changes(String[] lines, long minBytes) {
     List<JsonValue> changes = new ArrayList<>();
-    for (int i = 1; i < lines.size(); i++) {
-      String json = lines.get(i).substring(lines.get(i).indexOf(' ') + 1);
-      if (lines.get(i).equals(line(json))) {
-        changes.add(JsonValue.parse(json));
-      } else if (i < lines.size() - 1) { // An incomplete last line was never acknowledged.
-        warn("ignoring a saved change in " + journal, "line " + (i + 1) + " is corrupt");
+    long intactBytes = lines[0].length() + 1L;
+    int last = lines.length - (lines[lines.length - 1].isEmpty() ? 2 : 1);
+    boolean isDamaged = false;
+    for (int i = 1; i <= last; i++) {
+      Optional<String> json = content(lines[i]);
+      if (json.isPresent()) {
+        changes.add(JsonValue.parse(json.get()));
+        intactBytes += lines[i].getBytes(UTF_8).length + 1;
+      } else { // A torn write is the last line, and lacks its end or some of its blocks.
+        isDamaged |= i < last || (i < lines.length - 1 && lines[i].indexOf(0) < 0);
       }
+    }
+    if (isDamaged || changes.isEmpty() || intactBytes < minBytes) {
+      DamagedFiles.keep(store, journal);
     }
     return changes;
   }
 
-  private void warn(String summary, @Nullable String reason) {
-    log.log(
-        Level.WARNING,
-        Incident.fallback(ProblemCode.STATE_FILE_DAMAGED, summary, summary + ": " + reason));
+  private static Optional<String> content(String line) {
+    return Optional.of(line.substring(line.indexOf(' ') + 1)).filter(c -> line(c).equals(line));
+  }
+
+  private void writeLength() {
+    try (FileChannel out =
+        Directories.open(length, "rw-------", Set.of(StandardOpenOption.WRITE))) {
+      int unused = out.write(UTF_8.encode(line(hash + " " + journalBytes)));
+    } catch (IOException e) {
+      log.log(Level.DEBUG, "cannot write " + length + ": " + e);
+    }
   }
 
   /**
@@ -151,6 +181,7 @@ public final class JournaledFile {
         append(ByteBuffer.wrap(bytes));
       }
       journalBytes += bytes.length;
+      writeLength();
       return true;
     } catch (IOException | StoreException e) {
       log.log(Level.DEBUG, "cannot append to " + journal + ": " + e);
@@ -179,32 +210,18 @@ public final class JournaledFile {
    * @throws StoreException if that fails
    */
   public void write(String text) {
-    byte[] bytes = text.getBytes(UTF_8);
+    byte[] bytes = Checksum.add(text).getBytes(UTF_8);
     WriteResult unused = store.write(file, ByteBuffer.wrap(bytes), PRIVATE);
     isDue = true;
-    try {
-      // The deletion must be durable, because the new file can equal the journal's file.
-      if (Files.deleteIfExists(journal)) {
-        syncDirectory();
-      }
-    } catch (IOException e) {
-      throw new StoreException("cannot delete", journal, e);
-    }
+    WriteBatch batch = store.batch();
+    List.of(length, journal).forEach(batch::remove);
+    batch.sync(); // The deletion must be durable, because the new file can equal the old one.
     written = FileFingerprint.of(file);
     hash = hash(bytes);
     journalBytes = 0;
     hasWritten = true;
     isDue = false;
     isFailing = false;
-  }
-
-  private void syncDirectory() throws IOException {
-    Path directory = SafePath.parent(journal.toAbsolutePath());
-    try {
-      Directories.sync(directory);
-    } catch (IOException e) { // Some network file systems cannot sync a directory.
-      store.warnOnce(directory, "cannot be synced to the disk: " + e.getMessage());
-    }
   }
 
   /** Like {@link #write}, but logs a failure and leaves it to {@link #retry}. */

@@ -61,9 +61,12 @@ public final class OverwriteJournal {
       Optional<byte[]> now = store.read(target, MAX_BYTES);
       if (recorded.isPresent() && now.isPresent() && recorded.get().length >= Integer.BYTES) {
         ByteBuffer next = ByteBuffer.wrap(recorded.get());
-        byte[] old = new byte[Math.min(next.getInt(), next.remaining())];
+        int size = next.getInt();
+        byte[] old = new byte[Math.max(0, Math.min(size, next.remaining()))];
         next.get(old);
-        if (isTornWrite(now.get(), old, next.slice())) {
+        if (size != old.length) {
+          DamagedFiles.keep(store, file);
+        } else if (isTornWrite(now.get(), old, next.slice())) {
           try (FileChannel channel =
               Directories.open(SafePath.of(target), Set.of(StandardOpenOption.WRITE))) {
             FileContents.overwrite(channel, ByteBuffer.wrap(old));

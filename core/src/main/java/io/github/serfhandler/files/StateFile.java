@@ -1,6 +1,7 @@
 package io.github.serfhandler.files;
 
-import io.github.serfhandler.json.JsonException;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Incident;
@@ -9,10 +10,8 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.DateTimeException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -27,7 +26,7 @@ public final class StateFile {
   /** The name of serf-handler's state directory inside the configuration directory. */
   public static final String FOLDER = ".serf-handler";
 
-  private static final int MAX_BYTES = 64 * 1024 * 1024;
+  static final int MAX_BYTES = 64 * 1024 * 1024;
 
   private final FileStore store;
   private final Path file;
@@ -63,23 +62,44 @@ public final class StateFile {
   }
 
   /**
-   * Reads and parses the file. A corrupt file is ignored with a warning.
+   * Reads and parses the file. A damaged file is ignored; see {@link DamagedFiles}.
    *
    * @param missing the result if the file is missing or unusable
-   * @param parser may throw {@link JsonException}, {@link IllegalArgumentException} or {@link
-   *     DateTimeException}
+   * @param parser throws if the content is invalid
    */
   public <T> T read(T missing, Function<JsonValue, T> parser) {
+    return read(missing, parser, text -> missing);
+  }
+
+  /** Reads the file. If it is damaged, {@code recovery} extracts what is usable from its text. */
+  public <T> T read(T missing, Function<JsonValue, T> parser, Function<String, T> recovery) {
+    Optional<byte[]> json = bytes(store, file, log);
+    return json.flatMap(bytes -> parse(store, file, bytes, parser))
+        .orElseGet(() -> json.isEmpty() ? missing : recovery.apply(new String(json.get(), UTF_8)));
+  }
+
+  /** Returns the content; empty if the file is missing or, with a warning, unreadable. */
+  static Optional<byte[]> bytes(FileStore store, Path file, Logger log) {
     try {
-      Optional<byte[]> bytes = store.read(file, MAX_BYTES);
-      return bytes.isPresent() ? parser.apply(JsonValue.parse(bytes.get())) : missing;
-    } catch (StoreException | JsonException | IllegalArgumentException | DateTimeException e) {
+      return store.read(file, MAX_BYTES);
+    } catch (StoreException e) {
       String summary = "ignoring the saved state in " + file;
       log.log(
           Level.WARNING,
           Incident.fallback(
               ProblemCode.STATE_FILE_DAMAGED, summary, summary + ": " + e.getMessage()));
-      return missing;
+      return Optional.empty();
+    }
+  }
+
+  /** Verifies and parses the content of a file; empty if it is damaged. */
+  public static <T> Optional<T> parse(
+      FileStore store, Path file, byte[] json, Function<JsonValue, T> as) {
+    try {
+      return Optional.of(as.apply(JsonValue.parse(Checksum.verify(json))));
+    } catch (RuntimeException e) { // Without a checksum, a parser can receive any value.
+      DamagedFiles.keep(store, file);
+      return Optional.empty();
     }
   }
 
@@ -151,7 +171,7 @@ public final class StateFile {
       }
       return;
     }
-    byte[] bytes = latest.getBytes(StandardCharsets.UTF_8);
+    byte[] bytes = Checksum.add(latest).getBytes(UTF_8);
     WriteResult unused =
         synced
             ? store.write(file, ByteBuffer.wrap(bytes), access)

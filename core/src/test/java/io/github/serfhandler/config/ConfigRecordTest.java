@@ -13,6 +13,7 @@ import io.github.serfhandler.config.UpdateResult.Result;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.Damage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,8 +80,8 @@ class ConfigRecordTest {
     store(folder).apply(update(2, "é\u2028").withSignature(signature), "from n1\n");
     String second = update(2, "é\u2028").version().sha256();
     String first = update(1, "a").version().sha256();
-    assertThat(recordFile())
-        .hasContent(
+    assertThat(Damage.withoutChecksums(Files.readString(recordFile())))
+        .isEqualTo(
             ("{'access':'"
                         + FileStore.access(file())
                         + "','format':1,'versions':[{'bytes':16,'origin':'from n1?','sha256':'"
@@ -536,5 +537,19 @@ class ConfigRecordTest {
     }
     JsonObject content = listening().content(SECURITY, update(19, "a19").version()).orElseThrow();
     assertThat(content.required("user")).isEqualTo(JsonValue.of("a19"));
+  }
+
+  @Test
+  void aDamagedFileIsIntactOrReported() throws Exception {
+    listening().apply(update(1, "a"), "event");
+    listening().apply(update(2, "b"), "event");
+    Damage.assertIntactOrReported(
+        folder,
+        "config/product1/security.record",
+        () ->
+            List.of(
+                state(),
+                listening().content(SECURITY, update(1, "a").version()),
+                listening().content(SECURITY, update(2, "b").version())));
   }
 }

@@ -13,6 +13,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.Damage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -356,5 +357,13 @@ class StagingTest {
         .containsExactly(old, next);
     assertThat(crash(true, store -> assertThat(store.giveBack(SECURITY, "")).isTrue()))
         .containsExactly(next, old);
+  }
+
+  @Test
+  void aDamagedFileIsIntactOrReported() throws Exception {
+    store.apply(update(1, "a"), "event");
+    lend(update(2, "b"));
+    Damage.assertIntactOrReported(
+        folder, "config/product1/security.turn", () -> store(folder, notices::add).lent());
   }
 }

@@ -21,11 +21,13 @@ import io.github.serfhandler.render.HostsRenderer;
 import io.github.serfhandler.render.JsonRenderer;
 import io.github.serfhandler.render.NginxRenderer;
 import io.github.serfhandler.render.YamlRenderer;
+import io.github.serfhandler.testing.Damage;
 import io.github.serfhandler.testkit.ManualClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -591,5 +593,13 @@ class DiscoveryTest {
       assertThat(text("nginx_upstreams.conf")).isEqualTo(before);
       discovery = nginx(); // Simulate a reboot.
     }
+  }
+
+  @Test
+  void aDamagedFileIsIntactOrReported() throws Exception {
+    assertThat(discovery(OWN_TAGS).pass("node1", List.of(SELF)).failures()).isEmpty();
+    FileStore files = new FileStore(Clock.systemUTC(), warnings::add);
+    Damage.assertIntactOrReported(
+        folder, "products", () -> Discovery.lastProducts(folder, files, warnings::add));
   }
 }

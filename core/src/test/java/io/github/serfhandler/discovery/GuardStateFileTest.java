@@ -13,6 +13,7 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.testing.Damage;
 import io.github.serfhandler.testkit.ManualClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -100,7 +101,8 @@ class GuardStateFileTest {
   void readsWhatItWrites() throws IOException {
     assertThat(file().read(warnings::add)).isEqualTo(GuardState.EMPTY);
     file().write(STATE);
-    assertThat(Files.readString(folder.resolve(".serf-handler/guard"))).isEqualTo(TEXT);
+    assertThat(Damage.withoutChecksums(Files.readString(folder.resolve(".serf-handler/guard"))))
+        .isEqualTo(TEXT);
     assertThat(file().read(warnings::add)).isEqualTo(STATE);
     file().write(GuardState.EMPTY);
     assertThat(file().read(warnings::add)).isEqualTo(GuardState.EMPTY);
@@ -158,5 +160,12 @@ class GuardStateFileTest {
       assertThat(warnings).hasSize(1);
       assertThat(warnings.get(0)).startsWith(path + " is corrupt and is ignored: ");
     }
+  }
+
+  @Test
+  void aDamagedFileIsIntactOrReported() throws Exception {
+    file().write(STATE);
+    Damage.assertIntactOrReported(
+        folder, "guard", () -> GuardStateFile.format(file().read(warnings::add)));
   }
 }

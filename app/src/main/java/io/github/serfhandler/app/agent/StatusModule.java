@@ -17,6 +17,7 @@ import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.discovery.NameConflict;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.ProblemList;
@@ -87,6 +88,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
     registry.report(timing.retryGrace(), machine::disk);
     registry.report(timing.restartGrace(), machine::programs);
     registry.report(Duration.ZERO, machine::failures);
+    registry.report(Duration.ZERO, () -> DamagedFiles.problems(context.confDir()));
     registry.report(timing.deploymentGrace(), machine::settings);
     registry.metrics.add(StderrLoggerFinder::collect);
     registry.statusFiles.put(ChangeLogger.STATUS_FILE, statusFile::latest);

@@ -208,7 +208,7 @@ class HealthIT {
                 .contains("\"Output\":\"check failed at 2", "\"Output\":\"drained since 2"));
 
     Path drained = temp.resolve("conf/.serf-handler/drained.json");
-    String old = Files.readString(drained).replaceAll("\\d{4}-", "2001-");
+    String old = Files.readString(drained).strip().replaceAll("\\d{4}-", "2001-");
     Files.move(
         Files.writeString(temp.resolve("drained"), old), drained, StandardCopyOption.ATOMIC_MOVE);
     Waiting.until(

@@ -148,7 +148,11 @@ final class OldNode implements AutoCloseable {
 
   private List<Path> allPutAside() {
     return LiveFiles.below(
-        folder, file -> file.endsWith(".broken") || file.contains("before-serf-handler"));
+        folder,
+        file ->
+            file.endsWith(".broken")
+                || file.matches(".*\\.\\p{XDigit}{8}") // A copy of a damaged state file.
+                || file.contains("before-serf-handler"));
   }
 
   /** Returns the body of a response of the daemon's HTTP API. */

@@ -2,6 +2,7 @@ package io.github.serfhandler.handler.dispatch;
 
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
@@ -101,7 +102,8 @@ public final class MembersFile {
                     .build()));
     try {
       Path file = confDir.resolve(StateFile.FOLDER).resolve(NAME);
-      store.write(file, (JsonArray.of(states).compact() + "\n").getBytes(StandardCharsets.UTF_8));
+      String text = Checksum.add(JsonArray.of(states).compact() + "\n");
+      store.write(file, text.getBytes(StandardCharsets.UTF_8));
       written = known;
       nextWrite = System.nanoTime() + 50 * (System.nanoTime() - start);
     } catch (StoreException e) {

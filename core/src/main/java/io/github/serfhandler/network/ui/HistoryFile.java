@@ -55,7 +55,10 @@ final class HistoryFile {
   }
 
   /** Reads the history of an earlier process; empty if the file is missing or unusable. */
-  Optional<JsonObject> read() {
+  synchronized Optional<JsonObject> read() {
+    if (path.toFile().length() <= MAX_READ_BYTES && !file.read(false, json -> true)) {
+      return Optional.empty();
+    }
     try (InputStream in = Files.newInputStream(path, LinkOption.NOFOLLOW_LINKS)) {
       return Optional.of(JsonValue.parse(shortened(in)).asObject());
     } catch (NoSuchFileException e) {

@@ -2,13 +2,16 @@ package io.github.serfhandler.service.registry;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.Directories;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.WriteResult;
+import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.DrainedServices.Drain;
 import io.github.serfhandler.util.FileFingerprint;
@@ -53,6 +56,8 @@ final class DrainFile {
   /** Whether this process has ever seen the file. */
   private boolean isKnown;
 
+  private boolean isDamaged;
+
   DrainFile(FileStore store, Path confDir) {
     this.store = store;
     this.confDir = confDir;
@@ -63,12 +68,10 @@ final class DrainFile {
     this.lock = folder.resolve("drained.lock");
   }
 
-  /**
-   * Returns whether the file has disappeared. serf-handler never deletes it, so someone has removed
-   * the directory.
-   */
+  /** Returns whether a file is damaged, or someone has removed the directory. */
   boolean isLost() {
-    return isKnown && !file.toFile().exists();
+    return (isDamaged && version.equals(FileFingerprint.of(file)))
+        || (isKnown && !file.toFile().exists());
   }
 
   /** Returns the content of the file if it has changed since the last call. */
@@ -79,9 +82,11 @@ final class DrainFile {
       return Optional.empty();
     }
     version = found;
+    isDamaged = false;
+    boolean wasKnown = isKnown;
     isKnown |= found.exists();
     Optional<Map<String, String>> times = read(NAME);
-    if (found.exists() && times.isEmpty()) {
+    if (found.exists() && (times.isEmpty() || (isDamaged && wasKnown))) {
       return Optional.empty(); // A corrupt file must not undrain any service.
     }
     Map<String, String> texts = read(REASONS).orElse(Map.of());
@@ -100,20 +105,31 @@ final class DrainFile {
     return Optional.of(new DrainedServices(drains));
   }
 
-  /** Returns the JSON fields of a file, or empty if the file is missing or corrupt. */
+  /** Returns the JSON fields of a file, or empty if the file is missing or unreadable. */
   private Optional<Map<String, String>> read(String name) {
     return new StateFile(store, confDir, name, LOG)
-        .read(
-            Optional.empty(),
-            json -> {
-              Map<String, String> texts = new TreeMap<>();
-              json.asObject()
-                  .members()
-                  .forEach(
-                      (entry, one) ->
-                          texts.put(entry, one instanceof JsonText text ? text.asText() : ""));
-              return Optional.of(texts);
-            });
+        .read(Optional.empty(), json -> Optional.of(texts(json)), this::recover);
+  }
+
+  private static Map<String, String> texts(JsonValue json) {
+    Map<String, String> texts = new TreeMap<>();
+    Map<String, JsonValue> fields = json.asObject().members();
+    fields.forEach((entry, one) -> texts.put(entry, one instanceof JsonText ? one.asText() : ""));
+    return texts;
+  }
+
+  /** Returns the fields of a damaged file that can still be parsed. Each has its own line. */
+  private Optional<Map<String, String>> recover(String text) {
+    isDamaged = true;
+    Map<String, String> texts = new TreeMap<>();
+    for (String line : text.split(",?\n", -1)) {
+      try {
+        texts.putAll(texts(JsonValue.parse("{" + line + "}")));
+      } catch (JsonException e) {
+        // The damage has been reported for the whole file.
+      }
+    }
+    return Optional.of(texts);
   }
 
   private static Instant time(String entry, String text) {
@@ -129,7 +145,7 @@ final class DrainFile {
   private WriteResult write(Path to, Map<String, String> texts) {
     JsonObject.Builder json = JsonObject.builder();
     texts.forEach(json::put);
-    return store.write(to, (json.build().indented() + "\n").getBytes(UTF_8));
+    return store.write(to, Checksum.add(json.build().indented() + "\n").getBytes(UTF_8));
   }
 
   /**
@@ -172,6 +188,7 @@ final class DrainFile {
       }
       version = FileFingerprint.of(file);
       isKnown = true;
+      isDamaged = false;
       return next;
     } catch (IOException e) {
       throw new StoreException("cannot lock", lock, e);

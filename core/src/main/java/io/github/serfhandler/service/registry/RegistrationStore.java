@@ -1,11 +1,13 @@
 package io.github.serfhandler.service.registry;
 
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.JournaledFile;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
+import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import java.nio.file.Path;
@@ -50,17 +52,34 @@ final class RegistrationStore {
 
   /** Returns the entries that a previous process saved, in the order of their registration. */
   List<JsonValue> read() {
-    List<JsonValue> all = new ArrayList<>(file.read(List.of(), RegistrationStore::replay));
-    all.addAll(nodeFile.read(JsonArray.EMPTY, JsonValue::asArray).elements());
+    List<JsonValue> all =
+        new ArrayList<>(file.read(RegistrationStore::recover, RegistrationStore::replay));
+    all.addAll(
+        nodeFile.read(List.of(), json -> json.asArray().elements(), RegistrationStore::recover));
     return all;
   }
 
-  private static List<JsonValue> replay(JsonValue saved, List<JsonValue> changes) {
-    if (changes.isEmpty()) {
-      return saved.asArray().elements(); // Entries of older releases may have no ID.
+  /** Returns the intact entries of a damaged file. Only their outer braces are not indented. */
+  private static List<JsonValue> recover(String text) {
+    List<JsonValue> entries = new ArrayList<>();
+    boolean hasChecksums = Checksum.isIn(text);
+    for (String part : text.split("(?<! )(?=\\{\n)", -1)) {
+      String entry = part.replaceFirst("(?s)(\n}[ \t]*).*", "$1");
+      try {
+        if (!hasChecksums || Checksum.add(entry).equals(entry)) {
+          entries.add(JsonValue.parse(entry).asObject());
+        }
+      } catch (JsonException e) {
+        // The damage has been reported for the whole file.
+      }
     }
+    return entries;
+  }
+
+  private static List<JsonValue> replay(List<JsonValue> saved, List<JsonValue> changes) {
     Map<JsonValue, JsonValue> byId = new LinkedHashMap<>();
-    saved.asArray().forEach(entry -> byId.put(entry.required("ID"), entry));
+    // Entries of older releases may have no ID.
+    saved.forEach(e -> byId.put(e instanceof JsonObject ? e.member("ID").orElse(e) : e, e));
     for (JsonValue change : changes) {
       change.required(REMOVE).asArray().forEach(byId::remove);
       change.member(PUT).ifPresent(entry -> byId.put(entry.required("ID"), entry));
@@ -160,7 +179,7 @@ final class RegistrationStore {
   private static String text(Collection<Registration> all) {
     return all.stream()
         .filter(one -> !one.service.configured())
-        .map(Registration::text)
+        .map(one -> Checksum.add(one.text()))
         .collect(Collectors.joining(",\n", "[\n", "\n]\n"));
   }
 }

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.registry;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
@@ -274,7 +275,7 @@ final class SavedReports {
               .build());
     }
     JsonObject.Builder json = JsonObject.builder().put("id", id).put(ServiceStatusFile.BOOT, boot);
-    return (json.put(CHECKS, checks.build()).build().compact() + "\n").getBytes(UTF_8);
+    return Checksum.add(json.put(CHECKS, checks.build()).build().compact() + "\n").getBytes(UTF_8);
   }
 
   private Path directory() {

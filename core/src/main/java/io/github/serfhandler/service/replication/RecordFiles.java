@@ -3,6 +3,7 @@ package io.github.serfhandler.service.replication;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.discovery.ChangeLogger;
+import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
@@ -122,12 +123,11 @@ class RecordFiles {
       }
       Instant modified = Files.getLastModifiedTime(file).toInstant();
       Optional<byte[]> bytes = store.read(file, MAX_BYTES);
-      if (bytes.isPresent()) {
-        NodeRecord record = NodeRecord.parse(JsonValue.parse(bytes.get()).asObject());
-        written.put(record.node(), record.hash());
-        into.restore(record, modified);
-      }
-    } catch (IOException | StoreException | JsonException | IllegalArgumentException e) {
+      Optional<NodeRecord> record =
+          bytes.flatMap(b -> StateFile.parse(store, file, b, j -> NodeRecord.parse(j.asObject())));
+      record.ifPresent(one -> written.put(one.node(), one.hash()));
+      record.ifPresent(one -> into.restore(one, modified));
+    } catch (IOException | StoreException e) {
       log.log(Level.DEBUG, "cannot read " + file + ", so the record is requested again: " + e);
     }
   }
@@ -170,7 +170,7 @@ class RecordFiles {
 
   private void writeIfChanged(NodeRecord record) {
     if (!record.hash().equals(written.get(record.node()))) {
-      byte[] json = record.jsonText().getBytes(UTF_8);
+      byte[] json = Checksum.add(record.jsonText() + "\n").getBytes(UTF_8);
       WriteResult unused = store.writeUnsynced(file(record.node()), json, FileAccess.AS_IT_IS);
       written.put(record.node(), record.hash());
     }

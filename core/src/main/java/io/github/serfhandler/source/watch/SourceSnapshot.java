@@ -3,6 +3,8 @@ package io.github.serfhandler.source.watch;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeyLimit;
 import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.files.Checksum;
+import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
@@ -84,10 +86,11 @@ final class SourceSnapshot {
    *     otherwise empty
    */
   synchronized Optional<String> load() {
+    Path reading = file;
     try {
       Optional<byte[]> bytes = store.read(file, MAX_BYTES);
       if (bytes.isPresent()) {
-        JsonObject saved = JsonValue.parse(bytes.get()).asObject();
+        JsonObject saved = JsonValue.parse(Checksum.verify(bytes.get())).asObject();
         boolean isFirstFormat = saved.member("retained").isEmpty();
         JsonObject object = isFirstFormat ? fromFirstFormat(saved) : saved;
         if (object.required("source").asText().equals(source)) {
@@ -101,12 +104,14 @@ final class SourceSnapshot {
           last = new SourceListing(object.required("lineage").asText(), revision, true);
           generation = object.member("generation").map(JsonValue::asLong).orElse(0L);
           isFileStale = generation == 0; // The file is from a release that had no changes file.
+          reading = changesFile;
           loadChanges();
           isChanged |= isFirstFormat;
         }
       }
       return Optional.empty();
-    } catch (JsonException | StoreException | RejectedException e) {
+    } catch (JsonException | StoreException | RejectedException | IllegalArgumentException e) {
+      DamagedFiles.keep(store, reading);
       values.clear();
       retained.clear();
       changes.clear();
@@ -136,8 +141,7 @@ final class SourceSnapshot {
 
   private void loadChanges() {
     Optional<byte[]> bytes = store.read(changesFile, MAX_BYTES);
-    JsonObject saved =
-        bytes.isPresent() ? JsonValue.parse(bytes.get()).asObject() : JsonObject.EMPTY;
+    JsonValue saved = bytes.map(Checksum::verify).map(JsonValue::parse).orElse(JsonObject.EMPTY);
     if (saved.member("generation").map(JsonValue::asLong).equals(Optional.of(generation))) {
       for (JsonValue name : saved.required("added").asArray()) {
         put(Key.parse(name.asText()), SourceValue.UNKNOWN);
@@ -191,7 +195,8 @@ final class SourceSnapshot {
   }
 
   private void write(Path to, JsonObject saved) {
-    var unused = store.write(to, (saved.compact() + "\n").getBytes(StandardCharsets.UTF_8));
+    String text = Checksum.add(saved.compact() + "\n");
+    var unused = store.write(to, text.getBytes(StandardCharsets.UTF_8));
   }
 
   private static JsonArray names(Set<Key> keys) {

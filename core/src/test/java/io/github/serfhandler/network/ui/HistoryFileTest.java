@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.testing.Damage;
 import io.github.serfhandler.testing.RecordingLog;
 import java.io.IOException;
 import java.io.Writer;
@@ -83,5 +84,12 @@ class HistoryFileTest {
   void beginsAnewWithADamagedHistory(String text) throws IOException {
     Files.writeString(path, text);
     assertThat(file.read()).isEmpty();
+  }
+
+  @Test
+  void aDamagedFileIsIntactOrReported() throws Exception {
+    file.setLatest(JsonValue.parse("{\"changes\":[" + entry("\"a\"") + "]}").asObject());
+    file.write();
+    Damage.assertIntactOrReported(folder, "dashboard.json", file::read);
   }
 }

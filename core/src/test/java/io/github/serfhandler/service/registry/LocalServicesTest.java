@@ -32,6 +32,7 @@ import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.service.tags.TagPlan;
+import io.github.serfhandler.testing.Damage;
 import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.WorkerThread;
@@ -602,7 +603,8 @@ class LocalServicesTest {
         JsonValue.parse(Files.readString(file)).asArray().elements().get(0).asObject();
     assertThat(saved.without("NewerChecks").compact()).contains("TCP").doesNotContain("UDP");
 
-    Files.writeString(file, Files.readString(file).replace("UDP", "Future"));
+    Files.writeString(
+        file, Damage.withoutChecksums(Files.readString(file)).replace("UDP", "Future"));
     assertThat(open(folder).checks())
         .extracting(state -> state.check().kind())
         .containsExactly(CheckKind.TCP);
@@ -1643,7 +1645,7 @@ class LocalServicesTest {
     first.drainer().drain("shop/db");
     Path own = folder.resolve(".serf-handler");
     for (String name : List.of("registrations.json", "drained.json")) {
-      String text = Files.readString(own.resolve(name));
+      String text = Damage.withoutChecksums(Files.readString(own.resolve(name)));
       String wrong = text.replace("\"Port\": 8080", "\"Port\": 99999").replaceFirst("T[0-9]", "?");
       Files.writeString(own.resolve(name), wrong);
     }

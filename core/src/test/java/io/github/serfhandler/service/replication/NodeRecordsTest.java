@@ -19,6 +19,8 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.replication.RecordedService.State;
+import io.github.serfhandler.testing.Damage;
+import io.github.serfhandler.testing.HeardReleases;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -28,6 +30,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -330,6 +333,54 @@ class NodeRecordsTest {
         .anyMatch(one -> one.port() == 80 && one.down());
   }
 
+  /** Tag updates are rate-limited, and a new daemon writes its files before it plans the tags. */
+  @ParameterizedTest
+  @CsvSource({"STARTING, WORKS", "WORKS, FAILS"})
+  void aRestartKeepsAChangeThatHadNotReachedTheTags(
+      State tagged, State last, @TempDir Path folder) {
+    RecordFiles files =
+        new RecordFiles(
+            new FileStore(Clock.systemUTC(), warning -> {}), folder, System.getLogger("test"));
+    String hash;
+    try (RecordExchange first = exchange(new NodeRecords(() -> now), files)) {
+      first.updateMembers("n1", Catalog.EMPTY);
+      hash =
+          first.local().update(new TreeMap<>(Map.of("shop/web:80", service(tagged, true))), true);
+      String unused =
+          first.local().update(new TreeMap<>(Map.of("shop/web:80", service(last, true))), true);
+    }
+    exchange(records, files).close();
+    String down = tagged.isDown() ? "shop/web:80" : "";
+    assertThat(shown("products", "shop")).as("after a restart of Serf").isEmpty();
+    assertThat(shown("svc", "shop/web:80", "down", down, Node.RECORD, hash))
+        .singleElement()
+        .matches(one -> one.contains("down") == last.isDown());
+  }
+
+  private RecordExchange exchange(NodeRecords copies, RecordFiles files) {
+    RecordExchange.Sender sender =
+        new RecordExchange.Sender() {
+          @Override
+          public void send(Collection<Member> members, byte[] message) {}
+
+          @Override
+          public int maxPacket() {
+            return 1000;
+          }
+
+          @Override
+          public boolean isAvailable() {
+            return true;
+          }
+
+          @Override
+          public boolean hasFailed() {
+            return false;
+          }
+        };
+    return new RecordExchange(sender, new HeardReleases(), copies, files, () -> now, new Random(1));
+  }
+
   /** A command trusts service records that the daemon wrote a moment ago. */
   @Test
   void aFileFromTheFutureIsNotNew(@TempDir Path folder) throws IOException {
@@ -353,5 +404,27 @@ class NodeRecordsTest {
     Files.setLastModifiedTime(file, FileTime.from(Instant.now().plus(Duration.ofHours(1))));
     assertThat(NodeRecords.read(store, folder, true).apply(tags).nodes().get(0).services())
         .hasSize(1);
+  }
+
+  @Test
+  void aDamagedFileIsIntactOrReported(@TempDir Path folder) throws Exception {
+    FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
+    Supplier<RecordFiles> files = () -> new RecordFiles(store, folder, System.getLogger("test"));
+    LocalRecord own = files.get().own(new Random(1));
+    records.put(
+        own.update("n1", new TreeMap<>(Map.of("shop/web:80", service(State.WORKS, true))))
+            .orElseThrow());
+    files.get().keep(own, /* isUrgent= */ false);
+    files.get().write(records, Set.of("n1"));
+    Damage.assertIntactOrReported(
+        folder, "record.json", () -> files.get().own(new Random(1)).text());
+    Damage.assertIntactOrReported(
+        folder,
+        "records",
+        () -> {
+          NodeRecords read = new NodeRecords(() -> now);
+          files.get().read(read);
+          return read.get("n1").map(NodeRecord::jsonText);
+        });
   }
 }

@@ -167,7 +167,7 @@ class SerfKeyTest {
     Path file = writeLegacyFile(text);
     migrate();
     assertThat(primary()).isEmpty();
-    assertThat(file).doesNotExist();
+    assertThat(file.getParent()).isEmptyDirectory();
     assertThat(log.visibleLines().toString()).contains(file.toString()).doesNotContain("secret");
   }
 }

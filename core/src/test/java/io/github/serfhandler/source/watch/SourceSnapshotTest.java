@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.source.SourceListing;
+import io.github.serfhandler.testing.Damage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Clock;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
@@ -142,5 +144,26 @@ class SourceSnapshotTest {
     }
     assertThat(snapshot.hasRoom(key(2000))).isFalse();
     assertThat(snapshot.hasRoom(key(7))).isTrue();
+  }
+
+  @Test
+  void aDamagedFileIsIntactOrReported() throws Exception {
+    file = folder.resolve(".serf-handler/watch/etcd.json");
+    snapshot = restarted();
+    snapshot.listed(LISTING);
+    for (int i = 0; i < 3; i++) {
+      snapshot.addIfMissing(key(i));
+      snapshot.save();
+    }
+    FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
+    for (String name : List.of("watch/etcd.json", "watch/etcd.json.changes")) {
+      Damage.assertIntactOrReported(
+          folder,
+          name,
+          () -> {
+            SourceSnapshot next = new SourceSnapshot("etcd /PRODUCT/KEY", store, file, 2000);
+            return List.of(next.load(), next.keys(), next.revision());
+          });
+    }
   }
 }
