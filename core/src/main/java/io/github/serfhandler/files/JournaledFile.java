@@ -88,7 +88,8 @@ public final class JournaledFile {
     Optional<List<JsonValue>> intact =
         saved.flatMap(json -> StateFile.parse(store, file, json, all -> all.asArray().elements()));
     List<JsonValue> entries = intact.orElseGet(() -> recovery.apply(savedText));
-    String actual = saved.map(JournaledFile::hash).orElse("");
+    // The checksum does not cover the final line break, so its loss must not void the journal.
+    String actual = hash((savedText.endsWith("\n") ? savedText : savedText + "\n").getBytes(UTF_8));
     long minBytes =
         acknowledged
             .filter(one -> one.startsWith(actual + " ") && Files.exists(length))

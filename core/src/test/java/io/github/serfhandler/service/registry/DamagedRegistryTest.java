@@ -155,6 +155,12 @@ class DamagedRegistryTest {
   }
 
   @Test
+  void keepsTheJournalOfAFileThatLostItsLastByte() throws IOException {
+    edit("registrations.json", text -> text.substring(0, text.length() - 1));
+    assertThat(all(open())).isEqualTo(all(daemon));
+  }
+
+  @Test
   void isSilentAboutACrashBeforeTheDeletionOfAMergedJournal() throws IOException {
     byte[] journal = Files.readAllBytes(file("registrations.journal"));
     daemon.useJournal(false);
