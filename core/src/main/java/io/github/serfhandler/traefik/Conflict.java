@@ -16,10 +16,10 @@ record Conflict(Type type, String subject, Variant other) {
 
   /** The types of conflict, worst first. A reason takes the subject and the other instance. */
   enum Type {
-    UNPROTECTED("gets no requests", "%s, which %s has", UPDATE + ", or rename the router"),
+    UNPROTECTED("gets no requests", "%s, which %s has", UPDATE + "; other applications need their own names"),
     AMBIGUOUS("gets no requests", "%s claims the same requests as %s, which is another application", "change one of the rules; replicas need the same router and service names"),
     SHARED("gets no requests", "it uses %s, as %s does for another application", "give the service a unique name in each application"),
-UNRESOLVED("gets no requests", "it uses %s, which %s and another instance define differently", "define it once, for example in Traefik's file provider"),
+UNRESOLVED("gets no requests", "it uses %s, which %s and another instance define differently", "give each definition a unique name, or keep one, for example in Traefik's file provider"),
     UNDEFINED("has a router that Traefik cannot use", "no instance in rotation defines %s", "start the container that defines it, or append its provider to the name, as in NAME@file"),
     SAME_RULE("may get no requests", "%s claims the same requests as %s", "change one of the rules, or set a priority"),
     MIXED("shares its service with another application", "%s also contains %s, whose image, project or rules differ", NAME + "; replicas need the same ones"),

@@ -120,22 +120,35 @@ private boolean hasHttpRoute() {
   boolean isReplicaOf(Definition other, ObjectId service) {
     List<Router> mine = writtenRouters(service);
     List<Router> theirs = other.writtenRouters(service);
-    if (mine.isEmpty() || theirs.isEmpty()) {
+    boolean isStranger = variant.hasOtherImageOrProject(other.variant);
+if (mine.isEmpty() || theirs.isEmpty()) {
       boolean isDeliberate = written.defines(service) && other.written.defines(service);
-      return (isDeliberate || mine.size() == theirs.size()) && !variant.hasOtherImage(other.variant);
+      return (isDeliberate || mine.size() == theirs.size()) && !isStranger;
     }
-    return mine.stream().anyMatch(one -> theirs.stream().anyMatch(one::servesSameSite));
+    return mine.stream().anyMatch(one -> theirs.stream().filter(router -> !isStranger || router.id().equals(one.id())).anyMatch(one::servesSameSite));
   }
 
-  /** Returns the routers in the labels that use a service; redirects only if there is no other. */
-List<Router> writtenRouters(ObjectId service) {
-    List<Router> all =
-        routers.values().stream()
-            .filter(router -> router.service().equals(service) && written.defines(router.id()))
-            .toList();
-    List<Router> serving = all.stream().filter(router -> !router.isRedirect()).toList();
-    return serving.isEmpty() ? all : serving;
-  }
+/** Returns the routers in the labels that use a service; auxiliary ones only if none is left. */
+private List<Router> writtenRouters(ObjectId service) {
+ List<Router> all = routers.values().stream().filter(router -> router.service().equals(service) && written.defines(router.id())).toList();
+ List<Router> main = all.stream().filter(router -> !isAuxiliary(router)).toList();
+ return main.isEmpty() ? all : main;
+}
+
+/** Returns whether unrelated applications may have such a router too, as for /.well-known. */
+boolean isAuxiliary(Router router) {
+ return router.isRedirect() || (router.hosts().isEmpty() && routers.values().stream().anyMatch(one -> one.service().equals(router.service()) && !one.hosts().isEmpty()));
+}
+
+/** Returns whether a middleware cannot deny access. */
+boolean isHarmless(ObjectId middleware) {
+ return Router.middlewareTypes(tags, middleware).stream().allMatch(Router::isHarmless);
+}
+
+/** Returns whether a middleware of both admits other clients, as with another password. */
+boolean admitsOthersThan(Definition other) {
+ return tags.ids(Kind.MIDDLEWARE).stream().anyMatch(id -> other.tags.defines(id) && !isHarmless(id) && !content(id).equals(other.content(id)));
+}
 
   boolean isChanged() {
     return isWithheld || !renamed.isEmpty() || !unchecked.isEmpty();

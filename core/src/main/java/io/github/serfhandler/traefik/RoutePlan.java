@@ -50,8 +50,7 @@ public final class RoutePlan {
     all = List.copyOf(distinct.values());
     forPairs(Definition::names, (name, one, other) -> compareProtections(one, other));
     forPairs(one -> one.routes.keySet(), this::compareApplications);
-Map<ObjectId, List<Definition>> services = groups(one -> one.ids(Kind.SERVICE));
-forPairs(Definition::foreignServices, (id, one, other) -> compareUsers(id, services.getOrDefault(id, List.of()), one, other));
+forPairs(Definition::foreignServices, this::compareUsers);
     shared(one -> List.of(one.variant.service())).forEach(this::compareOrigins);
     shared(one -> one.ids(Kind.SERVICE)).forEach(this::separateApplications);
     for (long before = -1; before != renamedCount(); ) {
@@ -154,24 +153,22 @@ private void compareProtections(Definition one, Definition other) {
     boolean isOneService = mine.service().equals(theirs.service());
     boolean isOneRouter = mine.id().equals(theirs.id());
 boolean areRivals = one.variant.hasOtherImage(other.variant)
-   ? !(isOneService && isOneRouter && mine.routes().equals(theirs.routes()))
+   ? !(isOneService && isOneRouter && mine.routes().equals(theirs.routes()) && !mine.hosts().isEmpty())
    : isOneRouter && !isOneService && !isOneName(one, other);
 if (mine.hasDefaultRule() && one.variant.hasOtherOrigin(other.variant)) {
  withhold(one, Type.AMBIGUOUS, "the default rule of " + mine.id(), other);
-} else if (areRivals && mine.servesSameSite(theirs)) {
+} else if (areRivals && mine.servesSameSite(theirs) && !one.isAuxiliary(mine)) {
  withhold(one, Type.AMBIGUOUS, mine.id(), other);
 } else if (!isOneService || !mine.servesSameSite(theirs)) {
- report(one, Type.SAME_RULE, mine.id(), other);
+ report(one, isOneName(one, other) ? Type.DIFFERENT : Type.SAME_RULE, mine.id(), other);
 } else if (one.variant.hasOtherImage(other.variant)) {
  report(one, Type.MIXED, mine.service(), other);
 }
   }
 
-/** Withholds routers of different sites that each mean the service of their own project. */
-private void compareUsers(ObjectId service, List<Definition> owners, Definition one, Definition other) {
- Predicate<Definition> hasItsOwn = user -> owners.stream().anyMatch(owner -> owner.variant.project().equals(user.variant.project()));
- boolean areApart = isOneName(one, other) || !one.variant.project().equals(other.variant.project());
- if (areApart && !one.isReplicaOf(other, service) && hasItsOwn.test(one) && hasItsOwn.test(other)) {
+/** Withholds different sites of one project name, which each mean their own project's service. */
+private void compareUsers(ObjectId service, Definition one, Definition other) {
+ if (isOneName(one, other) && !one.isReplicaOf(other, service)) {
   withhold(one, Type.SHARED, service, other);
  }
 }
@@ -190,15 +187,14 @@ private void compareUsers(ObjectId service, List<Definition> owners, Definition 
     }
   }
 
-  private void separateApplications(ObjectId id, List<Definition> group) {
-    if (!group.stream().allMatch(one -> group.stream().allMatch(other -> one.isReplicaOf(other, id)))) { rename(id, group); }
-else if (group.stream().allMatch(one -> one.writtenRouters(id).isEmpty())) {
+private void separateApplications(ObjectId id, List<Definition> group) {
  for (Definition one : group) {
-  group.stream().filter(other -> one.variant.hasOtherOrigin(other.variant) && !one.variant.project().equals(other.variant.project()))
-    .findFirst().ifPresent(other -> report(one, Type.MIXED, id, other));
+  if (group.stream().anyMatch(other -> !one.isReplicaOf(other, id) || one.admitsOthersThan(other))) {
+    rename(id, group);
+    return;
+  }
  }
 }
-  }
 
   private void separateVersions(ObjectId id, List<Definition> group) {
     if (group.stream().map(one -> one.content(id)).distinct().count() > 1) {
@@ -206,7 +202,7 @@ else if (group.stream().allMatch(one -> one.writtenRouters(id).isEmpty())) {
       Definition first = group.get(0);
       // Other applications may use a middleware. One version keeps the name if any will do.
       if (id.kind() == Kind.MIDDLEWARE
-          && group.stream().allMatch(one -> isOneName(one, first) && Router.middlewareTypes(one.tags, id).stream().allMatch(Router::isHarmless))) {
+          && group.stream().allMatch(one -> isOneName(one, first) && one.isHarmless(id))) {
         first.renamed.remove(id);
       }
     }

@@ -52,7 +52,7 @@ public record Variant(String service, String origin, boolean isContainer, List<S
   }
 
 /** Returns the Compose project; empty if it is unknown. */
-String project() {
+private String project() {
  return origin.replaceAll("^\\S*\\s?|/.*", "");
 }
 
@@ -63,4 +63,8 @@ String project() {
   boolean hasOtherImage(Variant other) {
     return hasOtherOrigin(other) && !image().equals(other.image());
   }
+
+boolean hasOtherImageOrProject(Variant other) {
+ return hasOtherImage(other) || (hasOtherOrigin(other) && !project().equals(other.project()));
+}
 }

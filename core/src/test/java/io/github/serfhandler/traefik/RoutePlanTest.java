@@ -107,6 +107,17 @@ class RoutePlanTest {
  }
 
 @Test
+void takesACommonAuxiliaryRouterForNoSignOfReplicas() {
+ String common = "routers.acme.rule=PathPrefix(`/.well-known`)";
+ assertSeparate(container("a", "a", BLOG, SERVICE, common), container("b", "b", PAYROLL, SERVICE, common));
+}
+
+@Test
+void keepsTheOldPasswordAwayFromUpdatedReplicas() {
+ assertSeparate(web(BLOG, USES, PASSWORD + "old"), web(BLOG, USES, PASSWORD + "new"));
+}
+
+@Test
 void tellsRoutersApartByTheirPaths() {
  assertSeparate(web("routers.web.rule=PathPrefix(`/a`)"), web("routers.web.rule=PathPrefix(`/b`)", USES, PASSWORD + "a"));
 }
@@ -124,8 +135,9 @@ void withholdsRoutersWhoseProjectsEachDefineTheService() {
  Variant blog = container("front-blog", "x blog/front", BLOG, "routers.web.service=web", "services.own.loadbalancer.server.port=1");
  Variant wiki = container("front-wiki", "x wiki/front", "routers.wiki.rule=Host(`wiki`)", "routers.wiki.service=web");
  assertUnchanged(blog, wiki, container("back-blog", "x blog/back", SERVICE));
- assertThat(conflict(container("back-wiki", "x wiki/back", SERVICE))).contains(Type.MIXED);
- assertWithheld(wiki, Type.SHARED);
+ assertWithheld(container("front-blog", "x blog/front", PAYROLL, "routers.web.service=web"), Type.SHARED);
+assertThat(conflict(container("back-wiki", "x wiki/back", SERVICE))).contains(Type.RENAMED);
+assertWithheld(wiki, Type.UNRESOLVED);
 }
 
  @Test

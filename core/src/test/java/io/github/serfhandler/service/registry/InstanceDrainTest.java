@@ -55,7 +55,7 @@ class InstanceDrainTest {
   }
 
   private void run(String id, String name, int port) {
-    assertThat(registrar.registerContainer(service(id, name, port))).isTrue(, /* ownsPort= */ false);
+    assertThat(registrar.registerContainer(service(id, name, port), /* ownsPort= */ false)).isTrue();
   }
 
   private DrainRequest.Outcome drain(String name) {
