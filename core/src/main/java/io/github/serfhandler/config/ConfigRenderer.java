@@ -130,7 +130,7 @@ public final class ConfigRenderer implements Renderer {
                             .formatted(file, name())));
     switch (format) {
       case JSON -> {
-        out.raw(content.indented(MAX_BYTES).toByteArray()).ascii('\n');
+        out.raw(content.indented(MAX_BYTES - 1).toByteArray()).ascii('\n');
       }
       case YAML -> yaml(content, "", out);
       case PROPERTIES -> properties(flat(content), content.order().isEmpty(), out);
@@ -138,6 +138,7 @@ public final class ConfigRenderer implements Renderer {
           flat(content)
               .forEach((name, value) -> out.text(name + "=" + envValue(name, value) + "\n"));
     }
+    requireFits(out.length());
   }
 
   /**
@@ -149,6 +150,33 @@ public final class ConfigRenderer implements Renderer {
     return new ConfigRenderer(
             PublishedConfig.none(), key.product(), key.name(), Format.ENV, "variables")
         .flat(content);
+  }
+
+  /**
+   * Estimates the characters of all flattened names and values without building them. Each name
+   * repeats the names of its parents, so 1 MiB of JSON can expand to many gigabytes. Each scalar
+   * value counts {@code overhead} in addition.
+   */
+  public static long flatSize(JsonValue value, long nameLength, int overhead) {
+    long size = 0;
+    if (value instanceof JsonObject object) {
+      for (Map.Entry<String, JsonValue> field : object.members().entrySet()) {
+        size += flatSize(field.getValue(), nameLength + 1 + field.getKey().length(), overhead);
+      }
+    } else if (value instanceof JsonArray array) {
+      for (JsonValue element : array) {
+        size += flatSize(element, nameLength + 2, overhead);
+      }
+    } else {
+      size = nameLength + overhead + (value instanceof JsonText text ? text.asText().length() : 1);
+    }
+    return Math.max(size, nameLength);
+  }
+
+  private void requireFits(long bytes) {
+    if (bytes > MAX_BYTES) {
+      throw failure(name() + " is larger than 16 MiB as " + format + "; use JSON");
+    }
   }
 
   private RenderException failure(String reason) {
@@ -163,9 +191,7 @@ public final class ConfigRenderer implements Renderer {
    * Appends a value and a line break. The caller has already written the indent of the first line.
    */
   private void yaml(JsonValue value, String indent, Utf8Buffer out) {
-    if (out.length() > MAX_BYTES) {
-      throw failure(name() + " is larger than 16 MiB as YAML; use JSON");
-    }
+    requireFits(out.length());
     String before = "";
     String deeper = indent + "  ";
     if (value instanceof JsonObject object) {
@@ -219,6 +245,7 @@ public final class ConfigRenderer implements Renderer {
 
   /** Returns all scalar values by their full names. */
   private Map<String, String> flat(JsonObject content) {
+    requireFits(flatSize(content, 0, 0));
     Map<String, String> values = new LinkedHashMap<>();
     flatten("", content, values);
     return values;
@@ -253,10 +280,14 @@ public final class ConfigRenderer implements Renderer {
     return legal.isEmpty() || Character.isDigit(legal.charAt(0)) ? "_" + legal : legal;
   }
 
-  private static void properties(Map<String, String> values, boolean isSorted, Utf8Buffer out) {
+  private void properties(Map<String, String> values, boolean isSorted, Utf8Buffer out) {
     List<String> lines = new ArrayList<>();
+    long bytes = 0;
     for (Map.Entry<String, String> value : values.entrySet()) {
-      lines.add(property(value.getKey(), value.getValue()));
+      String line = property(value.getKey(), value.getValue());
+      bytes += line.length();
+      requireFits(bytes); // An escaped character takes up to six bytes.
+      lines.add(line);
     }
     if (isSorted) { // Sorts whole lines, which differs from sorting by name alone.
       Collections.sort(lines);

@@ -3,6 +3,7 @@ package io.github.serfhandler.haproxy;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
 import io.github.serfhandler.util.WorkerThread;
@@ -84,7 +85,8 @@ final class LostServers {
       return List.of();
     }
     // A probe that could not run, for example for lack of file descriptors, proves no silence.
-    Map<InetSocketAddress, String> failures = round.exceptionally(e -> Map.of()).join();
+    Map<InetSocketAddress, String> failures =
+        round.whenComplete((all, e) -> OutOfMemory.record(e)).exceptionally(e -> Map.of()).join();
     Map<RunningServer, List<InetSocketAddress>> targets = targets(snapshot, connected);
     GracefulOptions current = targets.isEmpty() ? null : options.get();
     if (current == null || !current.setsKeepalive()) {

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
 import org.snakeyaml.engine.v2.common.ScalarStyle;
+import org.snakeyaml.engine.v2.composer.Composer;
 import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.ReaderException;
@@ -30,6 +30,8 @@ import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
 import org.snakeyaml.engine.v2.schema.CoreSchema;
 import org.snakeyaml.engine.v2.schema.Schema;
 
@@ -87,7 +89,7 @@ class YamlReader {
             .setAllowNonScalarKeys(true) // They are rejected later, with a better message.
             .build();
     try {
-      Optional<Node> root = new Compose(settings).composeString(text);
+      Optional<Node> root = composer(settings).getSingleNode();
       if (root.isPresent() && value(root.get(), 1) instanceof JsonObject object) {
         return object;
       }
@@ -109,6 +111,23 @@ class YamlReader {
             + YamlMistakes.confusingNear(text, 0)
                 .map(found -> "; " + found)
                 .orElse("; use a mapping such as \"name: value\""));
+  }
+
+  /** Returns a parser that limits merge keys, which it expands before {@link #value} can count. */
+  private Composer composer(LoadSettings settings) {
+    return new Composer(settings, new ParserImpl(settings, new StreamReader(settings, text))) {
+      private long merged;
+
+      @Override
+      protected MappingNode asMappingNode(Node node) {
+        MappingNode source = super.asMappingNode(node);
+        merged += source.getValue().size();
+        if (merged > 1_000_000) {
+          throw rejected(node, "merge keys (<<) copy more than a million fields; use fewer");
+        }
+        return source;
+      }
+    };
   }
 
   private JsonValue value(Node node, int depth) {

@@ -7,6 +7,7 @@ import io.github.serfhandler.json.JsonNumber;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.template.Model.ModelFields;
 import io.github.serfhandler.util.Utf8Buffer;
 import io.pebbletemplates.pebble.attributes.AttributeResolver;
@@ -19,10 +20,12 @@ import io.pebbletemplates.pebble.extension.Filter;
 import io.pebbletemplates.pebble.extension.Function;
 import io.pebbletemplates.pebble.extension.NodeVisitor;
 import io.pebbletemplates.pebble.extension.NodeVisitorFactory;
+import io.pebbletemplates.pebble.extension.core.JoinFilter;
 import io.pebbletemplates.pebble.extension.core.RangeFunction;
 import io.pebbletemplates.pebble.extension.escaper.SafeString;
 import io.pebbletemplates.pebble.node.AbstractRenderableNode;
 import io.pebbletemplates.pebble.node.ForNode;
+import io.pebbletemplates.pebble.node.SetNode;
 import io.pebbletemplates.pebble.template.EvaluationContext;
 import io.pebbletemplates.pebble.template.EvaluationContextImpl;
 import io.pebbletemplates.pebble.template.PebbleTemplate;
@@ -31,6 +34,7 @@ import io.pebbletemplates.pebble.tokenParser.TokenParser;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,6 +58,7 @@ final class Functions extends AbstractExtension {
   private final Model model;
   private final Map<String, Object> configRead = new HashMap<>();
   private final Set<String> requested = new HashSet<>();
+  private final Set<String> assigned = new HashSet<>();
   private final Utf8Buffer out = new Utf8Buffer();
   private final RenderTime time;
 
@@ -64,7 +69,7 @@ final class Functions extends AbstractExtension {
     this.time = time;
   }
 
-  /** Inserts a time limit check into each loop iteration, even if the loop body is empty. */
+  /** Inserts a check of the limits into each loop iteration, even if the loop body is empty. */
   @Override
   public List<NodeVisitorFactory> getNodeVisitors() {
     return List.of(
@@ -72,16 +77,26 @@ final class Functions extends AbstractExtension {
             new AbstractNodeVisitor((PebbleTemplateImpl) template) {
               @Override
               public void visit(ForNode loop) {
-                loop.getBody().getChildren().add(0, new TimeCheck());
+                loop.getBody().getChildren().add(0, new LimitCheck());
                 super.visit(loop);
+              }
+
+              @Override
+              public void visit(SetNode set) {
+                assigned.add(set.getName());
               }
             });
   }
 
-  private final class TimeCheck extends AbstractRenderableNode {
+  private final class LimitCheck extends AbstractRenderableNode {
     @Override
     public void render(PebbleTemplateImpl self, Writer out, EvaluationContextImpl context) {
       time.checkPeriodically();
+      for (String name : assigned) {
+        Object value = context.getVariable(name);
+        requireSize(value instanceof String text ? text.length() : 0);
+        requireSize(value instanceof List<?> list ? 16L * list.size() : 0);
+      }
     }
 
     @Override
@@ -129,6 +144,8 @@ final class Functions extends AbstractExtension {
         "json", new LambdaFunction(this::json),
         "shell", new LambdaFunction(this::shell),
         "merge", new Merge(),
+        "join", new LimitedJoin(),
+        "replace", new LambdaFunction(Functions::replace, "replace_pairs"),
         "split", new LambdaFunction(this::split, "delimiter"));
   }
 
@@ -275,6 +292,9 @@ final class Functions extends AbstractExtension {
       array.forEach(element -> list.add(plain(element)));
       return list;
     } else if (json instanceof JsonNumber number) {
+      if (!number.isInteger() && Math.abs((long) number.asBigDecimal().scale()) > 10_000) {
+        return number.text(); // Pebble would print all digits of 1e999999999.
+      }
       return number.isInteger() && number.text().length() < 19
           ? (Object) number.asLong()
           : number.asBigDecimal();
@@ -308,6 +328,36 @@ final class Functions extends AbstractExtension {
     return "'" + text.replace("'", "'\\''").replace('\0', '\ufffd') + "'";
   }
 
+  private static final class LimitedJoin extends JoinFilter {
+    @Override
+    public @Nullable Object apply(
+        Object in, Map<String, Object> given, PebbleTemplate self, EvaluationContext at, int line) {
+      if (in instanceof Collection<?> list && given.get("separator") instanceof String separator) {
+        requireSize((list.size() - 1L) * separator.length());
+      }
+      return super.apply(in, given, self, at, line);
+    }
+  }
+
+  /** Pebble's filter {@code replace} with a size limit. */
+  private static @Nullable Object replace(Map<String, Object> given) {
+    String text = String.valueOf(given.get(INPUT));
+    for (var pair : ((Map<?, ?>) Objects.requireNonNull(given.get("replace_pairs"))).entrySet()) {
+      String from = pair.getKey().toString();
+      String to = pair.getValue().toString();
+      long matches = text.replace(from, from + " ").length() - (long) text.length();
+      requireSize(text.length() + matches * (to.length() - from.length()));
+      text = text.replace(from, to);
+    }
+    return given.get(INPUT) == null ? null : text;
+  }
+
+  private static void requireSize(long characters) {
+    if (characters > ParsedTemplate.MAX_CHARS) {
+      throw new RenderException("a computed string or list exceeds 16 MiB; use smaller values");
+    }
+  }
+
   private Object json(Map<String, Object> given) {
     out.clear();
     json(given.get(INPUT));
@@ -315,6 +365,7 @@ final class Functions extends AbstractExtension {
   }
 
   private void json(@Nullable Object value) {
+    requireSize(out.length());
     String before = "";
     if (value instanceof Map<?, ?> map) {
       out.ascii('{');

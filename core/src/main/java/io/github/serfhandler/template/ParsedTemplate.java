@@ -53,7 +53,7 @@ final class ParsedTemplate {
           "NAME", "a name");
 
   private static final int MAX_FILE_BYTES = 1 << 20;
-  private static final int MAX_CHARS = 16 << 20;
+  static final int MAX_CHARS = 16 << 20;
   private static final int MAX_ERROR = 500;
 
   private final Path path;

@@ -252,4 +252,19 @@ class ConfigRendererTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)))
         .isEqualTo("rw-r-----");
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ENV, n, 100000, 0",
+    "ENV, n, 100000, []",
+    "PROPERTIES, n, 100000, 0",
+    "PROPERTIES, é, 100, 0"
+  })
+  void rejectsAValueThatExpandsBeyondTheLimit(
+      ConfigRenderer.Format format, String letter, int count, String element) {
+    String content =
+        "\"%s\": [%s0]".formatted(letter.repeat(100_000), (element + ",").repeat(count));
+    assertThatThrownBy(() -> render(format, content))
+        .hasMessageContaining("shop/db is larger than 16 MiB");
+  }
 }

@@ -531,4 +531,14 @@ class ValueFormatTest {
       throw new IllegalStateException(e);
     }
   }
+
+  @Test
+  void limitsMergeKeysBeforeTheyAreExpanded() {
+    StringBuilder text = new StringBuilder("a: &a\n");
+    for (int i = 0; i < 20_000; i++) {
+      text.append(" k").append(i).append(": 1\n");
+    }
+    assertThat(reason(text + "b:\n" + "- <<: *a\n".repeat(50_000)))
+        .contains("merge keys (<<) copy more than a million fields");
+  }
 }

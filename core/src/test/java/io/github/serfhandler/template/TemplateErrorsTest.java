@@ -209,4 +209,22 @@ class TemplateErrorsTest {
     }
     assertThat(errors).hasSize(3).allMatch(text -> text.contains("takes longer than"));
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{% set s = 'x' %}{% for i in 1..40 %}{% set s = s ~ s %}{% endfor %}",
+        "{% set s = 'x' %}{% for i in 1..40 %}{% set s = s + s %}{% endfor %}",
+        "{% set s = 'x' %}{% for i in 1..99 %}{% set s = s | base64encode %}{% endfor %}",
+        "{% set s = [1] %}{% for i in 1..40 %}{% set s = s | merge(s) %}{% endfor %}",
+        "{% set s = [1] %}{% for i in 1..40 %}{% set s = [s, s] %}{% endfor %}{{ s | json }}",
+        "{% set s = range(1, 99999) | join %}{{ range(1, 99999) | join(s) }}",
+        "{% set s = range(1, 99999) | join %}{{ s | replace({'1': s}) }}",
+      })
+  @Tag("slow")
+  void limitsComputedValues(String template) {
+    assertThatThrownBy(() -> Snapshots.text(renderer(template), Snapshots.fleet()))
+        .isInstanceOf(RenderException.class)
+        .hasMessageEndingWith("; use smaller values");
+  }
 }

@@ -231,4 +231,27 @@ class TemplateRendererTest {
     assertThat(Snapshots.text(renderer, Snapshots.fleet()))
         .isEqualTo("off 0.10 true 12345678901234567890");
   }
+
+  @Test
+  void doesNotExpandAHugeExponent() throws IOException {
+    Path product = Files.createDirectories(folder.resolve("shop"));
+    Files.writeString(
+        product.resolve("db.json"), "{\"_version\": 1, \"a\": 1e999999999, \"b\": 1e3}");
+    Path template =
+        Files.writeString(
+            folder.resolve("a.peb"), "{% set c = config('shop/db') %}{{ c.a }} {{ c.b }}");
+    PublishedConfig config =
+        new PublishedConfig(List.of(folder), new FileStore(Clock.systemUTC(), notice -> {}));
+    assertThat(Snapshots.text(new TemplateRenderer(template, config), Snapshots.fleet()))
+        .isEqualTo("1e999999999 1000");
+  }
+
+  @Test
+  void replacesAndJoins() throws IOException {
+    Path template =
+        Files.writeString(
+            folder.resolve("a.peb"), "{{ ['aa', 'ba'] | join('-') | replace({'a': 'xy'}) }}");
+    assertThat(Snapshots.text(new TemplateRenderer(template), Snapshots.fleet()))
+        .isEqualTo("xyxy-bxy");
+  }
 }

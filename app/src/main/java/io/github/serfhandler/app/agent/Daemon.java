@@ -22,9 +22,12 @@ import io.github.serfhandler.config.sync.PeerException;
 import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.exec.SelfRestart;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.metrics.Metrics;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
@@ -106,6 +109,20 @@ public final class Daemon {
     RecentIncidents incidents = new RecentIncidents(System::nanoTime);
     StderrLoggerFinder.onIncident(incidents::add);
     problems.own("incidents", incidents::problems);
+    long exitedAt = memoryFile(settings).read(0L, JsonValue::asLong);
+    List<Problem> memory = List.of(OutOfMemory.problem("serf-handler"));
+    problems.own("memory", () -> OutOfMemory.isRecent(exitedAt) ? memory : List.of());
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, error) -> {
+          OutOfMemory.record(error); // There may be no memory for the message.
+          LOG.log(Level.ERROR, "Exception in thread " + thread.getName(), error);
+        });
+  }
+
+  /** Returns the file that tells the next process when this one exited for lack of memory. */
+  private static StateFile memoryFile(Settings settings) {
+    Path confDir = settings.value(SettingsTable.CONF_DIR);
+    return new StateFile(Factories.store(warning -> {}), confDir, "out-of-memory.json", LOG);
   }
 
   /**
@@ -154,6 +171,11 @@ public final class Daemon {
       throw e;
     } catch (PeerException e) {
       throw new FailedException(String.valueOf(e.getMessage()));
+    } catch (RuntimeException | Error e) {
+      if (OutOfMemory.isCauseOf(e)) {
+        memoryFile(settings).writeUnsynced(Long.toString(System.currentTimeMillis()));
+      }
+      throw e;
     }
   }
 

@@ -15,6 +15,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.advice.NameSuggestions;
 import java.io.IOException;
@@ -210,9 +211,9 @@ public final class Cli {
     } catch (IOException e) {
       return failed(redact(FailedException.describe(e)), e, traces);
     } catch (RuntimeException | Error e) {
-      if (isOutOfMemory(e)) {
-        boolean isThread =
-            WorkerThread.isLackOfThreads(e) || WorkerThread.isLackOfThreads(e.getCause());
+      boolean isThread =
+          WorkerThread.isLackOfThreads(e) || WorkerThread.isLackOfThreads(e.getCause());
+      if (isThread || OutOfMemory.isCauseOf(e)) {
         return failed(isThread ? NO_THREAD : outOfMemory(), e, traces);
       }
       String hint = traces ? "" : "; run it again with --log-level=debug for a stack trace";
@@ -270,21 +271,6 @@ public final class Cli {
     }
     err.println(PROGRAM + ": cannot write to standard output: is the disk full?");
     return ExitStatus.FAILED;
-  }
-
-  /**
-   * Returns whether an error was caused by running out of memory. Closing resources may also run
-   * out of memory and mask the first error. A class that failed to load for lack of memory stays
-   * unusable, and Java then reports the cause only in the message text.
-   */
-  private static boolean isOutOfMemory(Throwable error) {
-    for (@Nullable Throwable each = error; each != null; each = each.getCause()) {
-      if (each instanceof OutOfMemoryError
-          || String.valueOf(each.getMessage()).contains("java.lang.OutOfMemoryError")) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.github.serfhandler.app.log;
 
 import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.System.Logger.Level;
@@ -64,7 +66,11 @@ public final class StderrLogger implements System.Logger {
   @Override
   public void log(
       Level level, @Nullable ResourceBundle bundle, @Nullable String text, @Nullable Throwable e) {
-    if (level == Level.ERROR && e != null && name.startsWith(PACKAGE_PREFIX)) {
+    OutOfMemory.record(e);
+    if (level != Level.ERROR && WorkerThread.isLackOfThreads(e)) {
+      StderrLoggerFinder.incidents.accept(
+          Incident.fallback(ProblemCode.THREAD_LIMIT, "cannot start a thread", ""));
+    } else if (level == Level.ERROR && e != null && name.startsWith(PACKAGE_PREFIX)) {
       StderrLoggerFinder.incidents.accept(
           Incident.loss(ProblemCode.INTERNAL_ERROR, "internal error in " + topic, ""));
     }

@@ -4,7 +4,7 @@ import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.util.advice.YamlMistakes;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,13 +31,15 @@ final class SettingsFile {
   static final int MAX_BYTES = 1024 * 1024;
 
   private static final int MAX_DEPTH = 50;
+  private static final int MAX_EXPANDED = 4 * MAX_BYTES;
   private static final Set<Tag> TAGS =
       Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.SEQ, Tag.MAP);
 
   private final List<LineError> problems;
+  private final Set<NodeTuple> duplicates = new HashSet<>();
 
-  /** The nodes converted so far, so that nested aliases are not expanded repeatedly. */
-  private final Map<Node, YamlNode> known = new HashMap<>();
+  /** The size of the nodes converted so far. An alias counts with what it expands to. */
+  private long size;
 
   private SettingsFile(List<LineError> problems) {
     this.problems = problems;
@@ -110,8 +112,9 @@ final class SettingsFile {
    * @param line the line of its key, which for an alias differs from the node's own line
    */
   private YamlNode read(Node node, int line, int depth) {
-    if (known.containsKey(node)) {
-      return known.get(node).at(line);
+    size += 4 + (node instanceof ScalarNode value ? value.getValue().length() : 0);
+    if (size > MAX_EXPANDED) {
+      throw new InvalidValueException(line, "the aliases expand to more than 4 MiB; use fewer");
     }
     if (depth > MAX_DEPTH) {
       throw new InvalidValueException(line, "too many nesting levels; is it the right file?");
@@ -142,14 +145,14 @@ final class SettingsFile {
               "a key is a mapping or a list; expand any template ({{...}}) first, and quote a string that begins with { or [");
         }
         String key = name.getValue();
+        size += key.length();
         YamlNode first = fields.putIfAbsent(key, read(field.getValueNode(), own, depth + 1));
-        if (first != null) {
+        if (first != null && duplicates.add(field)) {
           problems.add(new LineError(own, SafeText.escape(key) + ": " + duplicate(first.line())));
         }
       }
       result = new YamlNode(line, null, null, fields);
     }
-    known.put(node, result);
     return result;
   }
 

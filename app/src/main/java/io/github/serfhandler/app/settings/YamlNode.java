@@ -20,11 +20,6 @@ record YamlNode(
     return new YamlNode(0, text, null, null);
   }
 
-  /** Returns a copy with a different line number. */
-  YamlNode at(int otherLine) {
-    return new YamlNode(otherLine, text, items, fields);
-  }
-
   boolean isNull() {
     return text == null && items == null && fields == null;
   }

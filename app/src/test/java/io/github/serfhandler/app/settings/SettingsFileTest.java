@@ -286,4 +286,16 @@ class SettingsFileTest {
     assertThat(settings).isNotNull();
     assertThat(problems).allMatch(problem -> problem.line() > 0);
   }
+
+  @Test
+  void limitsWhatFewAliasesExpandTo() throws IOException {
+    StringBuilder lists = new StringBuilder("a0: &a0 [x, x, x]\n");
+    for (int i = 1; i <= 16; i++) {
+      lists.append("a%1$d: &a%1$d [*a%2$d, *a%2$d, *a%2$d]\n".formatted(i, i - 1));
+    }
+    String strings = "products: [&a " + "x".repeat(100_000) + ", *a".repeat(10_000) + "]";
+    for (String text : List.of(lists.toString(), strings)) {
+      assertThat(problems(text)).anyMatch(line -> line.contains("expand to more than 4 MiB"));
+    }
+  }
 }

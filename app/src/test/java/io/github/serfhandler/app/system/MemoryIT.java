@@ -86,7 +86,7 @@ class MemoryIT {
     assertThat(program.err()).doesNotContain("OutOfMemoryError");
   }
 
-  /** Other threads may run out of memory first; Java itself then prints the error of the thread. */
+  /** Other threads may run out of memory first; the daemon then logs their errors too. */
   @Test
   void theDaemonExitsCompletely() {
     agent.members(members(3));
@@ -94,6 +94,65 @@ class MemoryIT {
     program.awaitErr("updated services.json");
     agent.members(members(30_000));
     assertFixShown(program);
+  }
+
+  @Test
+  void theNextDaemonReportsTheExit() throws Exception {
+    Path state = Files.createDirectories(temp.resolve("conf/.serf-handler"));
+    Files.writeString(
+        state.resolve("out-of-memory.json"), Long.toString(System.currentTimeMillis()));
+    startDaemon();
+    awaitProblem("serf-handler ran out of memory");
+  }
+
+  private void startDaemon() {
+    agent.members(members(3));
+    PackagedProgram unused =
+        programs.start(
+            "agent", "--rpc-addr=" + agent.rpcAddr(), "--conf-dir=" + temp.resolve("conf"));
+  }
+
+  private void awaitProblem(String text) {
+    Path problems = temp.resolve("conf/.serf-handler/problems.json");
+    Waiting.until(
+        text, () -> assertThat(problems).exists().content().contains("out_of_memory", text));
+  }
+
+  @Test
+  void runKeepsSupervisingAndReportsTheError() throws Exception {
+    Path conf = temp.resolve("conf");
+    ConfigStore store =
+        new ConfigStore(
+            conf,
+            new FileStore(Clock.systemUTC(), notice -> {}),
+            Clock.systemUTC(),
+            1,
+            notice -> {});
+    publish(store, 1, "1");
+    PackagedProgram run =
+        programs.start(
+            builder -> builder.environment().putAll(SMALL),
+            "run",
+            "p/app",
+            "--services=none",
+            "--conf-dir=" + conf,
+            "--",
+            "sh",
+            "-c",
+            "echo started with $a >&2; exec sleep 600");
+    run.awaitErr("started with 1");
+    publish(store, 2, "[" + "[1],".repeat(250_000) + "1]");
+    run.awaitErr("keeps running with its previous values: the Java heap is too small");
+    publish(store, 3, "3");
+    run.awaitErr("started with 3");
+    startDaemon();
+    awaitProblem("serf-handler run for sh ran out of memory");
+  }
+
+  private static void publish(ConfigStore store, int version, String value)
+      throws InterruptedException {
+    JsonObject content = JsonValue.parse("{\"a\":" + value + "}").asObject();
+    UpdateResult unused = store.apply(Update.of(new Key("p", "app"), version, content), "test");
   }
 
   /**

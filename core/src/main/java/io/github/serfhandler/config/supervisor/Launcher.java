@@ -99,7 +99,11 @@ public final class Launcher {
         } else if (Character.isLetterOrDigit(next)) {
           name.append((char) next);
         } else if (!name.isEmpty()) {
-          receiver.accept(name.toString());
+          try {
+            receiver.accept(name.toString());
+          } catch (RuntimeException | Error e) { // Later signals must still arrive.
+            Thread.currentThread().getThreadGroup().uncaughtException(Thread.currentThread(), e);
+          }
           name.setLength(0);
         }
       }

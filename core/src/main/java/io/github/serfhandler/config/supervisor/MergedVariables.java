@@ -4,6 +4,7 @@ import io.github.serfhandler.config.ConfigRenderer;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.util.DeepMerge;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -27,11 +28,14 @@ final class MergedVariables {
   private final List<Supplier<Map<String, String>>> layers = new ArrayList<>();
   private Map<?, ?> merged = Map.of();
 
+  /** The remaining bytes: more than {@link ExecLimits} allows, and too few to fill the heap. */
+  private long budget = 8 << 20;
+
   /** Adds a key, which overrides everything added before. */
   void add(Key key, JsonObject content) {
     int layer = layers.size();
     merged = DeepMerge.of(merged, tree(content, layer));
-    layers.add(() -> ConfigRenderer.variables(key, remainder(merged, layer)));
+    layers.add(() -> flatten(key, remainder(merged, layer)));
   }
 
   /** Adds the variables of a folder, which override those of the same name. */
@@ -40,15 +44,23 @@ final class MergedVariables {
   }
 
   /**
-   * Returns the variables.
+   * Returns the variables. Call it only once.
    *
-   * @throws io.github.serfhandler.render.RenderException if two fields of one key would have the
-   *     same name
+   * @throws RenderException if they are too large, or two fields of one key have the same name
    */
   Map<String, String> variables() {
     Map<String, String> all = new TreeMap<>();
     layers.forEach(layer -> all.putAll(layer.get()));
     return all;
+  }
+
+  private Map<String, String> flatten(Key key, JsonObject fields) {
+    budget -= ConfigRenderer.flatSize(fields, 0, /* overhead= */ 64);
+    if (budget < 0) {
+      throw new RenderException(
+          "with " + key + ", the variables would need more than 8 MiB; read it as a file instead");
+    }
+    return ConfigRenderer.variables(key, fields);
   }
 
   private static Map<String, Object> tree(JsonObject object, int layer) {

@@ -20,8 +20,10 @@ import java.util.TreeMap;
  * @param reason why the program is not yet running with these versions, without configuration
  *     values; empty if it is
  * @param isFailure whether the reason is a failure rather than a delay
+ * @param isOom whether {@code run} has recently run out of memory
  */
-record Report(String program, Map<String, Long> versions, String reason, boolean isFailure) {
+record Report(
+    String program, Map<String, Long> versions, String reason, boolean isFailure, boolean isOom) {
   /** The directory of the reports, in {@link StateFile#FOLDER}. */
   static final String FOLDER = "run";
 
@@ -49,6 +51,7 @@ record Report(String program, Map<String, Long> versions, String reason, boolean
         .put("versions", numbers.build())
         .put("reason", reason)
         .put("failure", isFailure)
+        .put("out_of_memory", isOom)
         .build()
         .line();
   }
@@ -69,7 +72,8 @@ record Report(String program, Map<String, Long> versions, String reason, boolean
               json.required("program").asText(),
               versions,
               json.required("reason").asText(),
-              json.required("failure").asBoolean()));
+              json.required("failure").asBoolean(),
+              json.member("out_of_memory").map(JsonValue::asBoolean).orElse(false)));
     } catch (JsonException e) {
       return Optional.empty();
     }

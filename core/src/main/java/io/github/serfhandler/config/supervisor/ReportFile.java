@@ -112,11 +112,11 @@ final class ReportFile implements AutoCloseable {
     throw new IOException("all files are locked");
   }
 
-  /** Truncates the file, unless it reports a failure. */
+  /** Truncates the file, unless it reports a failure or an exhausted heap. */
   @Override
   public void close() throws IOException {
     try (FileChannel open = channel) {
-      if (open != null && (last == null || !last.isFailure())) {
+      if (open != null && (last == null || !(last.isFailure() || last.isOom()))) {
         open.truncate(0);
       }
     }

@@ -12,6 +12,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.files.managed.KeyWatchers;
 import io.github.serfhandler.files.managed.Progress;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Names;
@@ -28,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,19 +122,23 @@ public final class SupervisedPrograms implements KeyWatchers {
    * change.
    */
   public List<Problem> problems() {
-    return reports().stream()
-        .filter(Report::isFailure)
-        .map(
-            report ->
-                Problem.warning(
-                        ProblemCode.PROGRAM_OUTDATED,
-                        report.program()
-                            + " is not running with the newest "
-                            + describeKeys(report))
-                    .because(report.reason())
-                    .fix("correct the cause, or roll back: serf-handler config rollback"))
-        .distinct()
-        .toList();
+    Stream<Problem> memory =
+        reports().stream()
+            .filter(Report::isOom)
+            .map(report -> OutOfMemory.problem("serf-handler run for " + report.program()));
+    Stream<Problem> outdated =
+        reports().stream()
+            .filter(Report::isFailure)
+            .map(
+                report ->
+                    Problem.warning(
+                            ProblemCode.PROGRAM_OUTDATED,
+                            report.program()
+                                + " is not running with the newest "
+                                + describeKeys(report))
+                        .because(report.reason())
+                        .fix("correct the cause, or roll back: serf-handler config rollback"));
+    return Stream.concat(memory, outdated).distinct().toList();
   }
 
   /** Names the keys of a program. The stored names of pairs are hashes, so they are omitted. */
@@ -173,7 +179,7 @@ public final class SupervisedPrograms implements KeyWatchers {
         return report.or(() -> Optional.ofNullable(reports.get(file.toPath())));
       }
       return report
-          .filter(Report::isFailure)
+          .filter(one -> one.isFailure() || one.isOom())
           .filter(
               any -> Math.abs(System.currentTimeMillis() - file.lastModified()) < FAILURE_MILLIS)
           .filter(

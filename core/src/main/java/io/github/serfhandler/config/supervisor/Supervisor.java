@@ -4,13 +4,16 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.KeySelector;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.ServiceName;
+import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Supervisor {
   private static final Duration POLL = Duration.ofMillis(200);
+  private static final long MAX_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
 
   /**
    * How long a program must run before it counts as having accepted its values. Health checks
@@ -71,6 +75,7 @@ public final class Supervisor {
 
   private boolean isMissing;
   private long startedAt;
+  private long pausedUntil = System.nanoTime();
 
   /** Whether the last start was caused by a change, or retries such a start that failed. */
   private boolean isForChange;
@@ -113,6 +118,11 @@ public final class Supervisor {
       boolean unused = files.refresh();
       return child.run(files.values().variables(), pid -> {});
     }
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, error) -> {
+          OutOfMemory.record(error);
+          log.accept("Exception in thread " + thread.getName() + ": " + error);
+        });
     try (report) {
       for (refresh(); values == null && !child.isShuttingDown(); refresh()) {
         writeReport(problem, /* isFailure= */ false);
@@ -123,7 +133,7 @@ public final class Supervisor {
       }
       while (!child.isShuttingDown()) {
         Values given = start();
-        if (!watch(given) && !awaitRollback(given)) {
+        if (!supervise(given) && !awaitRollback(given)) {
           break;
         }
         isForChange = true;
@@ -133,7 +143,8 @@ public final class Supervisor {
   }
 
   /** Reads the values. Before the first start, any error other than a missing key is thrown. */
-  private void refresh() {
+  private void refresh() throws InterruptedException {
+    long begin = System.nanoTime();
     try {
       if (files.refresh() || (!problem.isEmpty() && !isMissing)) {
         Values next = files.values();
@@ -145,21 +156,32 @@ public final class Supervisor {
         values = next;
         problem = "";
       }
-    } catch (RenderException | StoreException | StartException e) {
-      isMissing = e instanceof MissingInputException;
-      if (values == null && !isMissing) {
+    } catch (RuntimeException | Error e) {
+      OutOfMemory.record(e);
+      // Retries with a large value must not keep a CPU busy.
+      long end = System.nanoTime();
+      pausedUntil = end + Math.min(MAX_PAUSE_NANOS, 10 * (end - begin));
+      if (values == null && !(e instanceof MissingInputException)) {
+        if (OutOfMemory.isCauseOf(e)) {
+          report.write(new Report(child.command().toString(), Map.of(), "", false, true));
+        }
         throw e;
       }
       setProblem(e);
     }
   }
 
-  private void setProblem(RuntimeException cause) {
+  private void setProblem(Throwable cause) {
+    if (cause instanceof OutOfMemoryError) {
+      files.forget();
+    }
+    isMissing = cause instanceof MissingInputException;
+    String reason = cause instanceof Error ? WorkerThread.describe(cause) : cause.getMessage();
     String text =
         (values == null
                 ? "waiting to start %s: %s"
                 : "%s keeps running with its previous values: %s")
-            .formatted(child.command(), cause.getMessage());
+            .formatted(child.command(), reason);
     if (!text.equals(problem)) {
       log.accept(text);
     }
@@ -176,7 +198,6 @@ public final class Supervisor {
       return true;
     } catch (StartException e) {
       if (problem.isEmpty()) {
-        isMissing = false;
         setProblem(e);
       }
       return false;
@@ -197,11 +218,28 @@ public final class Supervisor {
     return given;
   }
 
+  /** Calls {@link #watch} again after any error, because the program must stay supervised. */
+  private boolean supervise(Values given) throws InterruptedException {
+    for (Throwable fault = null; child.isRunning(); OutOfMemory.record(fault)) {
+      try {
+        if (fault != null) {
+          setProblem(fault);
+        }
+        return watch(given);
+      } catch (RuntimeException | Error e) {
+        fault = e; // Describing it may fail too.
+      }
+    }
+    return false;
+  }
+
   /** Watches the values until the program exits; returns true if it was stopped for a restart. */
   private boolean watch(Values given) throws InterruptedException {
     RestartPlan plan = new RestartPlan(given);
     for (child.await(POLL); child.isRunning(); child.await(POLL)) {
-      refresh();
+      if (System.nanoTime() - pausedUntil >= 0) {
+        refresh();
+      }
       Values now = Objects.requireNonNull(values);
       Optional<NodeInfo> nodeInfo = NodeInfo.read(store, confDir);
       Predicate<ServiceName> isRelevant =
@@ -290,6 +328,7 @@ public final class Supervisor {
   }
 
   private void writeReport(String reason, boolean isFailure) throws InterruptedException {
-    report.write(new Report(child.command().toString(), files.versions(), reason, isFailure));
+    String program = child.command().toString();
+    report.write(new Report(program, files.versions(), reason, isFailure, OutOfMemory.isRecent(0)));
   }
 }

@@ -92,6 +92,12 @@ final class ValueFiles {
     return isChanged;
   }
 
+  /** Frees the memory of the keys. The next {@link #refresh} reads them again. */
+  void forget() {
+    files.clear();
+    known.clear();
+  }
+
   private boolean refreshFolders() {
     if (selectors.stream().noneMatch(KvFolder.class::isInstance) || !index.refresh()) {
       return false;

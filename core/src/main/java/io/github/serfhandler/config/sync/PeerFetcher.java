@@ -17,6 +17,7 @@ import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.sync.PeerClient.RemoteKey;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
 import java.lang.System.Logger;
@@ -413,6 +414,7 @@ public final class PeerFetcher implements AutoCloseable {
       }
       return updates.size();
     } catch (OutOfMemoryError | StackOverflowError e) {
+      OutOfMemory.record(e);
       // Large contents are fetched on their own, so rejecting the whole batch rarely affects other
       // keys.
       for (RemoteKey key : keys) {

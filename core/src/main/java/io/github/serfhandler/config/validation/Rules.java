@@ -12,6 +12,7 @@ import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StagedFile;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.OutOfMemory;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -95,6 +96,7 @@ public final class Rules implements UpdateValidator {
       }
       return Optional.empty();
     } catch (OutOfMemoryError | StackOverflowError e) {
+      OutOfMemory.record(e);
       // Only this content is rejected. If memory is short in general, the next allocation fails
       // too.
       return Optional.of("this node does not have enough memory to validate the value");

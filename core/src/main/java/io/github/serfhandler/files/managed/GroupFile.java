@@ -16,6 +16,7 @@ import io.github.serfhandler.files.WriteBatch;
 import io.github.serfhandler.files.WriteResult;
 import io.github.serfhandler.files.managed.GroupStatus.State;
 import io.github.serfhandler.files.managed.Progress.Stage;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.util.Content;
@@ -173,6 +174,7 @@ final class GroupFile extends ManagedFile {
       fail(Stage.FAILED, Level.ERROR, String.valueOf(e.getMessage()));
       // A bug or a failure to create a thread must not stop the other files.
     } catch (RuntimeException | Error e) {
+      OutOfMemory.record(e);
       String reason = "internal error while rendering " + path() + ": " + WorkerThread.describe(e);
       fail(Stage.FAILED, Level.ERROR, reason);
     } finally {

@@ -8,6 +8,7 @@ import io.github.serfhandler.files.LiveUpdate.NoSocketException;
 import io.github.serfhandler.files.LiveUpdate.NotRunningException;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.files.managed.GroupStatus.Contact;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.util.RetrySchedule;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -117,6 +118,7 @@ final class LiveProgram {
       return;
       // A bug or a failure to create a thread must not stop the other files.
     } catch (RuntimeException | Error e) {
+      OutOfMemory.record(e);
       reportUnreachable("internal error while updating the program that reads " + file + ": " + e);
       return;
     }

@@ -150,6 +150,7 @@ final class HandlerQueue {
       executor.execute(this::work);
       // This error also means that the process has reached its thread limit.
     } catch (OutOfMemoryError e) {
+      context.log().log(Level.DEBUG, "", e); // The logger passes it on to status.
       log(Level.ERROR, " cannot be started and will receive its events later: " + e.getMessage());
     }
   }

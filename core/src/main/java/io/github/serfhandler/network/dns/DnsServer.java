@@ -145,7 +145,7 @@ public final class DnsServer implements AutoCloseable {
       } catch (IOException e) { // For example, the client's port is 0 or its network unreachable.
         log.log(Level.DEBUG, "cannot respond to a DNS query: " + e);
       } catch (RuntimeException | Error e) {
-        log.log(Level.WARNING, "internal error in the DNS server; continuing: " + e);
+        log.log(Level.WARNING, "internal error in the DNS server; continuing", e);
       }
     }
   }
@@ -178,7 +178,7 @@ public final class DnsServer implements AutoCloseable {
         }
         startThread("dns-client", () -> answer(client));
       } catch (IOException | RuntimeException | Error e) {
-        log.log(Level.DEBUG, "cannot accept a DNS connection: " + e);
+        log.log(Level.DEBUG, "cannot accept a DNS connection", e);
         // Often the process has no file descriptors or threads left.
         LockSupport.parkNanos(ACCEPT_RETRY_NANOS);
       }
@@ -207,7 +207,7 @@ public final class DnsServer implements AutoCloseable {
     } catch (IOException e) { // The client has disconnected or has been idle for too long.
       log.log(Level.DEBUG, "a DNS connection was closed: " + e);
     } catch (RuntimeException | Error e) {
-      log.log(Level.WARNING, "internal error in the DNS server; continuing: " + e);
+      log.log(Level.WARNING, "internal error in the DNS server; continuing", e);
     } finally {
       connections.remove(client);
       close(client);

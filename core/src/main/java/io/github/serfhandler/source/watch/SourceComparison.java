@@ -10,6 +10,7 @@ import io.github.serfhandler.config.publish.Broadcaster;
 import io.github.serfhandler.config.publish.TooLongException;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.source.ConfigSource;
 import io.github.serfhandler.source.DeletePolicy;
 import io.github.serfhandler.source.LegacyYaml;
@@ -182,6 +183,7 @@ final class SourceComparison {
     } catch (RejectedException | TooLongException e) {
       return Decision.notPublished(Outcome.LEFT_OUT, isDeletion, String.valueOf(e.getMessage()));
     } catch (OutOfMemoryError | StackOverflowError e) {
+      OutOfMemory.record(e);
       return Decision.notPublished(
           Outcome.LEFT_OUT, isDeletion, "reading it takes too much memory; make it smaller");
     } catch (StoreException e) {

@@ -453,8 +453,12 @@ public final class HttpServer implements AutoCloseable {
         CompletableFuture<ServerResponse> unusedEnd =
             answer.whenComplete((result, error) -> pendingResponses.remove(number));
       }
-      CompletableFuture<ServerResponse> unused =
-          answer.whenComplete((result, error) -> write(request, response, callback, result, error));
+      CompletableFuture<Void> unused =
+          answer
+              .handle((result, error) -> result != null ? result : failed(request, error))
+              .thenAccept(sent -> write(request, response, callback, sent))
+              .whenComplete(
+                  (done, error) -> Optional.ofNullable(error).ifPresent(callback::failed));
       return true;
     }
 
@@ -678,13 +682,7 @@ public final class HttpServer implements AutoCloseable {
       }
     }
 
-    private void write(
-        Request request,
-        Response response,
-        Callback callback,
-        @Nullable ServerResponse answer,
-        @Nullable Throwable error) {
-      ServerResponse sent = answer != null ? answer : failed(request, error);
+    private void write(Request request, Response response, Callback callback, ServerResponse sent) {
       response.setStatus(sent.status());
       HttpFields.Mutable headers = response.getHeaders();
       byte[] body = sent.body();
@@ -868,6 +866,9 @@ public final class HttpServer implements AutoCloseable {
         String message,
         Throwable cause,
         Callback callback) {
+      if (code == 500) { // The logger reports an exhausted heap at any level.
+        log.log(Level.DEBUG, "cannot serve a request", cause);
+      }
       String text = message;
       // Jetty reports a request whose connection it closes during the shutdown with status 500.
       if (closing && code == 500) {

@@ -129,7 +129,9 @@ class SupervisorIT {
     awaitLog("a_b");
     publish("app", 4, "{\"a\":\"secret\\u0000\"}");
     awaitLog("contains a NUL");
-    publish("app", 5, "{\"a\":2}");
+    publish("app", 5, "{\"" + "n".repeat(100_000) + "\":[" + "0,".repeat(100_000) + "0]}");
+    awaitLog("would need more than 8 MiB");
+    publish("app", 6, "{\"a\":2}");
     awaitOut("1", "2");
     assertThat(isRunning("worker1")).isFalse();
     awaitLog("sending SIGKILL");

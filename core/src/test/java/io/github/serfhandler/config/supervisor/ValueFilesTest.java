@@ -223,8 +223,20 @@ class ValueFilesTest {
     }
     ValueFiles files = open("mail/");
     assertThat(variables(files)).hasSize(700);
-    assertThat(new Report("program", files.versions(), "", false).bytes().length)
+    assertThat(new Report("program", files.versions(), "", false, false).bytes().length)
         .isLessThan(Report.MAX_BYTES);
     assertThat(log).singleElement().asString().contains("more than 500 keys");
+  }
+
+  @Test
+  void limitsTheVariablesOfAllKeysTogether() {
+    for (String name : List.of("a", "b")) {
+      publish("shop/" + name, "{'" + name.repeat(5000) + "': [" + "0,".repeat(999) + "0]}");
+    }
+    ValueFiles one = open("shop/a");
+    ValueFiles both = open("shop/a", "shop/b");
+    assertThat(one.refresh() && both.refresh()).isTrue();
+    assertThat(one.values().config()).hasSize(1000);
+    assertThatThrownBy(both::values).hasMessageContainingAll("shop/b", "more than 8 MiB");
   }
 }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.config;
 
+import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonNumber;
@@ -25,7 +26,8 @@ final class ChangedNumbers {
     return changed.paths;
   }
 
-  private void compare(String path, JsonValue before, JsonValue after) {
+  private void compare(String fullPath, JsonValue before, JsonValue after) {
+    String path = SafeText.shorten(fullPath, 200); // Each element of a list repeats the path.
     if (before instanceof JsonObject old && after instanceof JsonObject object) {
       object
           .members()
