@@ -67,7 +67,7 @@ class ArchitectureTest {
                   "cluster",
                   "membership",
                   "docker",
-"traefik",
+                  "traefik",
                   "handler",
                   "network"))
           .layer("app")

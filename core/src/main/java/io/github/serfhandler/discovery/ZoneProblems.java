@@ -85,7 +85,7 @@ public final class ZoneProblems implements SnapshotListener {
           Problem.warning(ProblemCode.ZONE_PREFERENCE_UNUSED, "prefer_zone has no effect")
               .because("the node has no zone, so it uses the instances of all zones")
               .fix(
-                  "set its Serf tag zone; after init or join, run there: serf-handler invite | serf-handler join - --zone NAME"));
+                  "set its Serf tag zone; after init or join, run there: serf-handler join --zone NAME"));
     }
     List<String> unknown =
         preference.services().stream()

@@ -35,9 +35,9 @@ record Container(
     ServiceLabels services,
     TraefikLabels traefik,
     String defaultName,
-String image,
-String composeService,
-boolean isOneOff,
+    String image,
+    String composeService,
+    boolean isOneOff,
     NavigableSet<ContainerPort> exposed,
     ContainerNetwork network) {
   static final int SIGKILL = 9;
@@ -84,9 +84,10 @@ boolean isOneOff,
         // Traefik replaces the other characters in the same way.
         (service.isEmpty() || project.isEmpty() ? name : service + "-" + project)
             .replaceAll("[^A-Za-z0-9]+", "-"),
-        Fields.text(json, "Config", "Image").replaceAll("^(sha256:)?[0-9a-f]{12,}$|^.*/|[:@].*", ""),
-service.isEmpty() ? "" : project + "/" + service,
-Boolean.parseBoolean(labels.get(COMPOSE + "oneoff")),
+        Fields.text(json, "Config", "Image")
+            .replaceAll("^(sha256:)?[0-9a-f]{12,}$|^.*/|[:@].*", ""),
+        service.isEmpty() ? "" : project + "/" + service,
+        Boolean.parseBoolean(labels.get(COMPOSE + "oneoff")),
         exposed,
         network);
   }
@@ -99,10 +100,12 @@ Boolean.parseBoolean(labels.get(COMPOSE + "oneoff")),
   }
 
   /**
-   * Returns whether the container asks to be registered, or only lacks {@code traefik.enable}. One that {@code docker compose run} has
-   * created only inherits the labels of its service.
+   * Returns whether the container asks to be registered, or only lacks {@code traefik.enable}. One
+   * that {@code docker compose run} has created only inherits the labels of its service.
    */
   boolean asksForRegistration() {
-    return (services.hasName() || traefik.isEnabled() || traefik.unusedLabel().isPresent()) && !services.ignoresAll() && !isOneOff;
+    return (services.hasName() || traefik.isEnabled() || traefik.unusedLabel().isPresent())
+        && !services.ignoresAll()
+        && !isOneOff;
   }
 }

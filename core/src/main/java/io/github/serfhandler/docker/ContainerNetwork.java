@@ -28,7 +28,9 @@ record ContainerNetwork(
     String mode,
     Map<ContainerPort, List<Endpoint>> published,
     Map<String, InetAddress> addresses,
-    @Nullable InetAddress routable, String owner, Set<String> requested) {
+    @Nullable InetAddress routable,
+    String owner,
+    Set<String> requested) {
   private static final String SHARED = "container:";
   private static final Set<String> ROUTABLE_DRIVERS = Set.of("macvlan", "ipvlan");
 
@@ -55,7 +57,13 @@ record ContainerNetwork(
       }
     }
     String mode = Fields.text(container, "HostConfig", "NetworkMode");
-    return new ContainerNetwork(mode, published, addresses, null, Fields.text(container, "Name").replace("/", ""), Fields.map(container, "HostConfig", "PortBindings").keySet());
+    return new ContainerNetwork(
+        mode,
+        published,
+        addresses,
+        null,
+        Fields.text(container, "Name").replace("/", ""),
+        Fields.map(container, "HostConfig", "PortBindings").keySet());
   }
 
   private static List<Endpoint> bindings(JsonValue list) {
@@ -80,7 +88,8 @@ record ContainerNetwork(
     if (own.published.isEmpty()) {
       for (Map.Entry<String, InetAddress> network : own.addresses.entrySet()) {
         if (ROUTABLE_DRIVERS.contains(engine.networkDriver(network.getKey()))) {
-          return new ContainerNetwork(own.mode, own.published, own.addresses, network.getValue(), own.owner, own.requested);
+          return new ContainerNetwork(
+              own.mode, own.published, own.addresses, network.getValue(), own.owner, own.requested);
         }
       }
     }

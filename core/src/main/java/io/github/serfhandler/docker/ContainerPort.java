@@ -7,9 +7,9 @@ import java.util.Optional;
 /** A port inside a container. Immutable. TCP ports sort before UDP ports. */
 record ContainerPort(int number, boolean isUdp) implements Comparable<ContainerPort> {
   /** Stands for a service that has no port. */
-static final ContainerPort NONE = new ContainerPort(0, false);
+  static final ContainerPort NONE = new ContainerPort(0, false);
 
-private static final Comparator<ContainerPort> ORDER =
+  private static final Comparator<ContainerPort> ORDER =
       Comparator.comparing(ContainerPort::isUdp).thenComparingInt(ContainerPort::number);
 
   /** Parses a text such as {@code 53/udp}; empty for protocols other than TCP and UDP. */

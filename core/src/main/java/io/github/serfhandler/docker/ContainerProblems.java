@@ -1,14 +1,15 @@
 package io.github.serfhandler.docker;
-import java.net.InetAddress;
-import io.github.serfhandler.problem.ProblemCode;
+
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Severity;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.Addresses;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
-import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.util.Addresses;
-import java.util.List;
-import io.github.serfhandler.problem.Problem.Severity;
 
 /**
  * Explains what is wrong with the labels and ports of a container. Immutable.
@@ -17,7 +18,8 @@ import io.github.serfhandler.problem.Problem.Severity;
  */
 record ContainerProblems(Container container, ContainerNetwork network, InetAddress node) {
   Problem of(Severity severity, ProblemCode code, String text) {
-    return Problem.of(severity, code, "the container " + container.name() + " " + text).naming(container.name());
+    return Problem.of(severity, code, "the container " + container.name() + " " + text)
+        .naming(container.name());
   }
 
   Problem label(String text) {
@@ -27,28 +29,50 @@ record ContainerProblems(Container container, ContainerNetwork network, InetAddr
   /** Returns the problems of the labels that have no effect, or cannot work across hosts. */
   List<Problem> ineffectiveLabels(@Nullable TraefikPorts traefik) {
     List<Problem> found = new ArrayList<>();
-    container.services().unsupportedChecks().stream().findFirst()
-        .map(key -> label("has a check that is ignored").because(SafeText.quote(key) + " is not supported").fix("use Docker's HEALTHCHECK, or SERVICE_CHECK_HTTP"))
+    container.services().unsupportedChecks().stream()
+        .findFirst()
+        .map(
+            key ->
+                label("has a check that is ignored")
+                    .because(SafeText.quote(key) + " is not supported")
+                    .fix("use Docker's HEALTHCHECK, or SERVICE_CHECK_HTTP"))
         .ifPresent(found::add);
-    container.traefik().unusedLabel()
-        .map(key -> label("is not exposed to Traefik").because("it has the label " + quote(key) + ", but not traefik.enable=true").fix("add traefik.enable=true, or traefik.enable=false to ignore the labels"))
+    container
+        .traefik()
+        .unusedLabel()
+        .map(
+            key ->
+                label("is not exposed to Traefik")
+                    .because("it has the label " + quote(key) + ", but not traefik.enable=true")
+                    .fix("add traefik.enable=true, or traefik.enable=false to ignore the labels"))
         .ifPresent(found::add);
     if (traefik != null) {
       container.traefik().localHosts().forEach((key, host) -> found.add(localHost(key, host)));
-      traefik.unlinkedRouters().stream().findFirst()
-          .map(router -> label("has a router without a service").because("it defines several services").fix("name one in the label " + quote(router + ".service")))
+      traefik.unlinkedRouters().stream()
+          .findFirst()
+          .map(
+              router ->
+                  label("has a router without a service")
+                      .because("it defines several services")
+                      .fix("name one in the label " + quote(router + ".service")))
           .ifPresent(found::add);
     }
     return found;
   }
 
-private Problem localHost(String key, String host) {
- boolean isLoopback = host.equals("localhost") || !Character.isLetter(host.charAt(0));
- String fault = isLoopback ? "works only if Traefik runs on this machine" : "Traefik cannot resolve outside Docker's network";
- return of(isLoopback ? Severity.NOTE : Severity.WARNING, ProblemCode.CONTAINER_LABEL_INVALID, "has a middleware that does not work across hosts")
-   .because("%s names the host %s, which %s".formatted(quote(key), host, fault))
-   .fix("publish that server at a fixed port, and use its IP address or its full DNS name");
-}
+  private Problem localHost(String key, String host) {
+    boolean isLoopback = host.equals("localhost") || !Character.isLetter(host.charAt(0));
+    String fault =
+        isLoopback
+            ? "works only if Traefik runs on this machine"
+            : "Traefik cannot resolve outside Docker's network";
+    return of(
+            isLoopback ? Severity.NOTE : Severity.WARNING,
+            ProblemCode.CONTAINER_LABEL_INVALID,
+            "has a middleware that does not work across hosts")
+        .because("%s names the host %s, which %s".formatted(quote(key), host, fault))
+        .fix("publish that server at a fixed port, and use its IP address or its full DNS name");
+  }
 
   private static String quote(String key) {
     return SafeText.quote(key, 200);
@@ -60,28 +84,49 @@ private Problem localHost(String key, String host) {
    * @param use says which label needs the port; may be empty
    */
   Problem unreachable(Severity severity, ContainerPort port, String use) {
-    Problem problem = of(severity, ProblemCode.CONTAINER_UNREACHABLE, "cannot be reached from other machines");
+    Problem problem =
+        of(severity, ProblemCode.CONTAINER_UNREACHABLE, "cannot be reached from other machines");
     String note = use.isEmpty() ? "" : " (" + SafeText.escape(use) + ")";
-    String bound = network.bindings(port).stream().map(one -> Addresses.text(one.address())).collect(Collectors.joining(" and "));
+    String bound =
+        network.bindings(port).stream()
+            .map(one -> Addresses.text(one.address()))
+            .collect(Collectors.joining(" and "));
     if (port.equals(ContainerPort.NONE)) {
-      return problem.because("it has no port").fix("publish its port, and name it in Traefik's label loadbalancer.server.port");
+      return problem
+          .because("it has no port")
+          .fix("publish its port, and name it in Traefik's label loadbalancer.server.port");
     } else if (!bound.isEmpty()) {
-      return problem.because("its port %s is published only at %s%s".formatted(port, bound, note)).fix("publish the port at all addresses, or at " + Addresses.text(node));
+      return problem
+          .because("its port %s is published only at %s%s".formatted(port, bound, note))
+          .fix("publish the port at all addresses, or at " + Addresses.text(node));
     }
     for (ContainerPort other : network.published().keySet()) {
-      if (other.isUdp() == port.isUdp() && !container.exposed().contains(port) && network.bindings(other).stream().anyMatch(one -> one.port() == port.number())) {
-        return problem.because("a label names the port %s, which is the port on the host%s".formatted(port, note)).fix("name the port inside the container instead: " + other.number());
+      if (other.isUdp() == port.isUdp()
+          && !container.exposed().contains(port)
+          && network.bindings(other).stream().anyMatch(one -> one.port() == port.number())) {
+        return problem
+            .because(
+                "a label names the port %s, which is the port on the host%s".formatted(port, note))
+            .fix("name the port inside the container instead: " + other.number());
       }
     }
-    return problem.because("its port " + port + " is not published" + note).fix(severity == Severity.NOTE ? "publish the port if it serves requests; the middlewares work without it" : howToPublish(port));
+    return problem
+        .because("its port " + port + " is not published" + note)
+        .fix(
+            severity == Severity.NOTE
+                ? "publish the port if it serves requests; the middlewares work without it"
+                : howToPublish(port));
   }
 
   private String howToPublish(ContainerPort port) {
     if (!network.owner().equals(container.name())) {
-      return "publish the port on the container %s, whose network it shares".formatted(network.owner());
-    } else if (network.mode().equals("none") || network.requested().contains(port + (port.isUdp() ? "" : "/tcp"))) {
+      return "publish the port on the container %s, whose network it shares"
+          .formatted(network.owner());
+    } else if (network.mode().equals("none")
+        || network.requested().contains(port + (port.isUdp() ? "" : "/tcp"))) {
       return "connect it to a network that is not internal; Docker publishes no ports without one";
     }
-    return "recreate it with -p %s (in Compose: ports: [\"%s\"]), or with SERVICE_IGNORE=true".formatted(port, port);
+    return "recreate it with -p %s (in Compose: ports: [\"%s\"]), or with SERVICE_IGNORE=true"
+        .formatted(port, port);
   }
 }

@@ -1,8 +1,6 @@
 package io.github.serfhandler.docker;
-import io.github.serfhandler.traefik.Variant;
-import java.util.Objects;
+
 import static io.github.serfhandler.docker.ContainerPort.NONE;
-import io.github.serfhandler.problem.Problem.Severity;
 
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
@@ -12,19 +10,19 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.RegistrationBody;
-import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.traefik.Variant;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Derives the services of a container from its labels and ports. Not modified once it is built. */
@@ -35,9 +33,8 @@ final class ContainerServices {
   /** Docker reports only changes of the health status, so the reports must not expire. */
   private static final String HEALTH_TTL = "8760h";
 
-/** The label that gives a container its default name. */
-private static final String ENABLE = "traefik.enable";
-
+  /** The label that gives a container its default name. */
+  private static final String ENABLE = "traefik.enable";
 
   /** The node on which the containers run. Immutable. */
   record Host(String name, InetAddress address, Set<String> products) {
@@ -52,7 +49,7 @@ private static final String ENABLE = "traefik.enable";
     final ContainerPort port;
 
     UnreachableException(ContainerPort port, String label) {
-super(label);
+      super(label);
       this.port = port;
     }
   }
@@ -64,15 +61,15 @@ super(label);
   private final ServiceLabels labels;
   private final ContainerNetwork network;
   private final Host host;
-private final ContainerProblems explain;
-private @Nullable TraefikPorts traefik;
+  private final ContainerProblems explain;
+  private @Nullable TraefikPorts traefik;
 
   private ContainerServices(Container container, ContainerNetwork network, Host host) {
     this.container = container;
     this.labels = container.services();
     this.network = network;
     this.host = host;
-this.explain = new ContainerProblems(container, network, host.address());
+    this.explain = new ContainerProblems(container, network, host.address());
   }
 
   /** Returns the services of a container. If a label is invalid, it has none. */
@@ -84,7 +81,8 @@ this.explain = new ContainerProblems(container, network, host.address());
       result.services.clear();
       result.problems.add(
           result
-              .explain.label("has an invalid label")
+              .explain
+              .label("has an invalid label")
               .because(String.valueOf(e.getMessage()))
               .fix("correct the label or variable, and recreate the container"));
     }
@@ -95,7 +93,6 @@ this.explain = new ContainerProblems(container, network, host.address());
   static String healthCheckId(String serviceId) {
     return "docker:" + serviceId;
   }
-
 
   private void addAll() {
     NavigableSet<ContainerPort> ports = new TreeSet<>();
@@ -111,69 +108,97 @@ this.explain = new ContainerProblems(container, network, host.address());
     }
     ports.removeIf(port -> labels.ignores(port.number()));
     unnamed.removeIf(port -> labels.ignores(port.number()));
-    TraefikPorts routed = container.traefik().isEnabled() ? new TraefikPorts(container, port -> name(port).value().replaceFirst(".*/", ""), this::isReachable) : null;
-traefik = routed;
+    TraefikPorts routed =
+        container.traefik().isEnabled()
+            ? new TraefikPorts(
+                container, port -> name(port).value().replaceFirst(".*/", ""), this::isReachable)
+            : null;
+    traefik = routed;
     NavigableSet<ContainerPort> shared = new TreeSet<>();
     if (labels.own(0, "name").isPresent()) {
       unnamed.stream().filter(this::isReachable).forEach(shared::add);
       boolean hasNone = routed == null && ports.isEmpty();
-if (hasNone && shared.isEmpty() && !unnamed.isEmpty()) {
+      if (hasNone && shared.isEmpty() && !unnamed.isEmpty()) {
         shared.add(unnamed.first()); // This reports that it is unreachable.
       } else if (hasNone && container.exposed().isEmpty()) {
         shared.add(NONE);
       }
     }
     ports.addAll(shared);
-Set<ContainerPort> named = Set.copyOf(ports);
-if (routed != null) {
-  ports.addAll(routed.ports());
-  ports.removeAll(routed.unreachable.keySet().stream().filter(port -> !port.equals(NONE)).toList());
-  routed.unreachable.forEach((port, label) -> problems.add(explain.unreachable(
-      routed.isRequired(port) || named.contains(port) ? Severity.WARNING : Severity.NOTE, port,
-      label.isEmpty() ? "Traefik uses the lowest port unless the label loadbalancer.server.port names another" : label)));
-}
+    Set<ContainerPort> named = Set.copyOf(ports);
+    if (routed != null) {
+      ports.addAll(routed.ports());
+      ports.removeAll(
+          routed.unreachable.keySet().stream().filter(port -> !port.equals(NONE)).toList());
+      routed.unreachable.forEach(
+          (port, label) ->
+              problems.add(
+                  explain.unreachable(
+                      routed.isRequired(port) || named.contains(port)
+                          ? Severity.WARNING
+                          : Severity.NOTE,
+                      port,
+                      label.isEmpty()
+                          ? "Traefik uses the lowest port unless the label loadbalancer.server.port names another"
+                          : label)));
+    }
     if (ports.size() > MAX_SERVICES) {
       throw new LabelException(
           "\"SERVICE_NAME\" applies to more than %d ports; name single ports with SERVICE_<port>_NAME"
               .formatted(MAX_SERVICES));
     }
     boolean areSeveral = shared.stream().map(ContainerPort::number).distinct().count() > 1;
-for (ContainerPort port : ports) {
-  boolean isMain = routed == null ? !areSeveral : port.equals(NONE) ? ports.size() == 1 && routed.unreachable.isEmpty() : port.number() == routed.main.number();
-  String suffix = port.equals(NONE) ? "-routes" : labels.own(port.number(), "name").isEmpty() ? "-" + port.number() : "";
-  try {
-    // An HTTP check for the whole container does not suit the port of, say, its TCP router.
-    add(port, isMain ? "" : suffix, isMain || named.contains(port) ? labels : labels.only(port.number()));
-  } catch (UnreachableException e) {
-    problems.add(explain.unreachable(Severity.WARNING, e.port, String.valueOf(e.getMessage())));
+    for (ContainerPort port : ports) {
+      boolean isMain =
+          routed == null
+              ? !areSeveral
+              : port.equals(NONE)
+                  ? ports.size() == 1 && routed.unreachable.isEmpty()
+                  : port.number() == routed.main.number();
+      String suffix =
+          port.equals(NONE)
+              ? "-routes"
+              : labels.own(port.number(), "name").isEmpty() ? "-" + port.number() : "";
+      try {
+        // An HTTP check for the whole container does not suit the port of, say, its TCP router.
+        add(
+            port,
+            isMain ? "" : suffix,
+            isMain || named.contains(port) ? labels : labels.only(port.number()));
+      } catch (UnreachableException e) {
+        problems.add(explain.unreachable(Severity.WARNING, e.port, String.valueOf(e.getMessage())));
+      }
+    }
+    problems.addAll(explain.ineffectiveLabels(routed));
   }
-}
-problems.addAll(explain.ineffectiveLabels(routed));
-  }
-
 
   private boolean isReachable(ContainerPort port) {
     return network.endpoint(port, host.address()).isPresent();
   }
 
-private Endpoint endpoint(ContainerPort port) {
- return port.equals(NONE) ? new Endpoint(Objects.requireNonNullElse(network.routable(), host.address()), 0)
-  : network.endpoint(port, host.address()).orElseThrow(() -> new UnreachableException(port, ""));
-}
+  private Endpoint endpoint(ContainerPort port) {
+    return port.equals(NONE)
+        ? new Endpoint(Objects.requireNonNullElse(network.routable(), host.address()), 0)
+        : network
+            .endpoint(port, host.address())
+            .orElseThrow(() -> new UnreachableException(port, ""));
+  }
 
-private Label name(ContainerPort port) {
- return labels.own(port.number(), "name").or(() -> labels.own(0, "name")).orElse(new Label(ENABLE, container.defaultName(), /* isVariable= */ false));
-}
-
+  private Label name(ContainerPort port) {
+    return labels
+        .own(port.number(), "name")
+        .or(() -> labels.own(0, "name"))
+        .orElse(new Label(ENABLE, container.defaultName(), /* isVariable= */ false));
+  }
 
   /**
    * Adds the service of one port.
    *
    * @param options the labels that give the service its tags, metadata and check
    */
-private void add(ContainerPort port, String suffix, ServiceLabels options) {
-Endpoint endpoint = endpoint(port);
-Label name = name(port);
+  private void add(ContainerPort port, String suffix, ServiceLabels options) {
+    Endpoint endpoint = endpoint(port);
+    Label name = name(port);
     int slash = name.value().indexOf('/');
     String product = slash < 0 ? "" : name.value().substring(0, slash);
     String service = name.value().substring(slash + 1);
@@ -203,43 +228,61 @@ Label name = name(port);
       throw new LabelException(String.valueOf(e.getMessage()));
     }
     if (traefik == null && port.equals(NONE)) {
- problems.add(explain.of(Severity.NOTE, ProblemCode.CONTAINER_UNREACHABLE, "is registered without a port").fix("if it accepts connections, publish its port, or name it in a label like SERVICE_80_NAME"));
-} else if (traefik != null && traefik.usesDefaultRule(port) && (name.isVariable() || !suffix.isEmpty())) {
- problems.add(explain.of(Severity.NOTE, ProblemCode.CONTAINER_LABEL_INVALID, "has a router without a rule")
-   .because("Traefik's default rule gets the name %s, where its Docker provider has %s".formatted(SafeText.quote(service + suffix), container.defaultName()))
-   .fix("add the label traefik.http.routers.NAME.rule"));
-}
+      problems.add(
+          explain
+              .of(Severity.NOTE, ProblemCode.CONTAINER_UNREACHABLE, "is registered without a port")
+              .fix(
+                  "if it accepts connections, publish its port, or name it in a label like SERVICE_80_NAME"));
+    } else if (traefik != null
+        && traefik.usesDefaultRule(port)
+        && (name.isVariable() || !suffix.isEmpty())) {
+      problems.add(
+          explain
+              .of(Severity.NOTE, ProblemCode.CONTAINER_LABEL_INVALID, "has a router without a rule")
+              .because(
+                  "Traefik's default rule gets the name %s, where its Docker provider has %s"
+                      .formatted(SafeText.quote(service + suffix), container.defaultName()))
+              .fix("add the label traefik.http.routers.NAME.rule"));
+    }
   }
 
   /** Adds what other nodes need in order to notice that two applications share a name by chance. */
-private JsonObject withOrigin(JsonObject metadata, Label name) {
- if (container.image().isEmpty() || !(name.isVariable() || name.name().equals(ENABLE))) {
-  return metadata;
- }
- String origin = container.image() + " " + container.composeService();
-return metadata.with(Variant.ORIGIN, JsonValue.of(origin.strip()));
-}
+  private JsonObject withOrigin(JsonObject metadata, Label name) {
+    if (container.image().isEmpty() || !(name.isVariable() || name.name().equals(ENABLE))) {
+      return metadata;
+    }
+    String origin = container.image() + " " + container.composeService();
+    return metadata.with(Variant.ORIGIN, JsonValue.of(origin.strip()));
+  }
 
-private List<String> tags(ContainerPort port, ServiceLabels options, Endpoint endpoint) {
+  private List<String> tags(ContainerPort port, ServiceLabels options, Endpoint endpoint) {
     Set<String> tags = new LinkedHashSet<>(options.tags(port.number()));
     if (port.isUdp()) {
       tags.add("udp");
     }
-    if (traefik != null && traefik.ports().contains(port)) { tags.addAll(traefik.labels(port));
+    if (traefik != null && traefik.ports().contains(port)) {
+      tags.addAll(traefik.labels(port));
     }
-    return TraefikLabels.translate(List.copyOf(tags), port, (other, label) -> publishedAt(other, label, endpoint));
+    return TraefikLabels.translate(
+        List.copyOf(tags), port, (other, label) -> publishedAt(other, label, endpoint));
   }
 
   /** Returns the published port of a port that Traefik will use at the address of a service. */
   private int publishedAt(ContainerPort port, String label, Endpoint service) {
-return network.endpoint(port, host.address()).filter(endpoint -> endpoint.address().equals(service.address())).orElseThrow(() -> new UnreachableException(port, label)).port();
+    return network
+        .endpoint(port, host.address())
+        .filter(endpoint -> endpoint.address().equals(service.address()))
+        .orElseThrow(() -> new UnreachableException(port, label))
+        .port();
   }
 
-  private List<JsonValue> checks(String id, ContainerPort port, ServiceLabels options, Endpoint endpoint) {
+  private List<JsonValue> checks(
+      String id, ContainerPort port, ServiceLabels options, Endpoint endpoint) {
     List<JsonValue> checks = new ArrayList<>();
     if (endpoint.port() > 0 && !port.isUdp()) {
       // A host cannot connect to its own macvlan and ipvlan containers by default.
-      options.check(port.number(), endpoint, /* hasDefault= */ network.routable() == null)
+      options
+          .check(port.number(), endpoint, /* hasDefault= */ network.routable() == null)
           .ifPresent(check -> checks.add(check.with("CheckID", JsonValue.of("service:" + id))));
     }
     if (!container.health().isEmpty()) {

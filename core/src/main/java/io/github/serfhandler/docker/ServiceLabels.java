@@ -61,7 +61,9 @@ final class ServiceLabels {
     int port = parts.group(1) == null ? 0 : Integer.parseInt(parts.group(1));
     String key = parts.group(2).toLowerCase(Locale.ROOT);
     if (allowsMetadata || !isMetadata(key)) {
-      byPort.computeIfAbsent(port, unused -> new TreeMap<>()).put(key, new Label(name, value, !allowsMetadata));
+      byPort
+          .computeIfAbsent(port, unused -> new TreeMap<>())
+          .put(key, new Label(name, value, !allowsMetadata));
     }
   }
 
@@ -83,12 +85,12 @@ final class ServiceLabels {
     return byPort.keySet().stream().anyMatch(port -> own(port, "name").isPresent());
   }
 
-/** Returns the labels of exactly one port, without those for all ports. */
-ServiceLabels only(int port) {
- ServiceLabels own = new ServiceLabels();
- own.byPort.put(port, port == 0 ? Map.of() : byPort.getOrDefault(port, Map.of()));
- return own;
-}
+  /** Returns the labels of exactly one port, without those for all ports. */
+  ServiceLabels only(int port) {
+    ServiceLabels own = new ServiceLabels();
+    own.byPort.put(port, port == 0 ? Map.of() : byPort.getOrDefault(port, Map.of()));
+    return own;
+  }
 
   boolean ignoresAll() {
     return own(0, "ignore").isPresent();

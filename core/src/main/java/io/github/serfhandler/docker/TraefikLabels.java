@@ -1,19 +1,18 @@
 package io.github.serfhandler.docker;
-import java.util.regex.Matcher;
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import java.util.TreeMap;
-import io.github.serfhandler.traefik.TraefikTags;
-import io.github.serfhandler.traefik.TraefikTag;
-import java.util.function.ToIntBiFunction;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.traefik.TraefikTag;
+import io.github.serfhandler.traefik.TraefikTags;
 import io.github.serfhandler.util.Addresses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.ToIntFunction;
+import java.util.TreeMap;
+import java.util.function.ToIntBiFunction;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -36,15 +35,19 @@ record TraefikLabels(List<String> tags) {
       key(".*\\.(middlewares|service|fallback|serverstransport|options|name)");
 
   /** The spellings that the Docker provider accepts. The catalog is searched for only one. */
-private static final Pattern ENABLED = Pattern.compile("traefik\\.(?i)enable=\\s*(true|t|1)\\s*");
+  private static final Pattern ENABLED = Pattern.compile("traefik\\.(?i)enable=\\s*(true|t|1)\\s*");
 
-/** The options of middlewares that can name a server to which Traefik connects. */
-private static final Pattern CONNECTS = key(".*\\.middlewares\\..*\\.(forwardauth\\.address|redis\\.endpoints|plugin\\..*(url|host|address))");
+  /** The options of middlewares that can name a server to which Traefik connects. */
+  private static final Pattern CONNECTS =
+      key(
+          ".*\\.middlewares\\..*\\.(forwardauth\\.address|redis\\.endpoints|plugin\\..*(url|host|address))");
 
-/** An address whose host is loopback, or is known only to Docker's DNS server. */
-private static final Pattern LOCAL_HOST = Pattern.compile("(?is)(?:\\w+://)?+(?:[^/@]*@)?+(127[.\\d]+|\\[::1]|[a-z][\\w-]*(?:\\.(?:(?:docker|containers)\\.internal|[\\w-]*_[\\w-]*))?)(?:[:/?].*)?");
+  /** An address whose host is loopback, or is known only to Docker's DNS server. */
+  private static final Pattern LOCAL_HOST =
+      Pattern.compile(
+          "(?is)(?:\\w+://)?+(?:[^/@]*@)?+(127[.\\d]+|\\[::1]|[a-z][\\w-]*(?:\\.(?:(?:docker|containers)\\.internal|[\\w-]*_[\\w-]*))?)(?:[:/?].*)?");
 
-private static Pattern key(String pattern) {
+  private static Pattern key(String pattern) {
     return Pattern.compile("traefik\\." + pattern, Pattern.DOTALL);
   }
 
@@ -53,7 +56,7 @@ private static Pattern key(String pattern) {
         labels.entrySet().stream()
             .filter(label -> label.getKey().toLowerCase(Locale.ROOT).startsWith("traefik."))
             .map(label -> label.getKey() + "=" + label.getValue())
-.map(tag -> ENABLED.matcher(tag).matches() ? TraefikTags.ENABLE : tag)
+            .map(tag -> ENABLED.matcher(tag).matches() ? TraefikTags.ENABLE : tag)
             .toList());
   }
 
@@ -66,32 +69,37 @@ private static Pattern key(String pattern) {
     return tag.substring(tag.indexOf('=') + 1).strip();
   }
 
-boolean isEnabled() {
- return tags.contains(TraefikTags.ENABLE);
-}
-
-/** Returns a label that has no effect, because the container has neither opted in nor out. */
-Optional<String> unusedLabel() {
- boolean isDisabled = tags.stream().anyMatch(tag -> keyOf(tag).equals("traefik.enable") && valueOf(tag).matches("(?i)false|f|0"));
- return isEnabled() || isDisabled ? Optional.empty() : new TraefikTags(tags).options().map(TraefikTag::key).findFirst();
-}
-
-/** Returns the hosts that have a meaning only on this machine, by the key of their label. */
-Map<String, String> localHosts() {
- Map<String, String> hosts = new TreeMap<>();
- for (String tag : tags) {
-  Matcher address = LOCAL_HOST.matcher(valueOf(tag));
-  if (CONNECTS.matcher(keyOf(tag)).matches() && tag.contains(":") && address.matches()) {
-    hosts.put(keyOf(tag), address.group(1));
+  boolean isEnabled() {
+    return tags.contains(TraefikTags.ENABLE);
   }
- }
- return hosts;
-}
 
+  /** Returns a label that has no effect, because the container has neither opted in nor out. */
+  Optional<String> unusedLabel() {
+    boolean isDisabled =
+        tags.stream()
+            .anyMatch(
+                tag ->
+                    keyOf(tag).equals("traefik.enable") && valueOf(tag).matches("(?i)false|f|0"));
+    return isEnabled() || isDisabled
+        ? Optional.empty()
+        : new TraefikTags(tags).options().map(TraefikTag::key).findFirst();
+  }
+
+  /** Returns the hosts that have a meaning only on this machine, by the key of their label. */
+  Map<String, String> localHosts() {
+    Map<String, String> hosts = new TreeMap<>();
+    for (String tag : tags) {
+      Matcher address = LOCAL_HOST.matcher(valueOf(tag));
+      if (CONNECTS.matcher(keyOf(tag)).matches() && tag.contains(":") && address.matches()) {
+        hosts.put(keyOf(tag), address.group(1));
+      }
+    }
+    return hosts;
+  }
 
   /** Returns the port that a label names, and rejects an invalid one. */
-@CanIgnoreReturnValue
-static ContainerPort portOf(String tag) {
+  @CanIgnoreReturnValue
+  static ContainerPort portOf(String tag) {
     int number = Addresses.port(valueOf(tag));
     if (number == 0) {
       throw new LabelException(
@@ -101,11 +109,14 @@ static ContainerPort portOf(String tag) {
     return new ContainerPort(number, keyOf(tag).startsWith("traefik.udp."));
   }
 
-/** Returns the port of the service to which the port of a health check belongs. */
-private static Optional<ContainerPort> serverPort(List<String> tags, String checkKey) {
- String key = checkKey.replace(TraefikTag.CHECK_PORT, TraefikTag.SERVER_PORT);
- return tags.stream().filter(tag -> keyOf(tag).equals(key)).findFirst().map(TraefikLabels::portOf);
-}
+  /** Returns the port of the service to which the port of a health check belongs. */
+  private static Optional<ContainerPort> serverPort(List<String> tags, String checkKey) {
+    String key = checkKey.replace(TraefikTag.CHECK_PORT, TraefikTag.SERVER_PORT);
+    return tags.stream()
+        .filter(tag -> keyOf(tag).equals(key))
+        .findFirst()
+        .map(TraefikLabels::portOf);
+  }
 
   /**
    * Translates the tags for Traefik among a service's tags, and leaves the others as they are.

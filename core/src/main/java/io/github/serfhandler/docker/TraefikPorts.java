@@ -1,21 +1,23 @@
 package io.github.serfhandler.docker;
-import io.github.serfhandler.client.SafeText;
-import java.util.TreeMap;
-import io.github.serfhandler.traefik.TraefikTags;
-import java.util.HashSet;
-import io.github.serfhandler.traefik.TraefikTag;
-import java.util.stream.Collectors;
-import java.util.HashMap;
-import java.util.function.Function;
-import io.github.serfhandler.traefik.ObjectId;
-import java.util.function.ToIntFunction;
-import java.util.Map;
-import java.util.TreeSet;
-import java.util.List;
-import java.util.function.Predicate;
-import java.util.Set;
+
 import static io.github.serfhandler.docker.ContainerPort.NONE;
+
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.traefik.ObjectId;
 import io.github.serfhandler.traefik.ObjectId.Kind;
+import io.github.serfhandler.traefik.TraefikTag;
+import io.github.serfhandler.traefik.TraefikTags;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 
 /**
  * Divides Traefik's labels among the ports of a container, so that each router depends only on its
@@ -46,7 +48,10 @@ final class TraefikPorts {
    *
    * @param names returns the name of a port's service
    */
-  TraefikPorts(Container container, Function<ContainerPort, String> names, Predicate<ContainerPort> isReachable) {
+  TraefikPorts(
+      Container container,
+      Function<ContainerPort, String> names,
+      Predicate<ContainerPort> isReachable) {
     labels = container.traefik().tags();
     written = new TraefikTags(labels);
     written.options().forEach(TraefikPorts::validate);
@@ -72,7 +77,8 @@ final class TraefikPorts {
       if (!port.equals(NONE) && isReachable.test(port)) {
         homes.put(service, isReal ? port : NONE);
       } else if (!isDummy || (isReal && written.ids(Kind.ROUTER).isEmpty())) {
-        unreachable.put(port, written.option(service, TraefikTag.SERVER_PORT).map(TraefikTag::key).orElse(""));
+        unreachable.put(
+            port, written.option(service, TraefikTag.SERVER_PORT).map(TraefikTag::key).orElse(""));
       }
       if (!isDummy) {
         required.add(port);
@@ -98,13 +104,16 @@ final class TraefikPorts {
         .orElse(0);
   }
 
-private static void validate(TraefikTag tag) {
- if (tag.option().equals(TraefikTag.SERVER_PORT)) {
-  TraefikLabels.portOf(tag.text());
- } else if (tag.id().kind() == Kind.SERVICE && !tag.option().matches("loadbalancer.*|middlewares")) {
-  throw new LabelException(SafeText.quote(tag.key(), 200) + " is not possible in a label; use Traefik's file provider");
- }
-}
+  private static void validate(TraefikTag tag) {
+    if (tag.option().equals(TraefikTag.SERVER_PORT)) {
+      TraefikLabels.portOf(tag.text());
+    } else if (tag.id().kind() == Kind.SERVICE
+        && !tag.option().matches("loadbalancer.*|middlewares")) {
+      throw new LabelException(
+          SafeText.quote(tag.key(), 200)
+              + " is not possible in a label; use Traefik's file provider");
+    }
+  }
 
   private static ContainerPort portOf(TraefikTags tags, ObjectId service) {
     return tags.option(service, TraefikTag.SERVER_PORT)
@@ -137,13 +146,21 @@ private static void validate(TraefikTag tag) {
   /** Returns the labels of one of the {@link #ports}, with the container's own port numbers. */
   List<String> labels(ContainerPort port) {
     Set<String> protocols =
-        homes.keySet().stream().filter(id -> port.equals(homes.get(id))).map(ObjectId::protocol).collect(Collectors.toSet());
+        homes.keySet().stream()
+            .filter(id -> port.equals(homes.get(id)))
+            .map(ObjectId::protocol)
+            .collect(Collectors.toSet());
     Predicate<ObjectId> belongs =
-        id -> id.kind() == Kind.MIDDLEWARE ? port.equals(NONE) || protocols.contains(id.protocol()) : port.equals(homes.get(id));
-    boolean isUndivided = !port.equals(NONE) && tags.options().map(TraefikTag::id).allMatch(belongs);
+        id ->
+            id.kind() == Kind.MIDDLEWARE
+                ? port.equals(NONE) || protocols.contains(id.protocol())
+                : port.equals(homes.get(id));
+    boolean isUndivided =
+        !port.equals(NONE) && tags.options().map(TraefikTag::id).allMatch(belongs);
     // Without the router for /admin, for example, its requests would reach the port for / instead.
-Map<ObjectId, ObjectId> overriding = tags.overriding(belongs);
-Predicate<ObjectId> overrides = id -> overriding.containsKey(id) || (overriding.containsValue(id) && homes.containsKey(id));
-return isUndivided && !usesDockersName ? labels : tags.select(belongs.or(overrides));
+    Map<ObjectId, ObjectId> overriding = tags.overriding(belongs);
+    Predicate<ObjectId> overrides =
+        id -> overriding.containsKey(id) || (overriding.containsValue(id) && homes.containsKey(id));
+    return isUndivided && !usesDockersName ? labels : tags.select(belongs.or(overrides));
   }
 }

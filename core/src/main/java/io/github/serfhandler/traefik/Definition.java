@@ -1,20 +1,22 @@
 package io.github.serfhandler.traefik;
-import java.util.Locale;
-import java.util.Collections;
-import java.util.TreeMap;
-import java.util.HashSet;
-import io.github.serfhandler.util.Sha256;
-import java.util.stream.Collectors;
-import java.util.HashMap;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.TreeSet;
-import java.util.List;
-import java.util.Set;
-import java.util.HexFormat;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.serfhandler.traefik.ObjectId.Kind;
+import io.github.serfhandler.util.Sha256;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * The routers, services and middlewares of a {@link Variant}, with the changes that a {@link
@@ -25,8 +27,8 @@ final class Definition {
   final TraefikTags tags;
   final Map<ObjectId, Router> routers = new LinkedHashMap<>();
 
-/** The routers that send requests to the instance itself, by route. */
-final Map<String, Router> routes = new TreeMap<>();
+  /** The routers that send requests to the instance itself, by route. */
+  final Map<String, Router> routes = new TreeMap<>();
 
   /** The objects that get a name of their own. */
   final Set<ObjectId> renamed = new HashSet<>();
@@ -38,18 +40,18 @@ final Map<String, Router> routes = new TreeMap<>();
   final Set<ObjectId> unchecked = new HashSet<>();
 
   /** The versions that protect the same requests better. */
-final Set<Definition> safer = new HashSet<>();
+  final Set<Definition> safer = new HashSet<>();
 
-/** Whether no request may reach the instances. Their middlewares stay. */
-boolean isWithheld;
+  /** Whether no request may reach the instances. Their middlewares stay. */
+  boolean isWithheld;
 
-private boolean isBlocked;
+  private boolean isBlocked;
 
   private final TraefikTags written;
   private final String suffix;
 
   /** Creates the definition from the tags that all replicas of a variant have in common. */
-Definition(Variant variant, List<String> common) {
+  Definition(Variant variant, List<String> common) {
     this.variant = variant;
     written = new TraefikTags(common);
     tags = variant.tags().isEmpty() ? written : written.withDefaults(variant.service(), any -> 0);
@@ -57,9 +59,10 @@ Definition(Variant variant, List<String> common) {
       tags.serviceOf(id)
           .ifPresent(service -> routers.put(id, Router.of(tags, id, service, variant.service())));
     }
-    routers.values().stream().filter(router -> !router.isRedirect() && tags.defines(router.service()))
-.forEach(router -> router.routes().forEach(route -> routes.put(route, router)));
-String identity = variant.image() + new TreeSet<>(tags.texts(TraefikTag::text));
+    routers.values().stream()
+        .filter(router -> !router.isRedirect() && tags.defines(router.service()))
+        .forEach(router -> router.routes().forEach(route -> routes.put(route, router)));
+    String identity = variant.image() + new TreeSet<>(tags.texts(TraefikTag::text));
     suffix = "-" + HexFormat.of().formatHex(Sha256.of(identity.getBytes(UTF_8)), 0, 6);
   }
 
@@ -74,81 +77,106 @@ String identity = variant.image() + new TreeSet<>(tags.texts(TraefikTag::text));
     return !isWithheld || id.kind() == Kind.MIDDLEWARE || (isBlocked && routers.containsKey(id));
   }
 
-/** Makes the routers respond with an error, so that no other router gets their requests. */
-void block() {
- isBlocked = true;
- renamed.addAll(routers.keySet());
-}
+  /** Makes the routers respond with an error, so that no other router gets their requests. */
+  void block() {
+    isBlocked = true;
+    renamed.addAll(routers.keySet());
+  }
 
-/** Returns the names of which another version of the application keeps at least one. */
-List<Object> names() {
- List<Object> names = new ArrayList<>(List.of(variant.service()));
- names.addAll(ids(Kind.ROUTER));
- names.addAll(ids(Kind.SERVICE));
- return names;
-}
+  /** Returns the names of which another version of the application keeps at least one. */
+  List<Object> names() {
+    List<Object> names = new ArrayList<>(List.of(variant.service()));
+    names.addAll(ids(Kind.ROUTER));
+    names.addAll(ids(Kind.SERVICE));
+    return names;
+  }
 
   String suffix(ObjectId id) {
     return renamed.contains(id) ? suffix : "";
   }
 
-/** Returns the services of other instances that the routers use. */
-List<ObjectId> foreignServices() {
- return routers.values().stream().map(Router::service).filter(id -> !tags.defines(id) && !id.name().contains("@")).distinct().toList();
-}
+  /** Returns the services of other instances that the routers use. */
+  List<ObjectId> foreignServices() {
+    return routers.values().stream()
+        .map(Router::service)
+        .filter(id -> !tags.defines(id) && !id.name().contains("@"))
+        .distinct()
+        .toList();
+  }
 
   /** Returns the options of an object that Traefik requires to be equal in all instances. */
   Set<String> content(ObjectId id) {
     return tags.options(id).stream()
         .filter(tag -> !tag.option().startsWith("loadbalancer.server."))
-        .map(tag -> tag.key().split("\\.", 5)[4].toLowerCase(Locale.ROOT) + "=" + tag.value(this::suffix))
+        .map(
+            tag ->
+                tag.key().split("\\.", 5)[4].toLowerCase(Locale.ROOT)
+                    + "="
+                    + tag.value(this::suffix))
         .collect(Collectors.toSet());
   }
 
-/** Returns whether there is evidence that an instance of the same service is no replica. */
-boolean isUnrelatedTo(Definition other) {
-  boolean hasOtherRules = !variant.origin().isEmpty() && hasHttpRoute() && other.hasHttpRoute();
-  return variant.hasOtherImage(other.variant)
-      || ((hasOtherRules || variant.hasOtherOrigin(other.variant)) && Collections.disjoint(routes.keySet(), other.routes.keySet()));
-}
+  /** Returns whether there is evidence that an instance of the same service is no replica. */
+  boolean isUnrelatedTo(Definition other) {
+    boolean hasOtherRules = !variant.origin().isEmpty() && hasHttpRoute() && other.hasHttpRoute();
+    return variant.hasOtherImage(other.variant)
+        || ((hasOtherRules || variant.hasOtherOrigin(other.variant))
+            && Collections.disjoint(routes.keySet(), other.routes.keySet()));
+  }
 
-private boolean hasHttpRoute() {
-  return routes.values().stream().anyMatch(router -> router.id().protocol().equals("http"));
-}
+  private boolean hasHttpRoute() {
+    return routes.values().stream().anyMatch(router -> router.id().protocol().equals("http"));
+  }
 
   /** Returns whether there is evidence that both mean the same application by a service. */
   boolean isReplicaOf(Definition other, ObjectId service) {
     List<Router> mine = writtenRouters(service);
     List<Router> theirs = other.writtenRouters(service);
     boolean isStranger = variant.hasOtherImageOrProject(other.variant);
-if (mine.isEmpty() || theirs.isEmpty()) {
+    if (mine.isEmpty() || theirs.isEmpty()) {
       boolean isDeliberate = written.defines(service) && other.written.defines(service);
       return (isDeliberate || mine.size() == theirs.size()) && !isStranger;
     }
-    return mine.stream().anyMatch(one -> theirs.stream().filter(router -> !isStranger || router.id().equals(one.id())).anyMatch(one::servesSameSite));
+    return mine.stream()
+        .anyMatch(
+            one ->
+                theirs.stream()
+                    .filter(router -> !isStranger || router.id().equals(one.id()))
+                    .anyMatch(one::servesSameSite));
   }
 
-/** Returns the routers in the labels that use a service; auxiliary ones only if none is left. */
-private List<Router> writtenRouters(ObjectId service) {
- List<Router> all = routers.values().stream().filter(router -> router.service().equals(service) && written.defines(router.id())).toList();
- List<Router> main = all.stream().filter(router -> !isAuxiliary(router)).toList();
- return main.isEmpty() ? all : main;
-}
+  /** Returns the routers in the labels that use a service; auxiliary ones only if none is left. */
+  private List<Router> writtenRouters(ObjectId service) {
+    List<Router> all =
+        routers.values().stream()
+            .filter(router -> router.service().equals(service) && written.defines(router.id()))
+            .toList();
+    List<Router> main = all.stream().filter(router -> !isAuxiliary(router)).toList();
+    return main.isEmpty() ? all : main;
+  }
 
-/** Returns whether unrelated applications may have such a router too, as for /.well-known. */
-boolean isAuxiliary(Router router) {
- return router.isRedirect() || (router.hosts().isEmpty() && routers.values().stream().anyMatch(one -> one.service().equals(router.service()) && !one.hosts().isEmpty()));
-}
+  /** Returns whether unrelated applications may have such a router too, as for /.well-known. */
+  boolean isAuxiliary(Router router) {
+    return router.isRedirect()
+        || (router.hosts().isEmpty()
+            && routers.values().stream()
+                .anyMatch(one -> one.service().equals(router.service()) && !one.hosts().isEmpty()));
+  }
 
-/** Returns whether a middleware cannot deny access. */
-boolean isHarmless(ObjectId middleware) {
- return Router.middlewareTypes(tags, middleware).stream().allMatch(Router::isHarmless);
-}
+  /** Returns whether a middleware cannot deny access. */
+  boolean isHarmless(ObjectId middleware) {
+    return Router.middlewareTypes(tags, middleware).stream().allMatch(Router::isHarmless);
+  }
 
-/** Returns whether a middleware of both admits other clients, as with another password. */
-boolean admitsOthersThan(Definition other) {
- return tags.ids(Kind.MIDDLEWARE).stream().anyMatch(id -> other.tags.defines(id) && !isHarmless(id) && !content(id).equals(other.content(id)));
-}
+  /** Returns whether a middleware of both admits other clients, as with another password. */
+  boolean admitsOthersThan(Definition other) {
+    return tags.ids(Kind.MIDDLEWARE).stream()
+        .anyMatch(
+            id ->
+                other.tags.defines(id)
+                    && !isHarmless(id)
+                    && !content(id).equals(other.content(id)));
+  }
 
   boolean isChanged() {
     return isWithheld || !renamed.isEmpty() || !unchecked.isEmpty();
@@ -158,13 +186,14 @@ boolean admitsOthersThan(Definition other) {
   List<String> apply(List<String> own, int port) {
     TraefikTags all = new TraefikTags(own).withDefaults(variant.service(), any -> port);
     List<String> kept = new ArrayList<>(all.select(this::isKept));
-for (TraefikTag tag : all.options().toList()) {
- boolean isLink = isBlocked && tag.id().kind() == Kind.ROUTER && !tag.references().isEmpty();
- boolean isCheck = unchecked.contains(tag.id()) && tag.option().startsWith("loadbalancer.healthcheck.");
- if (isLink || isCheck) {
-  kept.remove(tag.text()); // A router without a link uses the only service, a placeholder.
- }
-}
-return new TraefikTags(kept).texts(tag -> tag.renamed(this::suffix));
+    for (TraefikTag tag : all.options().toList()) {
+      boolean isLink = isBlocked && tag.id().kind() == Kind.ROUTER && !tag.references().isEmpty();
+      boolean isCheck =
+          unchecked.contains(tag.id()) && tag.option().startsWith("loadbalancer.healthcheck.");
+      if (isLink || isCheck) {
+        kept.remove(tag.text()); // A router without a link uses the only service, a placeholder.
+      }
+    }
+    return new TraefikTags(kept).texts(tag -> tag.renamed(this::suffix));
   }
 }

@@ -1,4 +1,5 @@
 package io.github.serfhandler.traefik;
+
 import java.util.Locale;
 
 /**

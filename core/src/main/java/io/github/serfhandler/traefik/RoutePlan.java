@@ -1,19 +1,21 @@
 package io.github.serfhandler.traefik;
-import java.util.Optional;
-import java.util.TreeMap;
-import java.util.HashSet;
-import java.util.HashMap;
-import java.util.function.Function;
+
+import static java.util.Objects.requireNonNull;
+
+import io.github.serfhandler.traefik.Conflict.Fault;
+import io.github.serfhandler.traefik.ObjectId.Kind;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import static java.util.Objects.requireNonNull;
-import io.github.serfhandler.traefik.Conflict.Type;
-import io.github.serfhandler.traefik.ObjectId.Kind;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Decides which tags Traefik gets if the labels of containers conflict. Immutable once built.
@@ -39,18 +41,22 @@ public final class RoutePlan {
     for (Variant variant : variants) {
       TraefikTags tags = new TraefikTags(variant.tags());
       Predicate<TraefikTag> isCheckPort = tag -> tag.option().equals(TraefikTag.CHECK_PORT);
-      List<String> common = tags.texts(tag -> isCheckPort.test(tag) ? tag.key() + "=0" : tag.text());
+      List<String> common =
+          tags.texts(tag -> isCheckPort.test(tag) ? tag.key() + "=0" : tag.text());
       List<?> key = List.of(variant.service(), variant.origin(), variant.isContainer(), common);
-      Definition one = distinct.computeIfAbsent(key.toString(), unused -> new Definition(variant, common));
+      Definition one =
+          distinct.computeIfAbsent(key.toString(), unused -> new Definition(variant, common));
       tags.options()
           .filter(isCheckPort)
-          .forEach(tag -> one.checkPorts.computeIfAbsent(tag.id(), id -> new HashSet<>()).add(tag.value()));
+          .forEach(
+              tag ->
+                  one.checkPorts.computeIfAbsent(tag.id(), id -> new HashSet<>()).add(tag.value()));
       definitions.put(variant, one);
     }
     all = List.copyOf(distinct.values());
     forPairs(Definition::names, (name, one, other) -> compareProtections(one, other));
     forPairs(one -> one.routes.keySet(), this::compareApplications);
-forPairs(Definition::foreignServices, this::compareUsers);
+    forPairs(Definition::foreignServices, this::compareUsers);
     shared(one -> List.of(one.variant.service())).forEach(this::compareOrigins);
     shared(one -> one.ids(Kind.SERVICE)).forEach(this::separateApplications);
     for (long before = -1; before != renamedCount(); ) {
@@ -60,11 +66,15 @@ forPairs(Definition::foreignServices, this::compareUsers);
       }
     }
     checkReferences();
-for (Definition one : all) {
-  boolean hasSuccessor = one.safer.stream().anyMatch(other -> !other.isWithheld);
-  if (one.isWithheld && !hasSuccessor) {
-    one.block(); } }
-groups(one -> one.checkPorts.keySet().stream().map(id -> Map.entry(id, one.suffix(id))).toList())
+    for (Definition one : all) {
+      boolean hasSuccessor = one.safer.stream().anyMatch(other -> !other.isWithheld);
+      if (one.isWithheld && !hasSuccessor) {
+        one.block();
+      }
+    }
+    groups(
+            one ->
+                one.checkPorts.keySet().stream().map(id -> Map.entry(id, one.suffix(id))).toList())
         .forEach((name, group) -> compareCheckPorts(name.getKey(), group));
   }
 
@@ -115,63 +125,76 @@ groups(one -> one.checkPorts.keySet().stream().map(id -> Map.entry(id, one.suffi
 
   private <K> void forPairs(Function<Definition, Collection<K>> keys, Comparison<K> comparison) {
     shared(keys)
-        .forEach((key, group) -> group.forEach(one -> group.forEach(other -> comparison.compare(key, one, other))));
+        .forEach(
+            (key, group) ->
+                group.forEach(one -> group.forEach(other -> comparison.compare(key, one, other))));
   }
 
-  private void report(Definition one, Type type, Object subject, Definition other) {
+  private void report(Definition one, Fault fault, Object subject, Definition other) {
     Conflict known = conflicts.get(one);
-    if (known == null || type.compareTo(known.type()) < 0) {
-      conflicts.put(one, new Conflict(type, subject.toString(), other.variant));
+    if (known == null || fault.compareTo(known.fault()) < 0) {
+      conflicts.put(one, new Conflict(fault, subject.toString(), other.variant));
     }
   }
 
   /** Withholds all routers, because a less protected one may match the same requests. */
-  private void withhold(Definition one, Type type, Object subject, Definition other) {
+  private void withhold(Definition one, Fault fault, Object subject, Definition other) {
     one.isWithheld = true;
-if (type == Type.UNPROTECTED) {
-one.safer.add(other);
-}
-    report(one, type, subject, other);
+    if (fault == Fault.UNPROTECTED) {
+      one.safer.add(other);
+    }
+    report(one, fault, subject, other);
   }
 
-/** Compares the versions of each router, which an update may also have renamed. */
-private void compareProtections(Definition one, Definition other) {
- for (Router mine : one.routers.values()) {
-  for (Router theirs : other.routers.values()) {
-   boolean isRenamed = !mine.isRedirect() && !other.tags.defines(mine.id()) && !one.tags.defines(theirs.id()) && mine.path().equals(theirs.path());
-   if ((isRenamed || mine.id().equals(theirs.id())) && mine.mayOverlap(theirs)) {
-     theirs.protections().stream().filter(protection -> !mine.protections().contains(protection))
-       .forEach(protection -> withhold(one, Type.UNPROTECTED, mine.id() + " lacks " + protection, other));
-   }
+  /** Compares the versions of each router, which an update may also have renamed. */
+  private void compareProtections(Definition one, Definition other) {
+    for (Router mine : one.routers.values()) {
+      for (Router theirs : other.routers.values()) {
+        boolean isRenamed =
+            !mine.isRedirect()
+                && !other.tags.defines(mine.id())
+                && !one.tags.defines(theirs.id())
+                && mine.path().equals(theirs.path());
+        if ((isRenamed || mine.id().equals(theirs.id())) && mine.mayOverlap(theirs)) {
+          theirs.protections().stream()
+              .filter(protection -> !mine.protections().contains(protection))
+              .forEach(
+                  protection ->
+                      withhold(one, Fault.UNPROTECTED, mine.id() + " lacks " + protection, other));
+        }
+      }
+    }
   }
- }
-}
 
   private void compareApplications(String route, Definition one, Definition other) {
     Router mine = requireNonNull(one.routes.get(route));
     Router theirs = requireNonNull(other.routes.get(route));
     boolean isOneService = mine.service().equals(theirs.service());
     boolean isOneRouter = mine.id().equals(theirs.id());
-boolean areRivals = one.variant.hasOtherImage(other.variant)
-   ? !(isOneService && isOneRouter && mine.routes().equals(theirs.routes()) && !mine.hosts().isEmpty())
-   : isOneRouter && !isOneService && !isOneName(one, other);
-if (mine.hasDefaultRule() && one.variant.hasOtherOrigin(other.variant)) {
- withhold(one, Type.AMBIGUOUS, "the default rule of " + mine.id(), other);
-} else if (areRivals && mine.servesSameSite(theirs) && !one.isAuxiliary(mine)) {
- withhold(one, Type.AMBIGUOUS, mine.id(), other);
-} else if (!isOneService || !mine.servesSameSite(theirs)) {
- report(one, isOneName(one, other) ? Type.DIFFERENT : Type.SAME_RULE, mine.id(), other);
-} else if (one.variant.hasOtherImage(other.variant)) {
- report(one, Type.MIXED, mine.service(), other);
-}
+    boolean areRivals =
+        one.variant.hasOtherImage(other.variant)
+            ? !(isOneService
+                && isOneRouter
+                && mine.routes().equals(theirs.routes())
+                && !mine.hosts().isEmpty())
+            : isOneRouter && !isOneService && !isOneName(one, other);
+    if (mine.hasDefaultRule() && one.variant.hasOtherOrigin(other.variant)) {
+      withhold(one, Fault.AMBIGUOUS, "the default rule of " + mine.id(), other);
+    } else if (areRivals && mine.servesSameSite(theirs) && !one.isAuxiliary(mine)) {
+      withhold(one, Fault.AMBIGUOUS, mine.id(), other);
+    } else if (!isOneService || !mine.servesSameSite(theirs)) {
+      report(one, isOneName(one, other) ? Fault.DIFFERENT : Fault.SAME_RULE, mine.id(), other);
+    } else if (one.variant.hasOtherImage(other.variant)) {
+      report(one, Fault.MIXED, mine.service(), other);
+    }
   }
 
-/** Withholds different sites of one project name, which each mean their own project's service. */
-private void compareUsers(ObjectId service, Definition one, Definition other) {
- if (isOneName(one, other) && !one.isReplicaOf(other, service)) {
-  withhold(one, Type.SHARED, service, other);
- }
-}
+  /** Withholds different sites of one project name, which each mean their own project's service. */
+  private void compareUsers(ObjectId service, Definition one, Definition other) {
+    if (isOneName(one, other) && !one.isReplicaOf(other, service)) {
+      withhold(one, Fault.SHARED, service, other);
+    }
+  }
 
   private static boolean isOneName(Definition one, Definition other) {
     return one.variant.service().equals(other.variant.service());
@@ -183,18 +206,19 @@ private void compareUsers(ObjectId service, Definition one, Definition other) {
       group.stream()
           .filter(one::isUnrelatedTo)
           .findFirst()
-          .ifPresent(other -> report(one, Type.MIXED, service, other));
+          .ifPresent(other -> report(one, Fault.MIXED, service, other));
     }
   }
 
-private void separateApplications(ObjectId id, List<Definition> group) {
- for (Definition one : group) {
-  if (group.stream().anyMatch(other -> !one.isReplicaOf(other, id) || one.admitsOthersThan(other))) {
-    rename(id, group);
-    return;
+  private void separateApplications(ObjectId id, List<Definition> group) {
+    for (Definition one : group) {
+      if (group.stream()
+          .anyMatch(other -> !one.isReplicaOf(other, id) || one.admitsOthersThan(other))) {
+        rename(id, group);
+        return;
+      }
+    }
   }
- }
-}
 
   private void separateVersions(ObjectId id, List<Definition> group) {
     if (group.stream().map(one -> one.content(id)).distinct().count() > 1) {
@@ -214,7 +238,7 @@ private void separateApplications(ObjectId id, List<Definition> group) {
       one.renamed.add(id);
       for (int step : List.of(1, group.size() - 1)) { // The group is sorted by service.
         Definition other = group.get((i + step) % group.size());
-        report(one, isOneName(one, other) ? Type.DIFFERENT : Type.RENAMED, id, other);
+        report(one, isOneName(one, other) ? Fault.DIFFERENT : Fault.RENAMED, id, other);
       }
     }
   }
@@ -231,10 +255,11 @@ private void separateApplications(ObjectId id, List<Definition> group) {
         List<Definition> group = owners.getOrDefault(id, List.of());
         if (one.tags.defines(id) || id.name().contains("@")) {
           continue;
-        } else if (group.isEmpty()) {
-          report(one, Type.UNDEFINED, id, one);
+        }
+        if (group.isEmpty()) {
+          report(one, Fault.UNDEFINED, id, one);
         } else if (group.stream().allMatch(owner -> owner.renamed.contains(id))) {
-          withhold(one, Type.UNRESOLVED, id, group.get(0));
+          withhold(one, Fault.UNRESOLVED, id, group.get(0));
         }
       }
     }
@@ -246,7 +271,7 @@ private void separateApplications(ObjectId id, List<Definition> group) {
     if (ports.size() > 1 && hasContainer(group)) {
       for (Definition one : group) {
         one.unchecked.add(id);
-        report(one, Type.UNCHECKED, id + "." + TraefikTag.CHECK_PORT, one);
+        report(one, Fault.UNCHECKED, id + "." + TraefikTag.CHECK_PORT, one);
       }
     }
   }

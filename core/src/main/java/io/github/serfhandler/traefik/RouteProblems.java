@@ -1,25 +1,24 @@
 package io.github.serfhandler.traefik;
-import java.util.LinkedHashMap;
-import io.github.serfhandler.discovery.SnapshotListener;
-import java.util.stream.Stream;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.serfhandler.catalog.SharedInstance;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import java.util.HashMap;
-import io.github.serfhandler.catalog.View;
-import io.github.serfhandler.catalog.Listing;
-import java.util.ArrayList;
-import io.github.serfhandler.problem.Problem;
-import java.util.function.Supplier;
-import io.github.serfhandler.catalog.ServiceRegistration;
-import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.ServiceMetadata;
-import java.util.Map;
-import java.util.List;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.SharedInstance;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
-import io.github.serfhandler.traefik.Conflict.Type;
+import io.github.serfhandler.traefik.Conflict.Fault;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reports the conflicts of this node's containers with other instances. Every node makes the same
@@ -47,40 +46,41 @@ public final class RouteProblems implements SnapshotListener, Supplier<List<Prob
     this.isJoined = isJoined;
   }
 
-@Override
-public void read(Snapshot next) {
-snapshot = next;
-}
+  @Override
+  public void read(Snapshot next) {
+    snapshot = next;
+  }
 
   @Override
-  
   public synchronized List<Problem> get() {
     Snapshot current = snapshot;
-    List<Instance> instances = current.allZones().all().stream().filter(RouteProblems::isRelevant).toList();
-// Instance.equals ignores the tags.
-List<?> basis = List.of(current.self(), instances, instances.stream().map(Instance::source).toList());
-if (!basis.equals(examined)) { examined = basis;
+    List<Instance> instances =
+        current.allZones().all().stream().filter(RouteProblems::isRelevant).toList();
+    // Instance.equals ignores the tags.
+    List<?> basis =
+        List.of(current.self(), instances, instances.stream().map(Instance::source).toList());
+    if (!basis.equals(examined)) {
+      examined = basis;
       problems =
           instances.stream()
               .collect(Collectors.groupingBy(one -> isJoined ? "" : one.source().product()))
               .values()
               .stream()
               .flatMap(all -> examine(all.stream().flatMap(this::members).toList(), current))
-              
               .toList();
     }
     return problems;
   }
 
   private static boolean isRelevant(Instance instance) {
-ServiceMetadata labels = instance.source().metadata().labels();
-return labels.meta().containsKey(Variant.ORIGIN) || Variant.isEnabled(labels.tags());
-}
+    ServiceMetadata labels = instance.source().metadata().labels();
+    return labels.meta().containsKey(Variant.ORIGIN) || Variant.isEnabled(labels.tags());
+  }
 
-private Stream<Member> members(Instance instance) {
+  private Stream<Member> members(Instance instance) {
     ServiceRegistration source = instance.source();
     ServiceMetadata labels = source.metadata().labels();
-    
+
     String name = isJoined ? source.product() + "-" + source.service() : source.service();
     String service = source.product() + "/" + source.service();
     List<Listing.Entry> entries = source.metadata().listing().entries();
@@ -107,10 +107,17 @@ private Stream<Member> members(Instance instance) {
     Map<List<?>, Problem> found = new LinkedHashMap<>();
     for (Member one : members) {
       Conflict conflict = plan.conflict(one.variant()).orElse(null);
-      if (conflict != null && (isJoined || one.node().equals(current.self())) && one.variant().isContainer()) {
-        boolean isNote = conflict.type() == Type.RENAMED || (conflict.type() == Type.UNDEFINED && !seesAll);
+      if (conflict != null
+          && (isJoined || one.node().equals(current.self()))
+          && one.variant().isContainer()) {
+        boolean isNote =
+            conflict.fault() == Fault.RENAMED || (conflict.fault() == Fault.UNDEFINED && !seesAll);
         String other = examples.getOrDefault(conflict.other(), "");
-        found.putIfAbsent(List.of(one.name(), conflict.type()), conflict.problem(isNote ? Severity.NOTE : Severity.WARNING, one.name(), other).naming(one.service()));
+        found.putIfAbsent(
+            List.of(one.name(), conflict.fault()),
+            conflict
+                .problem(isNote ? Severity.NOTE : Severity.WARNING, one.name(), other)
+                .naming(one.service()));
       }
     }
     return found.values().stream();

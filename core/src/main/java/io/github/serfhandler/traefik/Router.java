@@ -1,18 +1,19 @@
 package io.github.serfhandler.traefik;
-import java.util.regex.Matcher;
-import java.util.Locale;
-import java.util.Collections;
-import java.util.Optional;
-import java.util.HashSet;
-import java.util.stream.Collectors;
-import java.util.regex.Pattern;
-import java.util.Deque;
-import java.util.Collection;
-import java.util.ArrayDeque;
-import java.util.TreeSet;
-import java.util.List;
-import java.util.Set;
+
 import io.github.serfhandler.traefik.ObjectId.Kind;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The requests that one of Traefik's routers accepts, and how it protects them. Immutable.
@@ -32,12 +33,14 @@ record Router(
     Set<String> routes,
     Set<String> hosts,
     String path,
-long priority,
-List<String> entryPoints, Set<String> protections,
+    long priority,
+    List<String> entryPoints,
+    Set<String> protections,
     boolean isRedirect) {
   private static final Pattern HOST = Pattern.compile("\\(*host(?:sni)?\\(`([^`*]+)`\\).*");
-  private static final Pattern PATH = Pattern.compile("[^|!]*path(?:prefix)?\\(`([^`{]+)`\\)[^|!]*");
-private static final Pattern OR = Pattern.compile("\\|\\|");
+  private static final Pattern PATH =
+      Pattern.compile("[^|!]*path(?:prefix)?\\(`([^`{]+)`\\)[^|!]*");
+  private static final Pattern OR = Pattern.compile("\\|\\|");
 
   /** The types of middleware that do not decide who gets access. */
   private static final Pattern HARMLESS =
@@ -53,22 +56,20 @@ private static final Pattern OR = Pattern.compile("\\|\\|");
     List<String> entryPoints =
         tags.option(id, "entrypoints").map(TraefikTag::names).orElse(List.of());
     String priority = tags.option(id, "priority").map(TraefikTag::value).orElse("");
-boolean hasTls = tags.options(id).stream().anyMatch(tag -> tag.option().startsWith("tls"));
-String scope =
-        id.protocol()
-            + new TreeSet<>(entryPoints)
-            + priority + hasTls;
+    boolean hasTls = tags.options(id).stream().anyMatch(tag -> tag.option().startsWith("tls"));
+    String scope = id.protocol() + new TreeSet<>(entryPoints) + priority + hasTls;
     text = text.replaceAll("\\s", "").replace('"', '`');
     List<String> alternatives = OR.splitAsStream(text).toList();
     List<Matcher> hosts = alternatives.stream().map(HOST::matcher).toList();
     // With &&, an alternative may be only a part of a condition.
     List<String> routes = text.contains("&&") ? List.of(text) : alternatives;
     Set<String> types = middlewareTypes(tags, id);
-    boolean isRedirect = types.equals(Set.of("redirectscheme")) || service.name().endsWith("@internal");
+    boolean isRedirect =
+        types.equals(Set.of("redirectscheme")) || service.name().endsWith("@internal");
     types.removeIf(Router::isHarmless);
     tags.option(id, "tls.options").ifPresent(tag -> types.add("tls.options=" + tag.value()));
     Matcher path = PATH.matcher(text);
-return new Router(
+    return new Router(
         id,
         service,
         isHttp && rule.isEmpty(),
@@ -76,8 +77,8 @@ return new Router(
         hosts.stream().allMatch(Matcher::matches)
             ? hosts.stream().map(host -> host.group(1)).collect(Collectors.toSet())
             : Set.of(),
-path.matches() ? path.group(1) : "",
-priority.matches("-?[1-9]\\d{0,17}") ? Long.parseLong(priority) : rule.orElse("").length(),
+        path.matches() ? path.group(1) : "",
+        priority.matches("-?[1-9]\\d{0,17}") ? Long.parseLong(priority) : rule.orElse("").length(),
         entryPoints,
         types,
         isRedirect && !hasTls);
@@ -107,14 +108,16 @@ priority.matches("-?[1-9]\\d{0,17}") ? Long.parseLong(priority) : rule.orElse(""
     return HARMLESS.matcher(middlewareType).matches();
   }
 
-/** Returns whether the rules are equal, or one only adds alternatives to the other. */
-boolean servesSameSite(Router other) {
-  return routes.containsAll(other.routes) || other.routes.containsAll(routes);
-}
+  /** Returns whether the rules are equal, or one only adds alternatives to the other. */
+  boolean servesSameSite(Router other) {
+    return routes.containsAll(other.routes) || other.routes.containsAll(routes);
+  }
 
   /** Returns false only if no request can match both routers. */
   boolean mayOverlap(Router other) {
-    return mayOverlap(hosts, other.hosts) && mayOverlap(entryPoints, other.entryPoints) && (path.startsWith(other.path) || other.path.startsWith(path));
+    return mayOverlap(hosts, other.hosts)
+        && mayOverlap(entryPoints, other.entryPoints)
+        && (path.startsWith(other.path) || other.path.startsWith(path));
   }
 
   private static boolean mayOverlap(Collection<String> one, Collection<String> other) {

@@ -1,14 +1,15 @@
 package io.github.serfhandler.traefik;
-import java.util.regex.Matcher;
-import java.util.Locale;
-import java.util.stream.Stream;
-import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
-import java.util.function.Function;
-import java.util.List;
+
 import io.github.serfhandler.traefik.ObjectId.Kind;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A tag or label that sets one option of a router, service or middleware. Immutable.

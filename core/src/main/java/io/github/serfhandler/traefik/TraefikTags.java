@@ -1,17 +1,20 @@
 package io.github.serfhandler.traefik;
-import java.util.stream.Collectors;
-import java.util.function.ToIntFunction;
-import java.util.Optional;
-import java.util.stream.Stream;
-import java.util.function.Function;
+
+import io.github.serfhandler.traefik.ObjectId.Kind;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import io.github.serfhandler.traefik.ObjectId.Kind;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** The tags of one instance, grouped into Traefik's routers, services and middlewares. Immutable. */
+/**
+ * The tags of one instance, grouped into Traefik's routers, services and middlewares. Immutable.
+ */
 public final class TraefikTags {
   /** The tag by which Traefik selects the instances. */
   public static final String ENABLE = "traefik.enable=true";
@@ -70,16 +73,24 @@ public final class TraefikTags {
     return option(router, "service").flatMap(tag -> tag.references().stream().findFirst());
   }
 
-/** Returns the HTTP routers that take requests away from any of these, with their services. */
-public Map<ObjectId, ObjectId> overriding(Predicate<ObjectId> isOwn) {
- List<Router> routers = ids("http", Kind.ROUTER).stream()
-   .flatMap(id -> serviceOf(id).map(service -> Router.of(this, id, service, "")).stream())
-   .filter(router -> !router.hasDefaultRule()).toList();
- List<Router> own = routers.stream().filter(router -> isOwn.test(router.id()) && !router.isRedirect()).toList();
- return routers.stream()
-   .filter(router -> defines(router.service()) && own.stream().anyMatch(one -> router.priority() > one.priority() && router.mayOverlap(one)))
-   .collect(Collectors.toMap(Router::id, Router::service));
-}
+  /** Returns the HTTP routers that take requests away from any of these, with their services. */
+  public Map<ObjectId, ObjectId> overriding(Predicate<ObjectId> isOwn) {
+    List<Router> routers =
+        ids("http", Kind.ROUTER).stream()
+            .flatMap(id -> serviceOf(id).map(service -> Router.of(this, id, service, "")).stream())
+            .filter(router -> !router.hasDefaultRule())
+            .toList();
+    List<Router> own =
+        routers.stream().filter(router -> isOwn.test(router.id()) && !router.isRedirect()).toList();
+    return routers.stream()
+        .filter(
+            router ->
+                defines(router.service())
+                    && own.stream()
+                        .anyMatch(
+                            one -> router.priority() > one.priority() && router.mayOverlap(one)))
+        .collect(Collectors.toMap(Router::id, Router::service));
+  }
 
   /** Returns all tags, with those of objects in the given form. */
   List<String> texts(Function<TraefikTag, String> form) {
@@ -143,29 +154,33 @@ public Map<ObjectId, ObjectId> overriding(Predicate<ObjectId> isOwn) {
   public List<String> select(Predicate<ObjectId> isKept) {
     TraefikTags kept = new TraefikTags(others);
     for (TraefikTag tag : options().filter(one -> isKept.test(one.id())).toList()) {
- if (tag.option().equals("service") && tag.references().stream().anyMatch(id -> defines(id) && !isKept.test(id))) {
-  kept.add(tag.key() + "=" + PLACEHOLDER + 1); // The router responds with an error.
-  kept.add(placeholder(tag.id().protocol(), 1));
- } else {
-  kept.add(tag.text());
- }
-}
+      if (tag.option().equals("service")
+          && tag.references().stream().anyMatch(id -> defines(id) && !isKept.test(id))) {
+        kept.add(tag.key() + "=" + PLACEHOLDER + 1); // The router responds with an error.
+        kept.add(placeholder(tag.id().protocol(), 1));
+      } else {
+        kept.add(tag.text());
+      }
+    }
     for (String protocol : kept.protocols()) {
       int needed = protocol.equals("http") && kept.ids(protocol, Kind.ROUTER).isEmpty() ? 2 : 1;
       for (int i = 1; kept.ids(protocol, Kind.SERVICE).size() < needed; i++) {
-        kept.add(
-            placeholder(protocol, i));
+        kept.add(placeholder(protocol, i));
       }
     }
     return kept.texts(TraefikTag::text);
   }
 
-private static String placeholder(String protocol, int number) {
- return new ObjectId(protocol, Kind.SERVICE, PLACEHOLDER + number) + "." + TraefikTag.SERVER_PORT + "=0";
-}
+  private static String placeholder(String protocol, int number) {
+    return new ObjectId(protocol, Kind.SERVICE, PLACEHOLDER + number)
+        + "."
+        + TraefikTag.SERVER_PORT
+        + "=0";
+  }
 
-/** Returns whether {@link #select} has added a tag. */
-public static boolean isPlaceholder(String tag) {
- return tag.contains(".services." + PLACEHOLDER) && tag.substring(tag.indexOf('=') + 1).equals("0");
-}
+  /** Returns whether {@link #select} has added a tag. */
+  public static boolean isPlaceholder(String tag) {
+    return tag.contains(".services." + PLACEHOLDER)
+        && tag.substring(tag.indexOf('=') + 1).equals("0");
+  }
 }

@@ -1,9 +1,9 @@
 package io.github.serfhandler.traefik;
+
 import io.github.serfhandler.catalog.Listing;
-import java.util.Collection;
 import io.github.serfhandler.catalog.ServiceMetadata;
+import java.util.Collection;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * What true replicas have in common: their service, their origin, and their tags for Traefik apart
@@ -51,10 +51,10 @@ public record Variant(String service, String origin, boolean isContainer, List<S
     return origin.split(" ", 2)[0];
   }
 
-/** Returns the Compose project; empty if it is unknown. */
-private String project() {
- return origin.replaceAll("^\\S*\\s?|/.*", "");
-}
+  /** Returns the Compose project; empty if it is unknown. */
+  private String project() {
+    return origin.replaceAll("^\\S*\\s?|/.*", "");
+  }
 
   boolean hasOtherOrigin(Variant other) {
     return !origin.isEmpty() && !other.origin.isEmpty() && !origin.equals(other.origin);
@@ -64,7 +64,7 @@ private String project() {
     return hasOtherOrigin(other) && !image().equals(other.image());
   }
 
-boolean hasOtherImageOrProject(Variant other) {
- return hasOtherImage(other) || (hasOtherOrigin(other) && !project().equals(other.project()));
-}
+  boolean hasOtherImageOrProject(Variant other) {
+    return hasOtherImage(other) || (hasOtherOrigin(other) && !project().equals(other.project()));
+  }
 }

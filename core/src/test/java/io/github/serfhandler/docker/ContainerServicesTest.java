@@ -1,7 +1,4 @@
 package io.github.serfhandler.docker;
-import java.util.stream.IntStream;
-import java.net.InetAddress;
-import java.util.stream.Stream;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,10 +11,13 @@ import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.util.Addresses;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,9 +25,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ContainerServicesTest {
   private static final String TRAEFIK = "traefik.enable=true";
   private static final String SERVER_PORT = "traefik.http.services.a.loadbalancer.server.port=";
-private static final String RULE = "traefik.http.routers.a.rule=Host(`a`)";
-private static final String MIDDLEWARE = "traefik.http.middlewares.m.compress=true";
-private static final String UNUSED = "traefik.http.services.serf-handler-unused-%d.loadbalancer.server.port=0";
+  private static final String RULE = "traefik.http.routers.a.rule=Host(`a`)";
+  private static final String MIDDLEWARE = "traefik.http.middlewares.m.compress=true";
+  private static final String UNUSED =
+      "traefik.http.services.serf-handler-unused-%d.loadbalancer.server.port=0";
 
   private String nodeAddress = "192.0.2.1";
 
@@ -81,7 +82,7 @@ private static final String UNUSED = "traefik.http.services.serf-handler-unused-
                 web("traefik.enable=false", SERVER_PORT + 80),
                 web(TRAEFIK).variables("SERVICE_IGNORE=false"),
                 web("Traefik.Enable=true"),
-web(TRAEFIK, "com.docker.compose.oneoff=True")))
+                web(TRAEFIK, "com.docker.compose.oneoff=True")))
         .noneMatch(container -> parse(container).asksForRegistration());
   }
 
@@ -191,9 +192,9 @@ web(TRAEFIK, "com.docker.compose.oneoff=True")))
     "SERVICE_CHECK_TIMEOUT=-1s, SERVICE_CHECK_TIMEOUT",
     SERVER_PORT + "http, server.port",
     "traefik.http.services.a.loadBalancer.server.URL=http://other.test, server.url",
-"traefik.http.services.a.loadbalancer.ſerver.url=http://other.test, server.url",
-"traefik.http.services.a.loadbalancer.server[0].url=http://other.test, server.url",
-"traefik.http.services.a.weighted.services[0].name=b, weighted",
+    "traefik.http.services.a.loadbalancer.ſerver.url=http://other.test, server.url",
+    "traefik.http.services.a.loadbalancer.server[0].url=http://other.test, server.url",
+    "traefik.http.services.a.weighted.services[0].name=b, weighted",
     "SERVICE_TAGS=traefik.tcp.services.a.loadbalancer.server.address=other.test:1, server.address"
   })
   void namesAnInvalidLabel(String label, String named) {
@@ -236,7 +237,6 @@ web(TRAEFIK, "com.docker.compose.oneoff=True")))
                 TRAEFIK,
                 SERVER_PORT + 8080,
                 "traefik.http.services.a.loadbalancer.healthcheck.port=8080",
-                
                 "traefik.http.routers.a.middlewares=auth@docker, gzip@file,b@docker",
                 "traefik.http.routers.a.rule=Host(`a.test`,`b.test`)",
                 "traefik.docker.network=proxy",
@@ -250,105 +250,177 @@ web(TRAEFIK, "com.docker.compose.oneoff=True")))
         .containsExactlyInAnyOrder(
             TRAEFIK,
             SERVER_PORT + 40000,
-            
             "traefik.http.routers.a.middlewares=auth@consulcatalog, gzip@file,b@consulcatalog",
             "traefik.http.routers.a.rule=Host(`a.test`,`b.test`)");
   }
 
-@Test
-void givesTraefikTheLowestPortOrNone() {
- assertThat(places(web(TRAEFIK, "SERVICE_NAME=web").port("81/tcp", ":81"))).containsExactly("web:32768", "web-81:81");
- assertThat(refusal(web(TRAEFIK).port("22/tcp")).reason()).contains("22 is not published", "loadbalancer.server.port");
- assertThat(places(web(TRAEFIK, "SERVICE_22_IGNORE=1").port("22/tcp"))).containsExactly("app:32768");
-}
+  @Test
+  void givesTraefikTheLowestPortOrNone() {
+    assertThat(places(web(TRAEFIK, "SERVICE_NAME=web").port("81/tcp", ":81")))
+        .containsExactly("web:32768", "web-81:81");
+    assertThat(refusal(web(TRAEFIK).port("22/tcp")).reason())
+        .contains("22 is not published", "loadbalancer.server.port");
+    assertThat(places(web(TRAEFIK, "SERVICE_22_IGNORE=1").port("22/tcp")))
+        .containsExactly("app:32768");
+  }
 
-@Test
-void givesEachPortOnlyItsOwnRouters() {
- String ssh = "traefik.tcp.routers.ssh.rule=HostSNI(`*`)";
- TestContainer git = web(TRAEFIK, RULE, "SERVICE_CHECK_HTTP=/", ssh, "traefik.tcp.services.ssh.loadbalancer.server.port=2222");
- assertThat(places(git.port("2222/tcp", ":22"))).containsExactly("app:32768", "app-2222:22");
- List<LocalService> both = of(git).services;
- assertThat(both.get(0).tags()).containsOnly(TRAEFIK, RULE, "traefik.http.routers.a.service=app", "traefik.http.services.app.loadbalancer.server.port=32768");
- assertThat(both.get(1).tags()).containsOnly(TRAEFIK, ssh, "traefik.tcp.routers.ssh.service=ssh", "traefik.tcp.services.ssh.loadbalancer.server.port=22");
- assertThat(both).map(one -> one.checks().get(0).kind()).containsExactly(CheckKind.HTTP, CheckKind.TCP);
+  @Test
+  void givesEachPortOnlyItsOwnRouters() {
+    String ssh = "traefik.tcp.routers.ssh.rule=HostSNI(`*`)";
+    TestContainer git =
+        web(
+            TRAEFIK,
+            RULE,
+            "SERVICE_CHECK_HTTP=/",
+            ssh,
+            "traefik.tcp.services.ssh.loadbalancer.server.port=2222");
+    assertThat(places(git.port("2222/tcp", ":22"))).containsExactly("app:32768", "app-2222:22");
+    List<LocalService> both = of(git).services;
+    assertThat(both.get(0).tags())
+        .containsOnly(
+            TRAEFIK,
+            RULE,
+            "traefik.http.routers.a.service=app",
+            "traefik.http.services.app.loadbalancer.server.port=32768");
+    assertThat(both.get(1).tags())
+        .containsOnly(
+            TRAEFIK,
+            ssh,
+            "traefik.tcp.routers.ssh.service=ssh",
+            "traefik.tcp.services.ssh.loadbalancer.server.port=22");
+    assertThat(both)
+        .map(one -> one.checks().get(0).kind())
+        .containsExactly(CheckKind.HTTP, CheckKind.TCP);
 
- ContainerServices unpublished = of(git.port("2222/tcp"));
- assertThat(unpublished.services).containsExactly(both.get(0));
- assertThat(unpublished.problems).singleElement().asString().contains("traefik.tcp.services.ssh");
-}
+    ContainerServices unpublished = of(git.port("2222/tcp"));
+    assertThat(unpublished.services).containsExactly(both.get(0));
+    assertThat(unpublished.problems)
+        .singleElement()
+        .asString()
+        .contains("traefik.tcp.services.ssh");
+  }
 
-@Test
-void keepsTheRequestsForAMissingPortAwayFromTheOthers() {
- String admin = "traefik.http.routers.admin.rule=Host(`a`) && PathPrefix(`/admin`)";
- String link = "traefik.http.routers.admin.service=";
- TestContainer site = web(TRAEFIK, RULE, "traefik.http.routers.a.service=a", SERVER_PORT + 80, admin, link + "admin", "traefik.http.services.admin.loadbalancer.server.port=81");
- assertThat(of(site).services.get(0).tags()).contains(RULE, admin, link + "serf-handler-unused-1", UNUSED.formatted(1));
+  @Test
+  void keepsTheRequestsForAMissingPortAwayFromTheOthers() {
+    String admin = "traefik.http.routers.admin.rule=Host(`a`) && PathPrefix(`/admin`)";
+    String link = "traefik.http.routers.admin.service=";
+    TestContainer site =
+        web(
+            TRAEFIK,
+            RULE,
+            "traefik.http.routers.a.service=a",
+            SERVER_PORT + 80,
+            admin,
+            link + "admin",
+            "traefik.http.services.admin.loadbalancer.server.port=81");
+    assertThat(of(site).services.get(0).tags())
+        .contains(RULE, admin, link + "serf-handler-unused-1", UNUSED.formatted(1));
 
- List<LocalService> both = of(site.port("81/tcp", ":8081")).services;
- assertThat(both.get(0).tags()).contains(RULE).containsAll(both.get(1).tags());
- assertThat(both.get(1).tags()).contains(admin).doesNotContain(RULE);
-}
+    List<LocalService> both = of(site.port("81/tcp", ":8081")).services;
+    assertThat(both.get(0).tags()).contains(RULE).containsAll(both.get(1).tags());
+    assertThat(both.get(1).tags()).contains(admin).doesNotContain(RULE);
+  }
 
-@Test
-void keepsTraefikFromGuessingARouterOrAService() {
- ContainerServices found = of(web(TRAEFIK, RULE, SERVER_PORT + 80, "traefik.http.services.metrics.loadbalancer.server.port=9100").port("9100/tcp", ":9100"));
- assertThat(found.services).hasSize(2).allSatisfy(one -> assertThat(one.tags()).contains(UNUSED.formatted(1)).doesNotContain(RULE));
- assertThat(found.problems).singleElement().asString().contains("traefik.http.routers.a.service");
-}
+  @Test
+  void keepsTraefikFromGuessingARouterOrAService() {
+    ContainerServices found =
+        of(
+            web(
+                    TRAEFIK,
+                    RULE,
+                    SERVER_PORT + 80,
+                    "traefik.http.services.metrics.loadbalancer.server.port=9100")
+                .port("9100/tcp", ":9100"));
+    assertThat(found.services)
+        .hasSize(2)
+        .allSatisfy(
+            one -> assertThat(one.tags()).contains(UNUSED.formatted(1)).doesNotContain(RULE));
+    assertThat(found.problems)
+        .singleElement()
+        .asString()
+        .contains("traefik.http.routers.a.service");
+  }
 
-@Test
-void needsNoPortForAMiddlewareOrAnInternalService() {
- String api = "traefik.http.routers.a.service=api@internal";
- LocalService edge = only(new TestContainer("edge", TRAEFIK, RULE, api, SERVER_PORT + 9999).mode("host"));
- assertThat(edge).hasToString("edge");
- assertThat(edge.checks()).isEmpty();
- assertThat(edge.tags()).contains(RULE, api);
- assertThat(only(new TestContainer("shared", TRAEFIK, MIDDLEWARE, SERVER_PORT + 9999)).tags()).containsOnly(TRAEFIK, MIDDLEWARE, UNUSED.formatted(1), UNUSED.formatted(2));
- assertThat(places(web(TRAEFIK, RULE, MIDDLEWARE))).containsExactly("app-routes", "app:32768");
- assertThat(places(web(TRAEFIK, RULE, MIDDLEWARE, "traefik.http.routers.a.middlewares=m@docker"))).containsExactly("app:32768");
-}
+  @Test
+  void needsNoPortForAMiddlewareOrAnInternalService() {
+    String api = "traefik.http.routers.a.service=api@internal";
+    LocalService edge =
+        only(new TestContainer("edge", TRAEFIK, RULE, api, SERVER_PORT + 9999).mode("host"));
+    assertThat(edge).hasToString("edge");
+    assertThat(edge.checks()).isEmpty();
+    assertThat(edge.tags()).contains(RULE, api);
+    assertThat(only(new TestContainer("shared", TRAEFIK, MIDDLEWARE, SERVER_PORT + 9999)).tags())
+        .containsOnly(TRAEFIK, MIDDLEWARE, UNUSED.formatted(1), UNUSED.formatted(2));
+    assertThat(places(web(TRAEFIK, RULE, MIDDLEWARE))).containsExactly("app-routes", "app:32768");
+    assertThat(
+            places(web(TRAEFIK, RULE, MIDDLEWARE, "traefik.http.routers.a.middlewares=m@docker")))
+        .containsExactly("app:32768");
+  }
 
-@Test
-void keepsDockersNameOfAServiceToWhichARouterRefers() {
- LocalService service = only(web(TRAEFIK, RULE, "traefik.http.routers.a.service=app").variables("SERVICE_NAME=api"));
- assertThat(service.name()).isEqualTo("api");
- assertThat(service.tags()).contains("traefik.http.services.app.loadbalancer.server.port=32768");
-}
+  @Test
+  void keepsDockersNameOfAServiceToWhichARouterRefers() {
+    LocalService service =
+        only(
+            web(TRAEFIK, RULE, "traefik.http.routers.a.service=app").variables("SERVICE_NAME=api"));
+    assertThat(service.name()).isEqualTo("api");
+    assertThat(service.tags()).contains("traefik.http.services.app.loadbalancer.server.port=32768");
+  }
 
-@Test
-void statesTheOriginUnlessALabelNamesTheService() {
- TestContainer blog = web(TRAEFIK, RULE, "com.docker.compose.service=web", "com.docker.compose.project=blog");
- assertThat(only(web(TRAEFIK)).meta()).containsEntry("container_origin", "app");
- assertThat(only(blog.variables("SERVICE_NAME=api")).meta()).containsEntry("container_origin", "app blog/web");
- assertThat(only(web("SERVICE_NAME=api")).meta()).isEmpty();
-}
+  @Test
+  void statesTheOriginUnlessALabelNamesTheService() {
+    TestContainer blog =
+        web(TRAEFIK, RULE, "com.docker.compose.service=web", "com.docker.compose.project=blog");
+    assertThat(only(web(TRAEFIK)).meta()).containsEntry("container_origin", "app");
+    assertThat(only(blog.variables("SERVICE_NAME=api")).meta())
+        .containsEntry("container_origin", "app blog/web");
+    assertThat(only(web("SERVICE_NAME=api")).meta()).isEmpty();
+  }
 
-@Test
-void reportsRoutersThatHaveNotOptedIn() {
- assertThat(refusal(web(RULE)).toString()).contains("routers.a.rule", "traefik.enable=false");
- assertThat(only(web(RULE, "traefik.enable=1")).tags()).containsOnly(TRAEFIK, RULE);
-}
+  @Test
+  void reportsRoutersThatHaveNotOptedIn() {
+    assertThat(refusal(web(RULE)).toString()).contains("routers.a.rule", "traefik.enable=false");
+    assertThat(only(web(RULE, "traefik.enable=1")).tags()).containsOnly(TRAEFIK, RULE);
+  }
 
-@ParameterizedTest
-@CsvSource({"http://auth:9091/x?rd=https://a.test, 1", "http://u:hunter2@auth_1, 1", "http://host.docker.internal/, 1", "http://auth.site_default:1, 1", "https://auth.example.com/, 0", "https://u:p@auth.example.com/, 0", "http://10.0.0.1:1, 0", "http://localhost:1, 1", "http://[::1]:1, 1"})
-void reportsAForwardAuthAddressThatIsLocalToTheMachine(String address, int problems) {
- String label = "traefik.http.middlewares.m.forwardAuth.address=" + address;
- ContainerServices found = of(web(TRAEFIK, RULE, label, "traefik.http.routers.a.middlewares=m"));
- assertThat(found.problems).hasSize(problems).allSatisfy(one -> assertThat(one.reason()).contains("forwardauth.address").doesNotContain("hunter2"));
- assertThat(found.services.get(0).tags()).contains(label);
-}
+  @ParameterizedTest
+  @CsvSource({
+    "http://auth:9091/x?rd=https://a.test, 1",
+    "http://u:hunter2@auth_1, 1",
+    "http://host.docker.internal/, 1",
+    "http://auth.site_default:1, 1",
+    "https://auth.example.com/, 0",
+    "https://u:p@auth.example.com/, 0",
+    "http://10.0.0.1:1, 0",
+    "http://localhost:1, 1",
+    "http://[::1]:1, 1"
+  })
+  void reportsAForwardAuthAddressThatIsLocalToTheMachine(String address, int problems) {
+    String label = "traefik.http.middlewares.m.forwardAuth.address=" + address;
+    ContainerServices found = of(web(TRAEFIK, RULE, label, "traefik.http.routers.a.middlewares=m"));
+    assertThat(found.problems)
+        .hasSize(problems)
+        .allSatisfy(
+            one ->
+                assertThat(one.reason()).contains("forwardauth.address").doesNotContain("hunter2"));
+    assertThat(found.services.get(0).tags()).contains(label);
+  }
 
-@Test
-void givesARemedyThatFitsTheNetwork() {
- assertThat(refusal(web(TRAEFIK, SERVER_PORT + 7000)).remedy()).contains("not internal");
- Host host = new Host("web1", InetAddress.getLoopbackAddress(), Set.of());
- ContainerNetwork shared = parse(new TestContainer("vpn")).network();
- assertThat(ContainerServices.of(parse(web(TRAEFIK)), shared, host).problems.get(0).remedy()).contains("on the container vpn");
-}
+  @Test
+  void givesARemedyThatFitsTheNetwork() {
+    assertThat(refusal(web(TRAEFIK, SERVER_PORT + 7000)).remedy()).contains("not internal");
+    Host host = new Host("web1", InetAddress.getLoopbackAddress(), Set.of());
+    ContainerNetwork shared = parse(new TestContainer("vpn")).network();
+    assertThat(ContainerServices.of(parse(web(TRAEFIK)), shared, host).problems.get(0).remedy())
+        .contains("on the container vpn");
+  }
 
-@Test
-void acceptsHundredsOfLabels() {
- Stream<String> rules = IntStream.range(0, 300).mapToObj(i -> "traefik.http.routers.site%d.rule=Host(`site%d.example.com`)".formatted(i, i));
- assertThat(only(web(Stream.concat(rules, Stream.of(TRAEFIK)).toArray(String[]::new))).tags()).hasSize(301);
-}
+  @Test
+  void acceptsHundredsOfLabels() {
+    Stream<String> rules =
+        IntStream.range(0, 300)
+            .mapToObj(
+                i -> "traefik.http.routers.site%d.rule=Host(`site%d.example.com`)".formatted(i, i));
+    assertThat(only(web(Stream.concat(rules, Stream.of(TRAEFIK)).toArray(String[]::new))).tags())
+        .hasSize(301);
+  }
 }

@@ -1,190 +1,248 @@
 package io.github.serfhandler.traefik;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.catalog.ServiceMetadata;
+import io.github.serfhandler.traefik.Conflict.Fault;
+import io.github.serfhandler.traefik.ObjectId.Kind;
+import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Set;
-import org.junit.jupiter.params.provider.ValueSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.github.serfhandler.catalog.ServiceMetadata;
-import org.junit.jupiter.api.Test;
+import java.util.Set;
 import java.util.stream.Stream;
-import java.util.List;
-import java.util.ArrayList;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.github.serfhandler.traefik.ObjectId.Kind;
-import io.github.serfhandler.traefik.Conflict.Type;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RoutePlanTest {
- private static final String BLOG = "routers.web.rule=Host(`blog`)";
- private static final String PAYROLL = "routers.web.rule=Host(`payroll`)";
- private static final String SERVICE = "services.web.loadbalancer.server.port=80";
- private static final String USES = "routers.web.middlewares=m";
- private static final String PASSWORD = "middlewares.m.basicauth.users=";
- private static final String COMPRESS = "middlewares.m.compress=true";
+  private static final String BLOG = "routers.web.rule=Host(`blog`)";
+  private static final String PAYROLL = "routers.web.rule=Host(`payroll`)";
+  private static final String SERVICE = "services.web.loadbalancer.server.port=80";
+  private static final String USES = "routers.web.middlewares=m";
+  private static final String PASSWORD = "middlewares.m.basicauth.users=";
+  private static final String COMPRESS = "middlewares.m.compress=true";
 
- private final Set<Variant> all = new HashSet<>();
+  private final Set<Variant> all = new HashSet<>();
 
- private Variant container(String service, String origin, String... labels) {
-  return add(service, "node:name:80", origin, labels);
- }
+  private Variant container(String service, String origin, String... labels) {
+    return add(service, "node:name:80", origin, labels);
+  }
 
- private Variant add(String service, String id, String origin, String... labels) {
-  List<String> tags = new ArrayList<>(List.of(TraefikTags.ENABLE));
-  Stream.of(labels).forEach(label -> tags.add((label.startsWith("tcp.") ? "traefik." : "traefik.HTTP.") + label));
-  Variant variant = Variant.of(service, id, new ServiceMetadata(tags, Map.of(Variant.ORIGIN, origin)));
-  all.add(variant);
-  return variant;
- }
+  private Variant add(String service, String id, String origin, String... labels) {
+    List<String> tags = new ArrayList<>(List.of(TraefikTags.ENABLE));
+    Stream.of(labels)
+        .forEach(
+            label -> tags.add((label.startsWith("tcp.") ? "traefik." : "traefik.HTTP.") + label));
+    Variant variant =
+        Variant.of(service, id, new ServiceMetadata(tags, Map.of(Variant.ORIGIN, origin)));
+    all.add(variant);
+    return variant;
+  }
 
- private Variant web(String... labels) {
-  return container("web-app", "nginx", labels);
- }
+  private Variant web(String... labels) {
+    return container("web-app", "nginx", labels);
+  }
 
- private TraefikTags served(Variant one) {
-  return new TraefikTags(new RoutePlan(all).apply(one, one.tags(), 80)).withDefaults(one.service(), any -> 80);
- }
+  private TraefikTags served(Variant one) {
+    return new TraefikTags(new RoutePlan(all).apply(one, one.tags(), 80))
+        .withDefaults(one.service(), any -> 80);
+  }
 
- private List<ObjectId> targets(Variant one) {
-  TraefikTags tags = served(one);
-  return tags.ids(Kind.ROUTER).stream().map(id -> tags.serviceOf(id).orElseThrow()).distinct().toList();
- }
+  private List<ObjectId> targets(Variant one) {
+    TraefikTags tags = served(one);
+    return tags.ids(Kind.ROUTER).stream()
+        .map(id -> tags.serviceOf(id).orElseThrow())
+        .distinct()
+        .toList();
+  }
 
- private Optional<Type> conflict(Variant one) {
-  return new RoutePlan(all).conflict(one).map(Conflict::type);
- }
+  private Optional<Fault> conflict(Variant one) {
+    return new RoutePlan(all).conflict(one).map(Conflict::fault);
+  }
 
- private void assertSeparate(Variant one, Variant other) {
-  assertThat(targets(one)).isNotEmpty().doesNotContainAnyElementsOf(targets(other));
-  assertThat(served(one).ids(Kind.ROUTER)).doesNotContainAnyElementsOf(served(other).ids(Kind.ROUTER));
- }
+  private void assertSeparate(Variant one, Variant other) {
+    assertThat(targets(one)).isNotEmpty().doesNotContainAnyElementsOf(targets(other));
+    assertThat(served(one).ids(Kind.ROUTER))
+        .doesNotContainAnyElementsOf(served(other).ids(Kind.ROUTER));
+  }
 
- private void assertWithheld(Variant one, Type type) {
-  assertThat(targets(one)).map(ObjectId::name).isEqualTo(type == Type.UNPROTECTED ? List.of() : List.of(TraefikTags.PLACEHOLDER + 1));
-  assertThat(served(one).ids(Kind.SERVICE)).allMatch(id -> id.name().startsWith(TraefikTags.PLACEHOLDER));
-  assertThat(conflict(one)).contains(type);
- }
+  private void assertWithheld(Variant one, Fault fault) {
+    assertThat(targets(one))
+        .map(ObjectId::name)
+        .isEqualTo(fault == Fault.UNPROTECTED ? List.of() : List.of(TraefikTags.PLACEHOLDER + 1));
+    assertThat(served(one).ids(Kind.SERVICE))
+        .allMatch(id -> id.name().startsWith(TraefikTags.PLACEHOLDER));
+    assertThat(conflict(one)).contains(fault);
+  }
 
- private void assertUnchanged(Variant... variants) {
-  assertThat(variants).noneMatch(new RoutePlan(all)::changes).allMatch(one -> conflict(one).isEmpty());
- }
+  private void assertUnchanged(Variant... variants) {
+    assertThat(variants)
+        .noneMatch(new RoutePlan(all)::changes)
+        .allMatch(one -> conflict(one).isEmpty());
+  }
 
- @Test
- void leavesReplicasAlone() {
-  assertUnchanged(web(BLOG, SERVICE), web(BLOG, SERVICE + 80), container("green", "nginx", BLOG, SERVICE), container("canary", "nginx", SERVICE), add("machine", "", "", BLOG, SERVICE), web(BLOG, SERVICE, "routers.extra.rule=Host(`extra`)"));
- }
+  @Test
+  void leavesReplicasAlone() {
+    assertUnchanged(
+        web(BLOG, SERVICE),
+        web(BLOG, SERVICE + 80),
+        container("green", "nginx", BLOG, SERVICE),
+        container("canary", "nginx", SERVICE),
+        add("machine", "", "", BLOG, SERVICE),
+        web(BLOG, SERVICE, "routers.extra.rule=Host(`extra`)"));
+  }
 
- @Test
- void leavesConflictsWithoutAContainerToTraefik() {
-  assertUnchanged(add("web", "a", "", BLOG), add("web", "b", "", PAYROLL));
- }
+  @Test
+  void leavesConflictsWithoutAContainerToTraefik() {
+    assertUnchanged(add("web", "a", "", BLOG), add("web", "b", "", PAYROLL));
+  }
 
- @Test
- void separatesApplicationsThatShareAProjectName() {
-  String redirect = "middlewares.https.redirectscheme.scheme=https";
-  String rule = "routers.all.rule=HostRegexp(`.+`)";
-  String use = "routers.all.middlewares=https";
-  Variant blog = web(BLOG, redirect, rule, use);
-  assertSeparate(blog, web(PAYROLL, redirect, rule, use, USES, PASSWORD + "a"));
-  assertThat(conflict(blog)).contains(Type.MIXED);
- }
+  @Test
+  void separatesApplicationsThatShareAProjectName() {
+    String redirect = "middlewares.https.redirectscheme.scheme=https";
+    String rule = "routers.all.rule=HostRegexp(`.+`)";
+    String use = "routers.all.middlewares=https";
+    Variant blog = web(BLOG, redirect, rule, use);
+    assertSeparate(blog, web(PAYROLL, redirect, rule, use, USES, PASSWORD + "a"));
+    assertThat(conflict(blog)).contains(Fault.MIXED);
+  }
 
- @Test
- void separatesApplicationsThatShareNamesInTraefik() {
-  Variant blog = container("blog", "nginx", BLOG, SERVICE, USES, PASSWORD + "a");
-  Variant payroll = container("payroll", "nginx", PAYROLL, SERVICE, USES, PASSWORD + "b");
-  assertSeparate(blog, payroll);
-  List<ObjectId> own = served(blog).ids(Kind.MIDDLEWARE);
-  assertThat(own).isNotEqualTo(served(payroll).ids(Kind.MIDDLEWARE));
-  assertThat(served(blog).options().flatMap(tag -> tag.references().stream())).containsAll(own);
-  assertThat(conflict(blog)).contains(Type.RENAMED);
-  assertWithheld(container("wiki", "nginx", "routers.wiki.middlewares=m@consulcatalog"), Type.UNRESOLVED);
- }
+  @Test
+  void separatesApplicationsThatShareNamesInTraefik() {
+    Variant blog = container("blog", "nginx", BLOG, SERVICE, USES, PASSWORD + "a");
+    Variant payroll = container("payroll", "nginx", PAYROLL, SERVICE, USES, PASSWORD + "b");
+    assertSeparate(blog, payroll);
+    List<ObjectId> own = served(blog).ids(Kind.MIDDLEWARE);
+    assertThat(own).isNotEqualTo(served(payroll).ids(Kind.MIDDLEWARE));
+    assertThat(served(blog).options().flatMap(tag -> tag.references().stream())).containsAll(own);
+    assertThat(conflict(blog)).contains(Fault.RENAMED);
+    assertWithheld(
+        container("wiki", "nginx", "routers.wiki.middlewares=m@consulcatalog"), Fault.UNRESOLVED);
+  }
 
- @Test
- void tellsTcpRoutersApartByTheirEntryPoints() {
-  String rule = "tcp.routers.db.rule=HostSNI(`*`)";
-  assertSeparate(web(rule, "tcp.routers.db.entrypoints=a"), web(rule, "tcp.routers.db.entrypoints=b"));
- }
+  @Test
+  void tellsTcpRoutersApartByTheirEntryPoints() {
+    String rule = "tcp.routers.db.rule=HostSNI(`*`)";
+    assertSeparate(
+        web(rule, "tcp.routers.db.entrypoints=a"), web(rule, "tcp.routers.db.entrypoints=b"));
+  }
 
-@Test
-void takesACommonAuxiliaryRouterForNoSignOfReplicas() {
- String common = "routers.acme.rule=PathPrefix(`/.well-known`)";
- assertSeparate(container("a", "a", BLOG, SERVICE, common), container("b", "b", PAYROLL, SERVICE, common));
-}
+  @Test
+  void takesACommonAuxiliaryRouterForNoSignOfReplicas() {
+    String common = "routers.acme.rule=PathPrefix(`/.well-known`)";
+    assertSeparate(
+        container("a", "a", BLOG, SERVICE, common), container("b", "b", PAYROLL, SERVICE, common));
+  }
 
-@Test
-void keepsTheOldPasswordAwayFromUpdatedReplicas() {
- assertSeparate(web(BLOG, USES, PASSWORD + "old"), web(BLOG, USES, PASSWORD + "new"));
-}
+  @Test
+  void keepsTheOldPasswordAwayFromUpdatedReplicas() {
+    assertSeparate(web(BLOG, USES, PASSWORD + "old"), web(BLOG, USES, PASSWORD + "new"));
+  }
 
-@Test
-void tellsRoutersApartByTheirPaths() {
- assertSeparate(web("routers.web.rule=PathPrefix(`/a`)"), web("routers.web.rule=PathPrefix(`/b`)", USES, PASSWORD + "a"));
-}
+  @Test
+  void tellsRoutersApartByTheirPaths() {
+    assertSeparate(
+        web("routers.web.rule=PathPrefix(`/a`)"),
+        web("routers.web.rule=PathPrefix(`/b`)", USES, PASSWORD + "a"));
+  }
 
-@Test
-void mergesOtherImagesOnlyIfAllNamesAndRulesAreEqual() {
- Variant old = web(BLOG, SERVICE);
- assertThat(targets(container("next", "caddy", BLOG, SERVICE))).isNotEmpty().isEqualTo(targets(old));
- assertThat(conflict(old)).contains(Type.MIXED);
- assertWithheld(container("wiki", "wiki", BLOG + " || Host(`wiki`)", SERVICE), Type.AMBIGUOUS);
-}
+  @Test
+  void mergesOtherImagesOnlyIfAllNamesAndRulesAreEqual() {
+    Variant old = web(BLOG, SERVICE);
+    assertThat(targets(container("next", "caddy", BLOG, SERVICE)))
+        .isNotEmpty()
+        .isEqualTo(targets(old));
+    assertThat(conflict(old)).contains(Fault.MIXED);
+    assertWithheld(container("wiki", "wiki", BLOG + " || Host(`wiki`)", SERVICE), Fault.AMBIGUOUS);
+  }
 
-@Test
-void withholdsRoutersWhoseProjectsEachDefineTheService() {
- Variant blog = container("front-blog", "x blog/front", BLOG, "routers.web.service=web", "services.own.loadbalancer.server.port=1");
- Variant wiki = container("front-wiki", "x wiki/front", "routers.wiki.rule=Host(`wiki`)", "routers.wiki.service=web");
- assertUnchanged(blog, wiki, container("back-blog", "x blog/back", SERVICE));
- assertWithheld(container("front-blog", "x blog/front", PAYROLL, "routers.web.service=web"), Type.SHARED);
-assertThat(conflict(container("back-wiki", "x wiki/back", SERVICE))).contains(Type.RENAMED);
-assertWithheld(wiki, Type.UNRESOLVED);
-}
+  @Test
+  void withholdsRoutersWhoseProjectsEachDefineTheService() {
+    Variant blog =
+        container(
+            "front-blog",
+            "x blog/front",
+            BLOG,
+            "routers.web.service=web",
+            "services.own.loadbalancer.server.port=1");
+    Variant wiki =
+        container(
+            "front-wiki",
+            "x wiki/front",
+            "routers.wiki.rule=Host(`wiki`)",
+            "routers.wiki.service=web");
+    assertUnchanged(blog, wiki, container("back-blog", "x blog/back", SERVICE));
+    assertWithheld(
+        container("front-blog", "x blog/front", PAYROLL, "routers.web.service=web"), Fault.SHARED);
+    assertThat(conflict(container("back-wiki", "x wiki/back", SERVICE))).contains(Fault.RENAMED);
+    assertWithheld(wiki, Fault.UNRESOLVED);
+  }
 
- @Test
- void keepsAllReplicasWhileAnUpdateAddsAHostName() {
-  Variant old = web(BLOG);
-  Variant updated = web(BLOG + " || Host(`www`)", USES, COMPRESS);
-  assertThat(targets(old)).isNotEmpty().isEqualTo(targets(updated));
-  assertThat(served(old).ids(Kind.ROUTER)).isNotEqualTo(served(updated).ids(Kind.ROUTER));
-  assertThat(conflict(old)).contains(Type.DIFFERENT);
- }
+  @Test
+  void keepsAllReplicasWhileAnUpdateAddsAHostName() {
+    Variant old = web(BLOG);
+    Variant updated = web(BLOG + " || Host(`www`)", USES, COMPRESS);
+    assertThat(targets(old)).isNotEmpty().isEqualTo(targets(updated));
+    assertThat(served(old).ids(Kind.ROUTER)).isNotEqualTo(served(updated).ids(Kind.ROUTER));
+    assertThat(conflict(old)).contains(Fault.DIFFERENT);
+  }
 
- @Test
- void keepsTheSiteUpWhileAnOptionOfTheServiceChanges() {
-  assertSeparate(web(BLOG, SERVICE), web(BLOG, SERVICE, "services.web.loadbalancer.sticky.cookie=true"));
- }
+  @Test
+  void keepsTheSiteUpWhileAnOptionOfTheServiceChanges() {
+    assertSeparate(
+        web(BLOG, SERVICE), web(BLOG, SERVICE, "services.web.loadbalancer.sticky.cookie=true"));
+  }
 
- @ParameterizedTest
- @ValueSource(strings = {USES + " " + PASSWORD + "a", USES + "@file", USES + " middlewares.m.chain.middlewares=m,n middlewares.n.plugin.sso.a=b", "routers.web.tls.options=clients@file"})
- void withholdsTheVersionWithoutAuthentication(String labels) {
-  Variant guarded = web((BLOG + " " + labels).split(" ", -1));
-  assertWithheld(web(BLOG + " || Host(`www`)", "routers.other.rule=PathPrefix(`/`)"), Type.UNPROTECTED);
-  assertWithheld(web(BLOG, USES, COMPRESS), Type.UNPROTECTED);
-assertWithheld(web("routers.former.rule=Host(`blog`)"), Type.UNPROTECTED);
-  assertThat(targets(guarded)).isNotEmpty();
- }
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        USES + " " + PASSWORD + "a",
+        USES + "@file",
+        USES + " middlewares.m.chain.middlewares=m,n middlewares.n.plugin.sso.a=b",
+        "routers.web.tls.options=clients@file"
+      })
+  void withholdsTheVersionWithoutAuthentication(String labels) {
+    Variant guarded = web((BLOG + " " + labels).split(" ", -1));
+    assertWithheld(
+        web(BLOG + " || Host(`www`)", "routers.other.rule=PathPrefix(`/`)"), Fault.UNPROTECTED);
+    assertWithheld(web(BLOG, USES, COMPRESS), Fault.UNPROTECTED);
+    assertWithheld(web("routers.former.rule=Host(`blog`)"), Fault.UNPROTECTED);
+    assertThat(targets(guarded)).isNotEmpty();
+  }
 
- @Test
- void withholdsApplicationsThatClaimTheSameRequests() {
-  List<Variant> rivals = List.of(container("a", "nginx", BLOG), container("b", "nginx", BLOG), container("api", "python blog/web"), container("api", "python payroll/web"));
-  rivals.forEach(one -> assertWithheld(one, Type.AMBIGUOUS));
- }
+  @Test
+  void withholdsApplicationsThatClaimTheSameRequests() {
+    List<Variant> rivals =
+        List.of(
+            container("a", "nginx", BLOG),
+            container("b", "nginx", BLOG),
+            container("api", "python blog/web"),
+            container("api", "python payroll/web"));
+    rivals.forEach(one -> assertWithheld(one, Fault.AMBIGUOUS));
+  }
 
- @Test
- void keepsOneVersionOfAHarmlessMiddlewareForOtherApplications() {
-  Variant user = container("blog", "nginx", BLOG, USES);
-  assertThat(conflict(user)).contains(Type.UNDEFINED);
-  assertThat(Stream.of(web(COMPRESS), web("middlewares.m.retry.attempts=2")).flatMap(one -> served(one).ids(Kind.MIDDLEWARE).stream())).map(ObjectId::name).containsOnlyOnce("m");
-  assertUnchanged(user);
- }
+  @Test
+  void keepsOneVersionOfAHarmlessMiddlewareForOtherApplications() {
+    Variant user = container("blog", "nginx", BLOG, USES);
+    assertThat(conflict(user)).contains(Fault.UNDEFINED);
+    assertThat(
+            Stream.of(web(COMPRESS), web("middlewares.m.retry.attempts=2"))
+                .flatMap(one -> served(one).ids(Kind.MIDDLEWARE).stream()))
+        .map(ObjectId::name)
+        .containsOnlyOnce("m");
+    assertUnchanged(user);
+  }
 
- @Test
- void omitsAHealthCheckWhosePortDiffersBetweenReplicas() {
-  String check = "services.web.loadbalancer.healthcheck.";
-  Variant first = web(BLOG, check + "path=/", check + "port=1");
-  assertUnchanged(first);
-  Variant second = web(BLOG, check + "path=/", check + "port=2");
-  assertThat(served(first).texts(TraefikTag::text)).isEqualTo(served(second).texts(TraefikTag::text));
-  assertThat(conflict(first)).contains(Type.UNCHECKED);
- }
+  @Test
+  void omitsAHealthCheckWhosePortDiffersBetweenReplicas() {
+    String check = "services.web.loadbalancer.healthcheck.";
+    Variant first = web(BLOG, check + "path=/", check + "port=1");
+    assertUnchanged(first);
+    Variant second = web(BLOG, check + "path=/", check + "port=2");
+    assertThat(served(first).texts(TraefikTag::text))
+        .isEqualTo(served(second).texts(TraefikTag::text));
+    assertThat(conflict(first)).contains(Fault.UNCHECKED);
+  }
 }

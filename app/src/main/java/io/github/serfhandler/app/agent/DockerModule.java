@@ -1,11 +1,11 @@
 package io.github.serfhandler.app.agent;
-import io.github.serfhandler.traefik.RouteProblems;
 
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.docker.ContainerWatcher;
 import io.github.serfhandler.service.registry.Registrar;
+import io.github.serfhandler.traefik.RouteProblems;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -19,12 +19,12 @@ record DockerModule(Context context) implements AgentModule {
     Registrar registrar = context.state().services().registrar();
     Optional<Path> socket = context.settings().get(SettingsTable.DOCKER_SOCKET);
     boolean isJoined = context.settings().value(SettingsTable.API_NAMES);
-if (socket.isPresent() || isJoined) {
- RouteProblems routes = new RouteProblems(isJoined);
- registry.listen(Stage.SERVICES, routes);
- registry.report(context.timing().conflictGrace(), routes);
-}
-if (socket.isEmpty()) {
+    if (socket.isPresent() || isJoined) {
+      RouteProblems routes = new RouteProblems(isJoined);
+      registry.listen(Stage.SERVICES, routes);
+      registry.report(context.timing().conflictGrace(), routes);
+    }
+    if (socket.isEmpty()) {
       registrar.deregisterContainers();
       return;
     }

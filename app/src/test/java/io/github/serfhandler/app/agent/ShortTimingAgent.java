@@ -27,7 +27,7 @@ public final class ShortTimingAgent implements CommandTable {
           Timing.DEFAULT.retryGrace(),
           Timing.DEFAULT.restartGrace(),
           Timing.DEFAULT.overloadGrace(),
-Duration.ofSeconds(1),
+          Duration.ofSeconds(1),
           Timing.DEFAULT.deploymentGrace(),
           Timing.DEFAULT.errorRetry(),
           Timing.DEFAULT.keyRetry(),

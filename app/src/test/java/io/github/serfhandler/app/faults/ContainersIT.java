@@ -191,24 +191,28 @@ class ContainersIT {
                 + fleet.publishedPort("blog-web-1", "80"));
   }
 
-@Test
-void keepsApplicationsApartThatShareAVariable() {
- String options = "-p 80 -e SERVICE_NAME=api -l traefik.enable=true -l traefik.http.routers.web.rule=Host(`%s`)";
- fleet.run("blog", options.formatted("blog"));
- fleet.run("payroll", options.formatted("payroll"));
+  @Test
+  void keepsApplicationsApartThatShareAVariable() {
+    String options =
+        "-p 80 -e SERVICE_NAME=api -l traefik.enable=true -l traefik.http.routers.web.rule=Host(`%s`)";
+    fleet.run("blog", options.formatted("blog"));
+    fleet.run("payroll", options.formatted("payroll"));
 
- assertThat(fleet.awaitInRotation("api", fleet.endpoint("blog"), fleet.endpoint("payroll")))
-   .flatMap(ContainersIT::tags)
-   .filteredOn(tag -> tag.matches("traefik.http.routers.web-(\\w+).service=api-\\1"))
-   .hasSize(2).doesNotHaveDuplicates();
- fleet.awaitProblem("route_conflict", "the container blog", "payroll on docker1");
-Host.Output why = fleet.host().command("why blog", Waiting.PATIENT);
-assertThat(why.out()).contains("on docker1 (blog)").doesNotContain("(payroll)");
+    assertThat(fleet.awaitInRotation("api", fleet.endpoint("blog"), fleet.endpoint("payroll")))
+        .flatMap(ContainersIT::tags)
+        .filteredOn(tag -> tag.matches("traefik.http.routers.web-(\\w+).service=api-\\1"))
+        .hasSize(2)
+        .doesNotHaveDuplicates();
+    fleet.awaitProblem("route_conflict", "the container blog", "payroll on docker1");
+    Host.Output why = fleet.host().command("why blog", Waiting.PATIENT);
+    assertThat(why.out()).contains("on docker1 (blog)").doesNotContain("(payroll)");
 
- fleet.docker().run("rm", "--force", "payroll");
- assertThat(tags(fleet.awaitInRotation("api", fleet.endpoint("blog")).get(0))).containsOnly("traefik.enable=true", "traefik.http.routers.web.rule=Host(`blog`)");
- Waiting.until("the end of the conflict", () -> assertThat(fleet.problems("route_conflict")).isEmpty());
-}
+    fleet.docker().run("rm", "--force", "payroll");
+    assertThat(tags(fleet.awaitInRotation("api", fleet.endpoint("blog")).get(0)))
+        .containsOnly("traefik.enable=true", "traefik.http.routers.web.rule=Host(`blog`)");
+    Waiting.until(
+        "the end of the conflict", () -> assertThat(fleet.problems("route_conflict")).isEmpty());
+  }
 
   @Test
   void neverRunsACommandFromALabel() {

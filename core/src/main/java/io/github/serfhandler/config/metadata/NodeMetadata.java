@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.catalog.InstanceMetadata;
 import io.github.serfhandler.catalog.NameRules;
-import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonText;

@@ -106,8 +106,8 @@ final class CatalogData {
   /** The entries that the next catalog may reuse, by product, service and name. */
   private final Map<String, Built> built = new HashMap<>();
 
-/** By datacenter key. The next catalog takes them over. */
-private final Map<String, RoutedServices> routed = new HashMap<>();
+  /** By datacenter key. The next catalog takes them over. */
+  private final Map<String, RoutedServices> routed = new HashMap<>();
 
   /** The tags of each service, by datacenter key and service name. */
   private final Map<String, Map<String, Set<String>>> tags = new HashMap<>();
@@ -169,11 +169,11 @@ private final Map<String, RoutedServices> routed = new HashMap<>();
                     }
                   });
               route(product, entries, previous);
-datacenters.put(product, new Datacenter(product, members(product, entries), entries));
+              datacenters.put(product, new Datacenter(product, members(product, entries), entries));
             });
     if (joined) {
       route(JOINED, all, previous);
-datacenters.put(JOINED, new Datacenter(defaultName, List.copyOf(nodes.values()), all));
+      datacenters.put(JOINED, new Datacenter(defaultName, List.copyOf(nodes.values()), all));
     }
   }
 
@@ -184,11 +184,13 @@ datacenters.put(JOINED, new Datacenter(defaultName, List.copyOf(nodes.values()),
         .forEach((name, own) -> all.computeIfAbsent(name, key -> new HashSet<>()).addAll(own));
   }
 
-private void route(String key, Map<String, List<ServiceEntry>> services, @Nullable CatalogData previous) {
- RoutedServices last = previous == null ? null : previous.routed.get(key);
- routed.computeIfAbsent(key, unused -> last == null ? new RoutedServices() : last)
-   .apply(services, tags.computeIfAbsent(key, unused -> new HashMap<>()));
-}
+  private void route(
+      String key, Map<String, List<ServiceEntry>> services, @Nullable CatalogData previous) {
+    RoutedServices last = previous == null ? null : previous.routed.get(key);
+    routed
+        .computeIfAbsent(key, unused -> last == null ? new RoutedServices() : last)
+        .apply(services, tags.computeIfAbsent(key, unused -> new HashMap<>()));
+  }
 
   /** Concatenates the entries of services whose names collide, such as a-b/c and a/b-c. */
   private static <T> List<T> joined(List<? extends T> first, List<? extends T> second) {

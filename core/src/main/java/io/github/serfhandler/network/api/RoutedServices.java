@@ -1,14 +1,15 @@
 package io.github.serfhandler.network.api;
-import io.github.serfhandler.traefik.Variant;
-import io.github.serfhandler.traefik.RoutePlan;
+
 import io.github.serfhandler.catalog.ServiceMetadata;
-import java.util.HashSet;
-import java.util.Map;
-import java.util.List;
-import java.util.stream.Collectors;
-import java.util.Set;
-import java.util.IdentityHashMap;
 import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
+import io.github.serfhandler.traefik.RoutePlan;
+import io.github.serfhandler.traefik.Variant;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Applies a {@link RoutePlan} to the services of a datacenter. It reuses the work for services that
@@ -21,7 +22,8 @@ final class RoutedServices {
   private IdentityHashMap<List<ServiceEntry>, Set<Variant>> variants = new IdentityHashMap<>();
 
   /** The entries that the plan has changed. */
-  private final IdentityHashMap<List<ServiceEntry>, List<ServiceEntry>> changed = new IdentityHashMap<>();
+  private final IdentityHashMap<List<ServiceEntry>, List<ServiceEntry>> changed =
+      new IdentityHashMap<>();
 
   /** Replaces the entries whose tags conflict, and updates the tags of their services. */
   void apply(Map<String, List<ServiceEntry>> services, Map<String, Set<String>> tags) {

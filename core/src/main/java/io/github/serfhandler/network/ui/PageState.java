@@ -12,6 +12,7 @@ import io.github.serfhandler.network.api.IndexedData;
 import io.github.serfhandler.network.ui.NodeHistory.Row;
 import io.github.serfhandler.network.ui.Overview.Section;
 import io.github.serfhandler.network.ui.Timeline.Kind;
+import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.problem.Reason;
@@ -217,7 +218,8 @@ final class PageState implements AutoCloseable {
     if (now - savedAt >= SAVE_INTERVAL_MILLIS) {
       stageHistory();
       // On another thread, because the disk may be slow.
-      CompletableFuture<Void> unused = runAsync(historyFile::write);
+      CompletableFuture<Void> unused =
+          runAsync(historyFile::write).whenComplete((done, error) -> OutOfMemory.record(error));
     }
     Map<String, Section> latest = Map.copyOf(sections);
     if (!latest.equals(data.read(ALL).data().sections())) {

@@ -61,7 +61,7 @@ public record LocalService(
   public static final int MAX_ID = 255;
   private static final int MAX_CHECKS = 16;
   private static final int MAX_ENTRIES = 64;
-private static final int MAX_TAGS = 512;
+  private static final int MAX_TAGS = 512;
 
   /** Maximum length of a tag, a metadata key or a metadata value, in characters. */
   public static final int MAX_ENTRY = 4096;
@@ -96,7 +96,8 @@ private static final int MAX_TAGS = 512;
     }
     if (tags.size() > MAX_TAGS || meta.size() > MAX_ENTRIES) {
       throw new IllegalArgumentException(
-          "%s has more than %d tags or more than %d metadata entries; remove some".formatted(name, MAX_TAGS, MAX_ENTRIES));
+          "%s has more than %d tags or more than %d metadata entries; remove some"
+              .formatted(name, MAX_TAGS, MAX_ENTRIES));
     }
     for (String tag : tags) {
       requireShort(name, tag);

@@ -55,7 +55,8 @@ class InstanceDrainTest {
   }
 
   private void run(String id, String name, int port) {
-    assertThat(registrar.registerContainer(service(id, name, port), /* ownsPort= */ false)).isTrue();
+    assertThat(registrar.registerContainer(service(id, name, port), /* ownsPort= */ false))
+        .isTrue();
   }
 
   private DrainRequest.Outcome drain(String name) {

@@ -1,6 +1,4 @@
 package io.github.serfhandler.app.commands.service;
-import io.github.serfhandler.problem.ProblemCode;
-import org.jspecify.annotations.Nullable;
 
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
@@ -38,6 +36,7 @@ import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -58,6 +57,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code why}: explains whether the instances of a service are in rotation on this node, and if
@@ -75,7 +75,7 @@ public final class WhyCommand {
   private final FileStore store = Factories.store(notice -> {});
   private final List<FileSpec> files;
   private final List<String> warnings = new ArrayList<>();
-private @Nullable List<Problem> reported;
+  private @Nullable List<Problem> reported;
 
   private WhyCommand(Invocation invocation, SerfReader client) {
     this.invocation = invocation;
@@ -214,26 +214,36 @@ private @Nullable List<Problem> reported;
               .explain(wanted, node);
       return List.of(WhyMissing.withContainers(missing, wanted.service(), problems()));
     }
-    boolean hasContainer = found.stream().flatMap(one -> ids(one.node, one.service, id).stream()).anyMatch(one -> !one.id().equals(one.name()));
-for (Problem one : hasContainer ? problems() : List.<Problem>of()) {
-  if (WhyMissing.concerns(one, id.isEmpty() ? wanted.service() : id) || (one.code() == ProblemCode.ROUTE_CONFLICT && one.about().equals(ServiceTags.withoutPort(service)))) {
-    warnings.add(one.toString());
-  }
-}
-Knowledge known = knowledge(wanted, found);
+    boolean hasContainer =
+        found.stream()
+            .flatMap(one -> ids(one.node, one.service, id).stream())
+            .anyMatch(one -> !one.id().equals(one.name()));
+    for (Problem one : hasContainer ? problems() : List.<Problem>of()) {
+      if (WhyMissing.concerns(one, id.isEmpty() ? wanted.service() : id)
+          || (one.code() == ProblemCode.ROUTE_CONFLICT
+              && one.about().equals(ServiceTags.withoutPort(service)))) {
+        warnings.add(one.toString());
+      }
+    }
+    Knowledge known = knowledge(wanted, found);
     return found.stream()
         .map(one -> WhyInstance.of(one.node, one.service, ids(one.node, one.service, id), known))
         .sorted(Comparator.comparing(WhyInstance::worst).reversed())
         .toList();
   }
 
-/** Returns the problems of the node in question, or of all nodes. They are queried only once. */
-private List<Problem> problems() throws InterruptedException {
- if (reported == null) {
-  reported = agent.isRunning() ? ClusterReport.read(settings, agent, true, Optional.empty()).problems() : List.of();
- }
- return reported.stream().filter(one -> invocation.argument(1).map(one.nodes()::contains).orElse(true)).toList();
-}
+  /** Returns the problems of the node in question, or of all nodes. They are queried only once. */
+  private List<Problem> problems() throws InterruptedException {
+    if (reported == null) {
+      reported =
+          agent.isRunning()
+              ? ClusterReport.read(settings, agent, true, Optional.empty()).problems()
+              : List.of();
+    }
+    return reported.stream()
+        .filter(one -> invocation.argument(1).map(one.nodes()::contains).orElse(true))
+        .toList();
+  }
 
   private Knowledge knowledge(ServiceRegistration service, List<Announced> found)
       throws InterruptedException {

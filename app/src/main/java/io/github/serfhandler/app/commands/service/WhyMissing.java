@@ -115,14 +115,14 @@ record WhyMissing(
     return new WhyInstance(missing.name(), List.of(), steps);
   }
 
-/** Returns whether a problem concerns a container whose name has all words of this name. */
-static boolean concerns(Problem problem, String name) {
- return isOfContainer(problem) && words(problem.about()).containsAll(words(name));
-}
+  /** Returns whether a problem concerns a container whose name has all words of this name. */
+  static boolean concerns(Problem problem, String name) {
+    return isOfContainer(problem) && words(problem.about()).containsAll(words(name));
+  }
 
-private static boolean isOfContainer(Problem problem) {
- return problem.code().name().startsWith("CONTAINER_");
-}
+  private static boolean isOfContainer(Problem problem) {
+    return problem.code().name().startsWith("CONTAINER_");
+  }
 
   private static List<String> words(String name) {
     return List.of(name.toLowerCase(Locale.ROOT).split("[-_.]", -1));
