@@ -25,6 +25,6 @@ class ServiceMetadataTest {
     assertThat(read("{'tags':['a',1,null,{}],'meta':{'b':'c','d':2}}"))
         .isEqualTo(new ServiceMetadata(List.of("a"), Map.of("b", "c")));
     assertThat(read("{'tags':{},'meta':'x'}").isEmpty()).isTrue();
-    assertThat(read("{'tags':['a','" + "b".repeat(9000) + "']}")).isEqualTo(ServiceMetadata.NONE);
+    assertThat(read("{'tags':['a','" + "b".repeat(33000) + "']}")).isEqualTo(ServiceMetadata.NONE);
   }
 }
