@@ -68,6 +68,7 @@ class ArchitectureTest {
                   "membership",
                   "docker",
                   "traefik",
+                  "history",
                   "handler",
                   "network"))
           .layer("app")

@@ -54,4 +54,9 @@ public record Authorship(String by, String message) {
         ? List.of(this)
         : List.of(this, new Authorship(by, ""), UNKNOWN);
   }
+
+  /** Returns the end of a sentence about a change, such as {@code " by alice@web1: new limits"}. */
+  public String describe() {
+    return (by.isEmpty() ? "" : " by " + by) + (message.isEmpty() ? "" : ": " + message);
+  }
 }

@@ -162,14 +162,7 @@ public final class ChangeLogger implements SnapshotListener {
       fileProblems = outdated(result.failures());
     }
     boolean changed = logProblems(result.snapshot().catalog().problems());
-    result.retainedMessage().ifPresent(text -> log.log(Level.WARNING, text));
-    result.restartMessage().ifPresent(text -> log.log(Level.INFO, text));
-    if (!result.snapshot().unreachable().isEmpty() && before.snapshot().unreachable().isEmpty()) {
-      log.log(Level.WARNING, "the mass-loss guard takes unreachable instances out of rotation");
-    }
-    if (result.view().retained().isEmpty() && !before.view().retained().isEmpty()) {
-      log.log(Level.INFO, "the mass-loss guard no longer retains any instances");
-    }
+    result.guardChanges(before, log::log);
     for (String failure : new HashSet<>(result.failures())) {
       if (!before.failures().contains(failure)) {
         log.log(Level.ERROR, failure + " (retrying)");

@@ -5,11 +5,13 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.Member;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * The result of one discovery pass, which renders the files from the member list. Immutable.
@@ -126,6 +128,21 @@ public record PassResult(
         "the last instance of a service has left or lost its tags, possibly because "
             + "Serf is restarting, so these instances are retained for a few seconds: ",
         retained.stream().filter(one -> !one.cause().isOutOfSight()).toList());
+  }
+
+  /**
+   * Describes what the mass-loss guard has done since another pass, for the log and the history.
+   */
+  public void guardChanges(PassResult before, BiConsumer<Level, String> receiver) {
+    retainedMessage().ifPresent(text -> receiver.accept(Level.WARNING, text));
+    restartMessage().ifPresent(text -> receiver.accept(Level.INFO, text));
+    if (!snapshot.unreachable().isEmpty() && before.snapshot.unreachable().isEmpty()) {
+      receiver.accept(
+          Level.WARNING, "the mass-loss guard takes unreachable instances out of rotation");
+    }
+    if (view().retained().isEmpty() && !before.view().retained().isEmpty()) {
+      receiver.accept(Level.INFO, "the mass-loss guard no longer retains any instances");
+    }
   }
 
   private static Optional<String> message(String text, List<RetainedInstance> about) {

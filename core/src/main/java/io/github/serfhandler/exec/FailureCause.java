@@ -2,6 +2,7 @@ package io.github.serfhandler.exec;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -45,7 +46,19 @@ public final class FailureCause {
 
   private static final Pattern LOCATION = Pattern.compile("^(?:parsing )?\\[[^]]*:(\\d+)] : ");
 
+  private static final Pattern END = Pattern.compile("exited with status \\d+|timed out");
+
   private FailureCause() {}
+
+  /**
+   * Shortens a failure message to its first clause and the program's exit status. The rest can be
+   * the program's output, which may quote a configuration value.
+   */
+  public static String withoutOutput(String message) {
+    String first = message.split(": | [\"']", 2)[0];
+    Matcher end = END.matcher(message);
+    return end.find(first.length()) ? first + " (" + end.group() + ")" : first;
+  }
 
   /**
    * Returns the cause in one line.

@@ -129,7 +129,8 @@ public enum ProblemCode {
   NODE_ADDRESS_LOST(114, Kind.NODE),
   OUT_OF_MEMORY(115, Kind.MACHINE),
   CHECK_WARNING(116, Kind.SERVICE),
-  ROUTE_CONFLICT(117, Kind.SERVICE);
+  ROUTE_CONFLICT(117, Kind.SERVICE),
+  HISTORY_NOT_SAVED(118, Kind.MACHINE);
 
   private final int number;
   private final Kind kind;

@@ -204,6 +204,7 @@ public final class Daemon {
           () -> {
             state.network().close();
             state.cluster().close();
+            state.history().close();
           });
       lifecycle.add(Part.DIRECTORY, this::unlock);
       checkKey(connection);

@@ -7,6 +7,8 @@ import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.history.ChangeRecorder;
+import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -24,7 +26,9 @@ record DaemonState(
     ProblemList problems,
     ClusterMonitor cluster,
     SerfKey serfKey,
-    GossipBudget budget) {
+    GossipBudget budget,
+    History history,
+    ChangeRecorder recorder) {
   /**
    * Creates the state.
    *
@@ -41,9 +45,19 @@ record DaemonState(
     ClusterMonitor cluster =
         new ClusterMonitor(
             clients, budget, problems, Cli.version(), clock, System::nanoTime, Daemon.LOG);
+    History history = new History(clock);
     NetworkServices network =
-        new NetworkServices(metrics, services, configuration, problems, cluster);
+        new NetworkServices(metrics, services, configuration, problems, cluster, history);
     return new DaemonState(
-        metrics, services, network, configuration, problems, cluster, new SerfKey(), budget);
+        metrics,
+        services,
+        network,
+        configuration,
+        problems,
+        cluster,
+        new SerfKey(),
+        budget,
+        history,
+        new ChangeRecorder(history));
   }
 }

@@ -38,6 +38,7 @@ final class Modules {
       throws IOException, InterruptedException {
     List<Rule> rules = context.settings().value(SettingsTable.CONFIG_RULES);
     ReplicationModule replication = modules.add(new ReplicationModule(context));
+    context.state().history().open(context.confDir());
     modules.add(new ServiceModule(context));
     modules.add(new DockerModule(context));
     FilesModule files = modules.add(new FilesModule(context, rules));
@@ -49,7 +50,9 @@ final class Modules {
     config.replica.addListener(context.state().network());
     files.subscribeTo(config.replica);
     modules.add(new RolloutModule(context, config.replica, files, rules));
-    modules.add(NetworkModule.withEvents(context, files, config, handlers, sources));
+    NetworkModule network =
+        modules.add(NetworkModule.withEvents(context, files, config, handlers, sources));
+    modules.add(new HistoryModule(network, Optional.of(config.replica)));
     modules.add(
         new ClusterModule(context, files.files, Optional.of(config.replica), replication.peers));
     modules.add(new MembershipModule(context, config.sync, replication.peers));
@@ -59,10 +62,12 @@ final class Modules {
   }
 
   private static void agentWithoutEvents(Context context, Registry modules) throws IOException {
+    context.state().history().open(context.confDir());
     modules.add(new ServiceModule(context));
     modules.add(new DockerModule(context));
     FilesModule files = modules.add(new FilesModule(context, List.of()));
-    modules.add(NetworkModule.withoutEvents(context, files));
+    NetworkModule network = modules.add(NetworkModule.withoutEvents(context, files));
+    modules.add(new HistoryModule(network, Optional.empty()));
     modules.add(new ClusterModule(context, files.files, Optional.empty(), PeerMessages.none()));
     modules.add(new MembershipModule(context, Optional.empty(), PeerMessages.none()));
     modules.add(new RejoinModule(context));

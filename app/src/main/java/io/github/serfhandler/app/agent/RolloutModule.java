@@ -10,6 +10,7 @@ import io.github.serfhandler.config.supervisor.SupervisedPrograms;
 import io.github.serfhandler.config.validation.Rule;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.history.Change;
 import java.time.Clock;
 import java.util.List;
 import java.util.function.Predicate;
@@ -44,6 +45,8 @@ final class RolloutModule implements AgentModule, SnapshotListener {
     registry.listen(Stage.SUPERVISED_PROGRAMS, this);
     registry.report(context.timing().retryGrace(), rollouts::problems);
     registry.metrics.add(rollouts::collect);
+    rollouts.onChange(
+        (key, text) -> context.state().history().add(Change.Kind.ROLLOUT, key.toString(), text));
     replica.turns(rollouts); // The replica receives the messages about staged versions.
   }
 

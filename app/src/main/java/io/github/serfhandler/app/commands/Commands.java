@@ -12,6 +12,7 @@ import io.github.serfhandler.app.commands.cluster.MembersCommand;
 import io.github.serfhandler.app.commands.config.ConfigCommands;
 import io.github.serfhandler.app.commands.service.ChecksCommand;
 import io.github.serfhandler.app.commands.service.DrainCommands;
+import io.github.serfhandler.app.commands.service.HistoryCommand;
 import io.github.serfhandler.app.commands.service.TagsCommands;
 import io.github.serfhandler.app.commands.service.WhyCommand;
 import io.github.serfhandler.app.commands.setup.HaproxySetupCommand;
@@ -53,6 +54,7 @@ public final class Commands implements CommandTable {
           "nodes",
           "checks",
           "why",
+          "history",
           "tags add",
           "tags remove",
           "tags list",
@@ -96,6 +98,7 @@ public final class Commands implements CommandTable {
           "nodes",
           "checks",
           "why",
+          "history",
           "tags list",
           "config get",
           "config list",
@@ -166,6 +169,7 @@ public final class Commands implements CommandTable {
           case "nodes" -> CatalogCommands.nodes();
           case "checks" -> ChecksCommand.command();
           case "why" -> WhyCommand.command();
+          case "history" -> HistoryCommand.command();
           case "tags add" -> TagsCommands.add();
           case "tags remove" -> TagsCommands.remove();
           case "tags list" -> TagsCommands.list();

@@ -459,8 +459,8 @@ class DashboardIT {
             "shop/web",
             "--rpc-addr=" + node.rpcAddr(),
             "--conf-dir=" + temp.resolve("conf" + port));
-    browser.awaitText("web1: shop/web:8080 was drained");
-    assertThat(browser.text()).doesNotContain("no longer healthy", "config.fleet");
+    browser.awaitText("web1: shop/web:8080", " rotation: drained");
+    assertThat(browser.text()).doesNotContain("config.fleet");
   }
 
   @ParameterizedTest
@@ -494,8 +494,8 @@ class DashboardIT {
     browser.awaitText(
         "shop/web 1 of 2 in rotation",
         "renamed replaced",
-        "web2 failed 4 times in 45 min",
-        "a, b joined within 4 min");
+        "web2 failed (45 min)",
+        "a, b joined (4 min)");
     assertThat(browser.eval("document.querySelector('h1').innerText")).isEqualTo("3 problems");
     assertThat(named("a.critical")).isEqualTo("lb1");
     assertThat(named("a.warning")).isEqualTo("shop/web web2 web2");

@@ -7,6 +7,7 @@ import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.agent.ShortTimingAgent;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
 import io.github.serfhandler.testkit.SerfOptions;
@@ -171,6 +172,19 @@ class RolloutIT {
     assertThat(rollback.out()).contains("version 2 was rolled back and its rolling update aborted");
     assertNotPublished(isFirst ? one : other, "another publisher has ");
     awaitEnd("two", "old");
+    String conf = fleet.conf(nodes.get(1)).option();
+    Waiting.until(
+        "the history",
+        () ->
+            assertThat(Run.of("history", "p/two", "--since=1h", conf).out())
+                .containsOnlyOnce("p/two was added")
+                .containsPattern("p/two to version 2 was started by \\S+@[ab]")
+                .contains("p/two to version 2 is being rolled back from b")
+                .doesNotContain("p/two was changed"));
+    assertThat(JsonValue.parse(Run.of("history", "--format=json", conf).out()).asArray())
+        .anyMatch(change -> change.required("kind").asText().equals("rollout"));
+    assertThat(Run.of("history", "--until=2020-01-01", "--format=json", conf).out())
+        .isEqualTo("[]\n");
   }
 
   @Test

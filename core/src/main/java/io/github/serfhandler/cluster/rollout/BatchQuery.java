@@ -1,5 +1,6 @@
 package io.github.serfhandler.cluster.rollout;
 
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.RolloutProgress;
@@ -145,6 +146,11 @@ public record BatchQuery(
 
   /** Returns the payload of the query. */
   public byte[] payload(Optional<String> signature) {
+    return payload(signature, Authorship.UNKNOWN);
+  }
+
+  /** Returns the message with a note for the history of each node, which is not signed. */
+  byte[] payload(Optional<String> signature, Authorship note) {
     JsonObject.Builder message =
         JsonObject.builder()
             .put("p", key.product())
@@ -164,7 +170,7 @@ public record BatchQuery(
         .put("d", updatedNodes)
         .put("m", nodes);
     signature.ifPresent(text -> message.put("s", text));
-    return message.build().compact().getBytes(StandardCharsets.UTF_8);
+    return note.addTo(message).build().compact().getBytes(StandardCharsets.UTF_8);
   }
 
   /**
@@ -172,7 +178,7 @@ public record BatchQuery(
    *
    * @param signature the signature over the version and {@link #signedText}
    */
-  record Signed(BatchQuery query, Optional<String> signature) {}
+  record Signed(BatchQuery query, Optional<String> signature, Authorship note) {}
 
   private static Version version(long number, String hash) {
     return hash.isEmpty() ? Version.ofDeletion(number) : new Version(number, false, hash);
@@ -208,7 +214,7 @@ public record BatchQuery(
       if (version.deleted() && query.window().stages()) {
         throw new RejectedException("invalid rolling update message: field c is missing");
       }
-      return new Signed(query, message.member("s").map(JsonValue::asText));
+      return new Signed(query, message.member("s").map(JsonValue::asText), Authorship.of(message));
     } catch (JsonException | ArithmeticException e) {
       throw new RejectedException("invalid rolling update message: " + e.getMessage());
     }

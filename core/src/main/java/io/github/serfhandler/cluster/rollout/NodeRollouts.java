@@ -5,6 +5,7 @@ import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.NodeEffects.Observation;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant.Action;
 import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.LentVersion;
@@ -12,6 +13,7 @@ import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.exec.FailureCause;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +90,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private final Map<Key, KeyRollout> keys = new HashMap<>();
 
   private final AtomicLong failures = new AtomicLong();
+  private volatile BiConsumer<Key, String> history = (key, text) -> {};
 
   // Copies for readers that must not block on file I/O.
   private volatile List<RolloutProgress> progress = List.of();
@@ -140,6 +144,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
 
     /** Why the last attempt to restore the published version failed; empty if it succeeded. */
     String storeProblem = "";
+
+    /** The phase of a rolling update that the history has last received. */
+    String phase = "";
 
     /**
      * When fetched content that this node may be keeping was last needed; null if there is none.
@@ -314,7 +321,9 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     synchronized (this) {
       boolean isFull = keys.size() >= MAX_KEYS;
       keys.values().removeIf(one -> isFull && one.participant.stagedVersion() == null);
-      answer = answer(withKeptContent(query), self);
+      BatchQuery complete = withKeptContent(query);
+      complete.parts().forEach(part -> recordPhase(part, message.note()));
+      answer = answer(complete, self);
     }
     worker.signal();
     return answer == null ? new byte[0] : answer.payload();
@@ -323,6 +332,29 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   @GuardedBy("this")
   private KeyRollout rollout(Key key) {
     return keys.computeIfAbsent(key, name -> new KeyRollout(new RolloutParticipant()));
+  }
+
+  /** Sets the receiver of sentences for the history. It must not block. */
+  public void onChange(BiConsumer<Key, String> receiver) {
+    history = receiver;
+  }
+
+  @GuardedBy("this")
+  private void recordPhase(BatchQuery query, Authorship note) {
+    String name =
+        "the rolling update of %s to version %d ".formatted(query.key(), query.version().number());
+    String phase = name + (query.window().isRollback() ? "is being rolled back" : "was started");
+    KeyRollout known = rollout(query.key());
+    boolean isNew =
+        query.window().isRollback()
+            ? !known.phase.equals(phase)
+            : query.window().stages() && !known.phase.startsWith(name);
+    if (isNew) {
+      known.phase = phase;
+      history.accept(
+          query.key(),
+          phase + (note.by().isEmpty() ? " from " + query.from() : "") + note.describe());
+    }
   }
 
   /**
@@ -551,6 +583,12 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       known.failure = reason;
       known.failedAt = nanoTime.getAsLong();
       failures.addAndGet(reason.isEmpty() ? 0 : 1);
+      if (staged != null && !reason.isEmpty()) {
+        history.accept(
+            key,
+            "%s version %d was rolled back on this node: %s"
+                .formatted(key, staged.version().number(), FailureCause.withoutOutput(reason)));
+      }
       log.log(
           reason.isEmpty() ? Level.INFO : Level.WARNING,
           "rolled back %s %s: %s"

@@ -15,12 +15,14 @@ import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.rollout.Rollout.Kind;
 import io.github.serfhandler.cluster.rollout.Rollout.Member;
 import io.github.serfhandler.cluster.rollout.Rollout.Step;
+import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.config.publish.TooLongException;
+import io.github.serfhandler.exec.FailureCause;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import java.time.Duration;
 import java.util.Collection;
@@ -408,7 +410,8 @@ public final class RolloutCoordinator {
         .toList();
   }
 
-  private Payload message(Step step) {
+  /** Returns the message, with the author or the cause of a rollback as far as there is room. */
+  private Payload message(Step step, int room) {
     BatchQuery query =
         new BatchQuery(
             update.key(),
@@ -421,20 +424,38 @@ public final class RolloutCoordinator {
             options.timeout(),
             rollout.stagedNodes().size(),
             rollout.nodes());
+    Optional<String> signature =
+        options
+            .signer()
+            .map(key -> key.signBatch(query.key(), query.version(), query.signedText()));
+    String cause =
+        rollout
+            .failedBatch()
+            .map(
+                batch ->
+                    "it failed on "
+                        + batch.node()
+                        + ": "
+                        + FailureCause.withoutOutput(batch.reason()))
+            .or(() -> rollout.failure().map(FailureCause::withoutOutput))
+            .orElse("");
+    Authorship note = step.window().isRollback() ? new Authorship("", cause) : update.authorship();
     return Payload.of(
-        query.payload(
-            options
-                .signer()
-                .map(key -> key.signBatch(query.key(), query.version(), query.signedText()))));
+        note.shorterForms().stream()
+            .map(form -> query.payload(signature, form))
+            .filter(bytes -> bytes.length <= room)
+            .findFirst()
+            .orElseGet(() -> query.payload(signature)));
   }
 
   private void ask(Step step) throws InterruptedException {
     boolean isStatusRequest = step.window().equals(Window.STATUS_REQUEST);
-    Payload payload = message(step);
+
     int room =
         options.limits().roomInQuery(BatchQuery.NAME, agent.agentName())
             - MAX_NAMES
             - (isStatusRequest ? MAX_GROWTH : 0);
+    Payload payload = message(step, room);
     if (payload.size() > room && !isOffered) {
       if (!agent.tags().containsKey(Publisher.PEER_TAG)) {
         throw new TooLongException(
@@ -442,7 +463,7 @@ public final class RolloutCoordinator {
                 .formatted(update, payload.size(), room));
       }
       isOffered = true;
-      payload = message(step);
+      payload = message(step, room);
     }
     if (isOffered && step.window().needsContent()) {
       host.offer(update); // Offer it every time, because another publisher may have replaced it.

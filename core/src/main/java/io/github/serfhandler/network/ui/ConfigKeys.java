@@ -1,10 +1,8 @@
 package io.github.serfhandler.network.ui;
 
 import io.github.serfhandler.config.ConfigIndex;
-import io.github.serfhandler.config.ConfigStore.KeyState;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.kv.PlainPair;
 import io.github.serfhandler.config.metadata.SharedMetadata;
 import io.github.serfhandler.json.JsonArray;
@@ -12,7 +10,6 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.ui.Overview.Section;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,36 +43,19 @@ final class ConfigKeys {
     }
   }
 
-  /**
-   * The result of a scan. Immutable.
-   *
-   * @param sections all keys, grouped by section name
-   * @param changes a description of the change for each changed key, such as {@code was deleted}
-   */
-  record Found(Map<String, Section> sections, Map<String, String> changes) {}
-
   private Set<String> products = Set.of();
 
   /** A cache of the API names of the listed plain pairs. The name of a key never changes. */
   private Map<Key, String> pairNames = Map.of();
 
   /** Returns all keys after a refresh of the index; empty if nothing has changed. */
-  Optional<Found> scan(ConfigIndex index, ConfigIndex.Refreshed refreshed) {
+  Optional<Map<String, Section>> scan(ConfigIndex index, ConfigIndex.Refreshed refreshed) {
     Set<String> known = products;
     products = index.products();
     if (refreshed.changes().isEmpty() && products.equals(known)) {
       return Optional.empty();
     }
-    Map<String, String> changes = new LinkedHashMap<>();
-    for (ConfigIndex.Change change : refreshed.changes()) {
-      if (known.contains(change.key().product()) && isShown(change.key().name())) {
-        String what = what(change);
-        if (!what.isEmpty()) {
-          changes.put(change.key().toString(), what);
-        }
-      }
-    }
-    return Optional.of(new Found(sections(index), changes));
+    return Optional.of(sections(index));
   }
 
   /**
@@ -84,20 +64,6 @@ final class ConfigKeys {
    */
   private static boolean isShown(String key) {
     return !key.startsWith(SharedMetadata.KEY_PREFIX);
-  }
-
-  private static String what(ConfigIndex.Change change) {
-    Version now = change.now().flatMap(KeyState::version).orElse(null);
-    Version before = change.before().flatMap(KeyState::version).orElse(null);
-    if (now == null || now.equals(before)) {
-      return "";
-    }
-    if (now.deleted()) {
-      return "was deleted";
-    }
-    return before == null || before.deleted()
-        ? "was added"
-        : "was changed to version " + now.number();
   }
 
   private String pairName(ConfigIndex index, Key key) {

@@ -8,6 +8,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.problem.ProblemList;
@@ -76,6 +77,7 @@ public final class Dashboard implements AutoCloseable {
       LocalServices services,
       Supplier<SerfClient> agent,
       ClusterMonitor fleet,
+      History history,
       Clock clock,
       System.Logger log) {
     this.showsContents = options.showsContents();
@@ -90,6 +92,7 @@ public final class Dashboard implements AutoCloseable {
             new LocalSections(work, services, options.plainFiles()),
             problems,
             fleet,
+            history,
             new HistoryFile(new FileStore(clock, notice -> {}), configuration.folder(), log),
             clock,
             log);

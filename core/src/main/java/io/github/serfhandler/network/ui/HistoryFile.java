@@ -3,8 +3,10 @@ package io.github.serfhandler.network.ui;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.history.Change;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.json.JsonText;
 import io.github.serfhandler.json.JsonValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,11 +17,14 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persists the dashboard's history for the next process. Thread-safe.
+ * Persists since when nodes and services have been down, for the next process's dashboard.
+ * Thread-safe.
  *
  * <p>A file from an older version, which stored every node name for every change, can contain many
  * megabytes of names. These are counted while the file is streamed, and are never all in memory at
@@ -120,6 +125,40 @@ final class HistoryFile {
   /** Sets the history that the next {@link #write} saves. */
   void setLatest(JsonObject history) {
     latest = history;
+  }
+
+  /** Returns the list of changes that releases without a history saved in this file. */
+  static List<Change> legacyChanges(JsonObject saved) {
+    List<Change> changes = new ArrayList<>();
+    for (JsonValue entry : saved.required("changes").asArray()) {
+      List<String> names = new ArrayList<>();
+      long others = entry.member("others").map(JsonValue::asLong).orElse(0L);
+      for (JsonValue subject : entry.required("subjects").asArray()) {
+        if (subject instanceof JsonText name) {
+          names.add(name.asText());
+        } else {
+          others += subject.asLong();
+        }
+      }
+      String subjects = String.join(", ", names) + (others == 0 ? "" : " and " + others + " more");
+      String what = entry.required("what").asText();
+      long times = entry.member("times").map(JsonValue::asLong).orElse(0L);
+      String text =
+          (subjects + (what.startsWith(":") ? "" : " ") + what).strip()
+              + (times > 1 && names.size() == 1 ? " (" + times + " times)" : "");
+      Change.Kind kind = Change.Kind.valueOf(entry.required("kind").asText());
+      // Each entry gets an instance of its own, so that none is summarised.
+      changes.add(
+          new Change(
+              entry.required("last").asLong(),
+              entry.required("first").asLong(),
+              kind,
+              "",
+              names.size() == 1 ? subjects : "",
+              "#" + changes.size(),
+              text));
+    }
+    return changes;
   }
 
   /** Writes the latest history if it has changed. */

@@ -3,11 +3,9 @@ package io.github.serfhandler.network.ui;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.files.managed.GroupStatus.FileStatus;
-import io.github.serfhandler.handler.dispatch.HandlerStatus;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.ui.Overview.Section;
-import io.github.serfhandler.network.ui.Timeline.Kind;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceState;
@@ -101,10 +99,6 @@ final class LocalSections {
   private final Supplier<LocalStatus> work;
   private final LocalServices services;
   private final List<ShownFile> plainFiles;
-  private Map<String, GroupStatus> groups = Map.of();
-
-  /** The failure count of each handler. */
-  private Map<String, Long> failures = Map.of();
 
   /**
    * Creates an instance. {@code plainFiles} are the files that are written without a check or a
@@ -121,37 +115,16 @@ final class LocalSections {
             .toList();
   }
 
-  /**
-   * Returns the current sections, and adds new reloads, live updates and handler failures to the
-   * timeline.
-   */
-  Map<String, Section> collect(Timeline timeline, long now) {
+  /** Returns the current sections. */
+  Map<String, Section> collect() {
     LocalStatus present = work.get();
     List<ShownFile> files = new ArrayList<>();
-    Map<String, GroupStatus> found = new HashMap<>();
+
     for (GroupStatus group : present.files().get()) {
       group.files().forEach(file -> files.add(file(group, file)));
-      found.put(group.name(), group);
-      GroupStatus before = groups.getOrDefault(group.name(), group);
-      if (group.counters().reloads() > before.counters().reloads()) {
-        timeline.add(Kind.FILE, group.name(), "was reloaded", now);
-      }
-      if (group.counters().liveUpdates() > before.counters().liveUpdates()) {
-        timeline.add(Kind.FILE, group.name(), "was updated without a reload", now);
-      }
     }
-    groups = found;
     files.addAll(plainFiles);
-    Map<String, Long> failed = new HashMap<>();
-    for (HandlerStatus handler : present.handlers().get()) {
-      long count = handler.failed() + handler.timedOut();
-      failed.merge(handler.name(), count, Long::sum);
-      if (count > failures.getOrDefault(handler.name(), count)) {
-        String what = "failed: " + handler.lastFailure();
-        timeline.add(Kind.FILE, "the handler " + handler.name(), what, now);
-      }
-    }
-    failures = failed;
+
     return Map.of(
         "files",
         Section.of(files, ShownFile::json),

@@ -4,32 +4,23 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.cluster.status.NamedInstance;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.api.UserTags;
-import io.github.serfhandler.network.ui.Timeline.Kind;
-import io.github.serfhandler.problem.Reason;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
-import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Addresses;
-import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
-/** Detects the changes between two member lists for the dashboard. Not thread-safe. */
+/** Tracks since when each node has been in its state, for the dashboard. Not thread-safe. */
 final class NodeHistory {
   /**
    * A node with the times of its last changes. Immutable.
@@ -92,18 +83,6 @@ final class NodeHistory {
   private static final int MAX_SAVED_BYTES = 64 * 1024;
   private static final int TIME_BYTES = 20;
 
-  /** If more tags than this change together, the timeline shows only their names. */
-  private static final int MAX_VALUES = 2;
-
-  private static final int MAX_VALUE_CHARS = 40;
-
-  private static final String NOT_HEALTHY = "is no longer healthy";
-
-  private final Timeline timeline;
-
-  /** The instances that the timeline lists as no longer healthy without a reason, by node name. */
-  private final Map<String, Set<String>> unexplained = new HashMap<>();
-
   /** The times at which nodes failed or services went down, as saved by an earlier process. */
   private Map<String, Long> earlier = Map.of();
 
@@ -112,10 +91,6 @@ final class NodeHistory {
 
   /** When the Serf agent last responded again after an outage. */
   private long agentReturned;
-
-  NodeHistory(Timeline timeline) {
-    this.timeline = timeline;
-  }
 
   /**
    * Returns the times at which nodes failed and services went down, for {@link #restore}. If they
@@ -159,7 +134,7 @@ final class NodeHistory {
   }
 
   /**
-   * Returns all nodes by name, in their natural order, and adds the changes to the timeline.
+   * Returns all nodes by name, in their natural order.
    *
    * @param isOtherAgent whether this is the first member list after an outage of the Serf agent.
    *     The agent may have restarted and forgotten nodes, which are then listed as missing.
@@ -187,9 +162,6 @@ final class NodeHistory {
             || down(before.node).equals(down(node))) {
           downSince = before.downSince;
         }
-        addTags(before.node, node, now);
-      } else if (started) {
-        addState(before, node, now);
       }
       next.put(node.name(), new Row(node, since, downSince, false));
     }
@@ -198,9 +170,7 @@ final class NodeHistory {
       if (next.containsKey(row.node.name()) || row.node.status() == MemberStatus.LEFT) {
         continue;
       }
-      if (!row.isMissing) {
-        timeline.add(Kind.LEFT, row.node.name(), "is no longer a member", now);
-      }
+
       if ((row.isMissing ? now - agentReturned < MISSING_MILLIS : isOtherAgent) && room-- > 0) {
         long since = row.hasFailed() ? row.since : now;
         next.put(
@@ -213,122 +183,6 @@ final class NodeHistory {
     return next;
   }
 
-  /**
-   * Rewords the timeline entries of instances that turn out to be drained or on standby. The reason
-   * can arrive later than the change, because Serf tags do not carry it.
-   */
-  void explain(DownReasons reasons, long now) {
-    unexplained.forEach(
-        (name, services) -> {
-          Row row = rows.get(name);
-          services.retainAll(row == null ? Set.of() : down(row.node));
-          if (row != null) {
-            for (ServiceRegistration service : row.node.services()) {
-              if (services.contains(service.toString()) && explain(name, service, reasons, now)) {
-                services.remove(service.toString());
-              }
-            }
-          }
-        });
-    unexplained.values().removeIf(Set::isEmpty);
-  }
-
-  /** Rewords the entry of one instance if necessary, and returns whether its reason is known. */
-  private boolean explain(String node, ServiceRegistration service, DownReasons reasons, long now) {
-    Reason reason =
-        service.reason().isEmpty()
-            ? reasons.byNode().getOrDefault(node, Map.of()).get(DownReasons.key(service))
-            : LegacyReasons.readDown(service.reason());
-    boolean isDrained =
-        reason != null
-            && (reason.code() == Reason.Code.DRAINED || reason.code() == Reason.Code.SET_BY_HAND);
-    if (isDrained || service.isStandby()) {
-      String prefix = ": " + service + " ";
-      String precise = isDrained ? "was drained" : "is on standby";
-      timeline.refine(Kind.HEALTH, node, prefix + NOT_HEALTHY, prefix + precise, now);
-    }
-    return reason != null || service.isStandby();
-  }
-
-  private void addState(@Nullable Row before, Node node, long now) {
-    switch (node.status()) {
-      case ALIVE -> {
-        boolean returned = before != null && (before.hasFailed() || before.isMissing);
-        timeline.add(Kind.JOINED, node.name(), returned ? "rejoined" : "joined", now);
-      }
-      case FAILED -> timeline.add(Kind.FAILED, node.name(), "failed", now);
-      case LEFT -> timeline.add(Kind.LEFT, node.name(), "left", now);
-      default -> {} // A node that is still leaving gets no entry.
-    }
-  }
-
-  private void addTags(Node before, Node node, long now) {
-    if (!before.services().equals(node.services())) {
-      addHealth(down(node), down(before), node, NOT_HEALTHY, now);
-      addHealth(down(before), down(node), node, "is healthy again", now);
-      Set<String> lost = without(down(node), down(before));
-      if (!lost.isEmpty()) {
-        unexplained.computeIfAbsent(node.name(), name -> new TreeSet<>()).addAll(lost);
-      }
-      addServices(without(services(node), services(before)), "added", node, now);
-      addServices(without(services(before), services(node)), "removed", node, now);
-    }
-    for (String product : without(node.products(), before.products())) {
-      timeline.add(Kind.TAGS, node.name(), "joined the product " + product, now);
-    }
-    for (String product : without(before.products(), node.products())) {
-      timeline.add(Kind.TAGS, node.name(), "left the product " + product, now);
-    }
-    addUserTags(UserTags.of(before), UserTags.of(node), node.name(), now);
-  }
-
-  private void addServices(Set<String> services, String what, Node node, long now) {
-    if (!services.isEmpty()) {
-      timeline.add(Kind.TAGS, node.name(), what + " " + Names.of(services), now);
-    }
-  }
-
-  private void addUserTags(
-      Map<String, String> before, Map<String, String> now, String node, long time) {
-    Set<String> changed = new TreeSet<>(before.keySet());
-    changed.addAll(now.keySet());
-    changed.removeIf(tag -> Objects.equals(before.get(tag), now.get(tag)));
-    if (changed.size() > MAX_VALUES) {
-      timeline.add(Kind.TAGS, node, "changed the tags " + Names.of(changed), time);
-      return;
-    }
-    for (String tag : changed) {
-      String old = shortened(before.get(tag));
-      String value = shortened(now.get(tag));
-      String what =
-          value.isEmpty()
-              ? "removed the tag " + tag + "=" + old
-              : old.isEmpty()
-                  ? "added the tag " + tag + "=" + value
-                  : "changed %s from %s to %s".formatted(tag, old, value);
-      timeline.add(Kind.TAGS, node, what, time);
-    }
-  }
-
-  private static String shortened(@Nullable String value) {
-    return value == null ? "" : SafeText.shorten(value, MAX_VALUE_CHARS);
-  }
-
-  private static Set<String> without(Collection<String> all, Collection<String> others) {
-    Set<String> rest = new TreeSet<>(all);
-    others.forEach(rest::remove);
-    return rest;
-  }
-
-  /** Adds an entry for each service that is in one set and not in the other. */
-  private void addHealth(Set<String> in, Set<String> notIn, Node node, String what, long now) {
-    for (String service : in) {
-      if (!notIn.contains(service) && services(node).contains(service)) {
-        timeline.add(Kind.HEALTH, node.name(), ": " + service + " " + what, now);
-      }
-    }
-  }
-
   /** Returns the services of a node that fail their checks or are drained. */
   static Set<String> down(Node node) {
     Set<String> services = new TreeSet<>();
@@ -336,14 +190,6 @@ final class NodeHistory {
       if (service.down()) {
         services.add(service.toString());
       }
-    }
-    return services;
-  }
-
-  private static Set<String> services(Node node) {
-    Set<String> services = new TreeSet<>();
-    for (ServiceRegistration service : node.services()) {
-      services.add(service.toString());
     }
     return services;
   }

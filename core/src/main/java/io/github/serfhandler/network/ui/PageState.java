@@ -4,6 +4,9 @@ import static java.util.concurrent.CompletableFuture.runAsync;
 
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
+import io.github.serfhandler.history.Change;
+import io.github.serfhandler.history.History;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -11,7 +14,6 @@ import io.github.serfhandler.network.api.BlockingQuery;
 import io.github.serfhandler.network.api.IndexedData;
 import io.github.serfhandler.network.ui.NodeHistory.Row;
 import io.github.serfhandler.network.ui.Overview.Section;
-import io.github.serfhandler.network.ui.Timeline.Kind;
 import io.github.serfhandler.problem.OutOfMemory;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
@@ -21,6 +23,9 @@ import io.github.serfhandler.util.WorkerThread;
 import io.github.serfhandler.util.http.ServerResponse;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +59,7 @@ final class PageState implements AutoCloseable {
   private final String page;
   private final ProblemList problems;
   private final ClusterMonitor fleet;
+  private final History changes;
   private final HistoryFile historyFile;
   private final Clock clock;
   private final System.Logger log;
@@ -61,8 +67,8 @@ final class PageState implements AutoCloseable {
   private final IndexedData<Overview> data;
 
   // Confined to the executor thread.
-  private final Timeline timeline = new Timeline();
-  private final NodeHistory history = new NodeHistory(timeline);
+
+  private final NodeHistory history = new NodeHistory();
   private final LocalSections local;
   private final Map<String, Section> sections = new HashMap<>();
   private final long started;
@@ -91,6 +97,7 @@ final class PageState implements AutoCloseable {
       LocalSections local,
       ProblemList problems,
       ClusterMonitor fleet,
+      History changes,
       HistoryFile historyFile,
       Clock clock,
       System.Logger log) {
@@ -100,6 +107,7 @@ final class PageState implements AutoCloseable {
     this.local = local;
     this.problems = problems;
     this.fleet = fleet;
+    this.changes = changes;
     this.historyFile = historyFile;
     this.clock = clock;
     this.log = log;
@@ -109,15 +117,19 @@ final class PageState implements AutoCloseable {
     this.data = new IndexedData<>(new Overview(Map.of()), started, executor);
     executor.execute(() -> historyFile.read().ifPresent(this::restore));
     fleet.reasons().onChange(() -> executor.execute(this::update));
+    changes.onChange(() -> executor.execute(this::update));
     problems.onEvaluated(() -> executor.execute(this::update));
   }
 
   /** Restores the history that an earlier process saved. */
   private void restore(JsonObject saved) {
     try {
-      timeline.restore(saved.required("changes"));
       history.restore(saved.required("since"));
-      timeline.add(Kind.AGENT, "serf-handler", "started", started);
+      List<Change> legacy = HistoryFile.legacyChanges(saved);
+      if (!legacy.isEmpty() && changes.find(legacy::forEach)) {
+        historyFile.setLatest(saved.with("changes", JsonArray.of(List.of())));
+        historyFile.write();
+      }
     } catch (JsonException | IllegalArgumentException e) {
       log.log(Level.DEBUG, "ignoring the dashboard's saved history: " + e.getMessage());
     }
@@ -168,12 +180,10 @@ final class PageState implements AutoCloseable {
   }
 
   /** Starts showing the given configuration keys. Does not block. */
-  void show(ConfigKeys.Found found) {
+  void show(Map<String, Section> keys) {
     executor.execute(
         () -> {
-          long now = clock.millis();
-          found.changes().forEach((key, what) -> timeline.add(Kind.CONFIG, key, what, now));
-          sections.putAll(found.sections());
+          sections.putAll(keys);
           update();
         });
   }
@@ -202,19 +212,22 @@ final class PageState implements AutoCloseable {
                 .put("started", started)
                 .put("page", page)
                 .build()));
-    timeline.recordProblems(problems.lastOwn(), now);
+
     sections.put("agentLost", Section.of(JsonValue.of(agentLost)));
     sections.put("problems", Section.of(found, Problem::json));
     sections.put("uses", ServiceSections.uses(fleet.uses()));
-    sections.putAll(local.collect(timeline, now));
+    sections.putAll(local.collect());
     if (snapshot != null) {
       DownReasons why = fleet.reasons().reasons(snapshot.catalog());
-      history.explain(why, now);
+
       sections.put("reasons", new Section(why, out -> why.json(Reason::text).writeTo(out)));
       sections.put(
           "reasonCodes", new Section(why, out -> why.json(one -> one.code().name()).writeTo(out)));
     }
-    sections.put("changes", Section.of(timeline.json()));
+    List<Change> recent = new ArrayList<>(changes.recent());
+    recent.sort(Comparator.comparingLong(Change::time));
+    Collections.reverse(recent);
+    sections.put("changes", Section.of(recent, PageState::json));
     if (now - savedAt >= SAVE_INTERVAL_MILLIS) {
       stageHistory();
       // On another thread, because the disk may be slow.
@@ -229,6 +242,17 @@ final class PageState implements AutoCloseable {
     }
   }
 
+  private static JsonValue json(Change change) {
+    return JsonObject.builder()
+        .put("kind", change.kind().word())
+        .put("text", change.text())
+        .put("first", change.since())
+        .put("last", change.time())
+        .put("about", change.node().isEmpty() ? change.subject() : change.node())
+        .put("times", 1)
+        .build();
+  }
+
   /**
    * Hands the current history to the history file. This is done only periodically, because the
    * history is larger than most changes.
@@ -237,7 +261,7 @@ final class PageState implements AutoCloseable {
     savedAt = clock.millis();
     historyFile.setLatest(
         JsonObject.builder()
-            .put("changes", timeline.saved())
+            .put("changes", JsonArray.of(List.of())) // Earlier releases require this field.
             .put("since", history.saved())
             .build());
   }

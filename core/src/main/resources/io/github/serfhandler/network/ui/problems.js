@@ -10,7 +10,7 @@ const FEW_PROBLEMS = 4
 
 /** The details panel that a problem or a change links to, by its kind. */
 const TARGETS = {
-  service: 'service', reach: 'service', node: 'node', joined: 'node', failed: 'node', left: 'node', tags: 'node', health: 'node', config: 'config',
+  service: 'service', reach: 'service', node: 'node', joined: 'node', failed: 'node', left: 'node', tags: 'node', health: 'node', config: 'config', rollout: 'config', zone: 'service',
 }
 
 const Linked = ({ text, kind, about }) =>
@@ -86,12 +86,8 @@ export function Summary() {
   </section>`
 }
 
-/** Returns how often a change was repeated, or the period over which it affected several subjects. */
-function extent({ about, times, first, last }) {
-  const length = last - first >= 60000 ? duration(last - first) : ''
-  if (times > 1) return length ? `${times} times in ${length}` : `${times} times`
-  return length && (about ? `several times in ${length}` : `within ${length}`)
-}
+/** Returns the length of the period that an entry describes. */
+const extent = ({ first, last }) => last - first >= 1000 ? `(${duration(last - first)})` : ''
 
 function Change(change, i, all) {
   const { kind, text, about, last } = change

@@ -26,6 +26,8 @@ import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.files.managed.GroupStatus.FileStatus;
+import io.github.serfhandler.history.Change;
+import io.github.serfhandler.history.History;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -90,6 +92,8 @@ class DashboardTest {
   private volatile List<Problem> found = List.of();
   private volatile LocalStatus work = LocalStatus.NONE;
 
+  private final History history = new History(Clock.systemUTC());
+
   @BeforeEach
   void start() throws IOException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -126,6 +130,7 @@ class DashboardTest {
             services,
             clients,
             fleet,
+            history,
             Clock.systemUTC(),
             new RecordingLog());
     dashboard.addTo(server);
@@ -134,6 +139,7 @@ class DashboardTest {
 
   @AfterEach
   void stop() {
+    history.close();
     api.close();
     dashboard.close();
     fleet.close();
@@ -269,12 +275,10 @@ class DashboardTest {
     assertThat(state.required("process").required("signed")).isEqualTo(JsonValue.of(true));
 
     show(member("a", ALIVE), member("b", FAILED, WEB));
-    state = after(state, "changes");
+    state = after(state, "nodes");
     assertThat(texts(state, "nodes", "key")).containsExactly("a", "b");
     assertThat(texts(state, "nodes", "state")).containsExactly("alive", "failed");
     assertThat(state.member("process")).isEmpty();
-    assertThat(texts(state, "changes", "text"))
-        .containsExactly("c is no longer a member", "b failed");
 
     assertThat(state(1).asObject().members()).containsKeys("nodes", "process");
   }
@@ -307,14 +311,11 @@ class DashboardTest {
     state = after(state, "problems");
     assertThat(state.required("problems"))
         .isEqualTo(JsonArray.of(List.of(edited.on(List.of("a")).json())));
-    assertThat(texts(state, "changes", "text")).containsExactly("shop/limits was edited");
 
     found = List.of();
     unused = problems.evaluate("a");
     state = after(state, "problems");
     assertThat(texts(state, "problems", "problem")).isEmpty();
-    assertThat(texts(state, "changes", "text"))
-        .containsExactly("shop/limits was edited – resolved", "shop/limits was edited");
   }
 
   @Test
@@ -350,12 +351,6 @@ class DashboardTest {
     assertThat(texts(state, "rollouts", "text"))
         .containsExactly(
             new RolloutProgress(new Key("shop", "db"), 13, 7, 20, "web1", false).toString());
-
-    work = work(new GroupStatus.Counters(2, 0, 2, 0, 0));
-    List<Problem> unused = problems.evaluate("a");
-    state = after(state, "changes");
-    assertThat(texts(state, "changes", "text")).containsExactly("web.cfg was reloaded");
-    assertThat(state.asObject().members().keySet()).containsExactly("changes", "index");
   }
 
   private static LocalStatus work(GroupStatus.Counters counters) {
@@ -403,9 +398,8 @@ class DashboardTest {
     }
     store.apply(Update.of(new Key("shop", "key7"), 2, JsonObject.EMPTY), "test");
     api.configurationChanged();
-    state = after(state, "changes");
-    assertThat(texts(state, "changes", "text"))
-        .containsExactly("shop/key7 was changed to version 2");
+    state = after(state, "keys" + Math.floorMod("key7".hashCode(), 32));
+
     assertThat(keys(state)).isBetween(1, 10);
   }
 
@@ -466,8 +460,32 @@ class DashboardTest {
     show(member("a", ALIVE), member("b", FAILED, WEB), member("c", ALIVE, down));
     state = first();
     assertThat(times(state)).isEqualTo(times);
+  }
+
+  @Test
+  void showsTheHistoryAndMovesTheChangesOfAnEarlierReleaseIntoIt() throws Exception {
+    api.close();
+    dashboard.close();
+    fleet.close();
+    server.close();
+    Path file = folder.resolve(".serf-handler/dashboard.json");
+    Files.createDirectories(file.getParent());
+    Files.writeString(
+        file,
+        "{'since':{},'changes':[{'kind':'FAILED','subjects':['b'],'what':'failed','first':1,'last':2}]}"
+            .replace('\'', '"'));
+    history.open(folder);
+    start();
+    history.add(Change.Kind.FILE, "web.cfg", "web.cfg was reloaded");
+    show(member("a", ALIVE));
+    JsonValue state = first();
+    while (texts(state, "changes", "text").size() < 3) {
+      JsonValue unused = state(state.required("index").asLong());
+      state = state(0);
+    }
     assertThat(texts(state, "changes", "text"))
-        .containsExactly("serf-handler started", "c: shop/api:1 is no longer healthy", "b failed");
+        .containsExactly("web.cfg was reloaded", "serf-handler started", "b failed");
+    assertThat(file).content().doesNotContain("FAILED");
   }
 
   private static List<Long> times(JsonValue state) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.testing.Damage;
@@ -69,9 +70,10 @@ class HistoryFileTest {
     assertThat(Files.size(path)).isGreaterThan(10_000_000);
 
     JsonObject history = file.read().orElseThrow();
-    Timeline timeline = new Timeline();
-    timeline.restore(history.required("changes"));
-    String texts = timeline.json().compact();
+    String texts =
+        JsonArray.ofTexts(
+                HistoryFile.legacyChanges(history).stream().map(one -> one.text()).toList())
+            .compact();
     assertThat(texts)
         .contains("node, \\\"0], node, \\\"1], node, \\\"2] and 3997 more failed, [at]")
         .contains("\"a, b, c failed", "\"a failed");

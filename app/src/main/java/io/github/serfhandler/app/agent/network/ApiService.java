@@ -19,6 +19,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.files.FileSpec;
+import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.api.ClusterEndpoints;
 import io.github.serfhandler.network.api.ConsulApi;
 import io.github.serfhandler.network.api.RegistrationApi;
@@ -95,6 +96,7 @@ final class ApiService implements PortService {
       ConfigIndex configuration,
       ProblemList problems,
       ClusterMonitor clusterMonitor,
+      History history,
       Supplier<LocalStatus> work,
       UnaryOperator<String> statuses,
       Supplier<@Nullable Snapshot> latest,
@@ -143,6 +145,7 @@ final class ApiService implements PortService {
             services,
             agent,
             clusterMonitor,
+            history,
             Clock.systemUTC(),
             LOG);
     settings

@@ -14,6 +14,7 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.LocalPublisher;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.network.ui.LocalStatus;
 import io.github.serfhandler.problem.Problem;
@@ -49,6 +50,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   private final LocalConfiguration configuration;
   private final ProblemList problems;
   private final ClusterMonitor clusterMonitor;
+  private final History history;
   private final WorkerThread worker = new WorkerThread();
 
   private volatile Settings settings = Settings.defaults();
@@ -80,7 +82,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
       LocalServices services,
       LocalConfiguration configuration,
       ProblemList problems,
-      ClusterMonitor clusterMonitor) {
+      ClusterMonitor clusterMonitor,
+      History history) {
+    this.history = history;
     this.metrics = metrics;
     this.services = services;
     this.configuration = configuration;
@@ -228,6 +232,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
                   configuration.index(next),
                   problems,
                   clusterMonitor,
+                  history,
                   () -> backend.status(),
                   name -> backend.statusFiles().getOrDefault(name, () -> "").get(),
                   () -> latest,

@@ -18,6 +18,7 @@ import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
@@ -115,7 +116,14 @@ public final class WhyCommand {
       if (named.isEmpty() && !invocation.value(Rows.FORMAT)) {
         command.printOtherConsumers(service, invocation.argument(1));
       }
-      return command.print(service, instances);
+      int status = command.print(service, instances);
+      if (!invocation.value(Rows.FORMAT)) {
+        new HistoryCommand(invocation)
+            .printLast(
+                named.isEmpty() ? service : Listing.nameOf(service),
+                invocation.argument(1).orElse(""));
+      }
+      return status;
     }
   }
 

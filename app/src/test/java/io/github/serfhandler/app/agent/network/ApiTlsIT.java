@@ -14,6 +14,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -60,7 +61,8 @@ class ApiTlsIT {
           new LocalServices(Clock.systemUTC()),
           new LocalConfiguration(),
           new ProblemList(Clock.systemUTC()),
-          FLEET);
+          FLEET,
+          new History(Clock.systemUTC()));
   private final Path certificate = folder.resolve("api.pem");
   private final Path key = folder.resolve("api.key");
   private final int port = FreePort.find();

@@ -19,6 +19,7 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.gossip.GossipBudget;
+import io.github.serfhandler.history.History;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.ProblemList;
@@ -74,7 +75,8 @@ class NetworkServicesTest {
         new LocalServices(Clock.systemUTC()),
         new LocalConfiguration(),
         new ProblemList(Clock.systemUTC()),
-        FLEET);
+        FLEET,
+        new History(Clock.systemUTC()));
   }
 
   @Test

@@ -1,0 +1,64 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.app.agent.Registry.Stage;
+import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.Replica;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.discovery.PassResult;
+import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.history.Change.Kind;
+import io.github.serfhandler.history.ChangeRecorder;
+import io.github.serfhandler.history.History;
+import io.github.serfhandler.network.ui.LocalStatus;
+import java.util.Optional;
+
+/** Feeds the history. It receives each snapshot after the files have been written. */
+final class HistoryModule implements AgentModule, SnapshotListener, Replica.Listener {
+  private final Context context;
+  private final History history;
+  private final ChangeRecorder recorder;
+  private final LocalStatus work;
+  private final Optional<Replica> replica;
+  private final ZonePreference zones;
+  private PassResult last = PassResult.NONE;
+
+  HistoryModule(NetworkModule network, Optional<Replica> replica) {
+    this.context = network.context();
+    this.history = context.state().history();
+    this.recorder = context.state().recorder();
+    this.work = network.status();
+    this.replica = replica;
+    this.zones = Factories.zones(context.settings());
+  }
+
+  @Override
+  public void register(Registry registry) {
+
+    replica.ifPresent(one -> one.addListener(this));
+    registry.listen(Stage.METADATA, this);
+    registry.report(context.timing().restartGrace(), history::problems);
+    registry.afterStep.add(() -> recorder.problems(context.state().problems().lastOwn()));
+    registry.housekeeping.add(() -> recorder.work(work.files().get(), work.handlers().get()));
+  }
+
+  @Override
+  public void passed(PassResult result) {
+    recorder.snapshot(result.snapshot(), zones);
+    // The instances that a message lists have entries of their own.
+    result.guardChanges(
+        last, (level, text) -> history.add(Kind.GUARD, "guard", text.split(": ", 2)[0]));
+    last = result;
+  }
+
+  @Override
+  public void changed(Key key, Version version) {
+    recorder.stored(replica.orElseThrow().store(), key, version);
+  }
+
+  @Override
+  public void renewed(Key key, Version version) {
+    changed(key, version);
+  }
+}

@@ -1,0 +1,57 @@
+package io.github.serfhandler.app.commands.service;
+
+import io.github.serfhandler.history.Change;
+import io.github.serfhandler.history.Change.Kind;
+import java.util.function.Predicate;
+
+/**
+ * Selects the changes of a service, container, key or node, and those that can explain them: the
+ * configuration, the mass-loss guard, and the periods without a daemon. Not thread-safe.
+ */
+final class HistoryFilter implements Predicate<Change> {
+  private final String name;
+  private final String node;
+  private final String product;
+  private final String withoutProduct;
+  private final String inText;
+  private boolean hasMatched;
+
+  /** Creates a filter. An empty name or node stands for all. */
+  HistoryFilter(String name, String node) {
+    this.name = name;
+    this.node = node;
+    this.product = name.substring(0, name.indexOf('/') + 1);
+    this.withoutProduct = "/" + name;
+    this.inText = !name.contains(":") ? "" : (product.isEmpty() ? "/" : " ") + name + " ";
+  }
+
+  @Override
+  public boolean test(Change one) {
+    boolean matches = name.isEmpty() || isNamed(one) || (node.isEmpty() && one.node().equals(name));
+    hasMatched |= matches;
+    return matches
+        || switch (one.kind()) {
+          case AGENT, GUARD -> true;
+          case CONFIG, ROLLOUT -> one.subject().startsWith(product);
+          case JOINED, FAILED, LEFT -> !node.isEmpty() && one.node().equals(node);
+          default -> one.subject().equals("serf_unavailable");
+        };
+  }
+
+  boolean isOfInstance(Change one) {
+    return one.kind() == Kind.HEALTH && isNamed(one);
+  }
+
+  private boolean isNamed(Change one) {
+    return (node.isEmpty() || one.node().isEmpty() || one.node().equals(node))
+        && (one.subject().equals(name)
+            || one.subject().endsWith(withoutProduct)
+            || one.instance().equals(name)
+            || (!inText.isEmpty() && one.text().contains(inText)));
+  }
+
+  /** Returns whether a change has matched the name itself. */
+  boolean hasMatched() {
+    return hasMatched;
+  }
+}

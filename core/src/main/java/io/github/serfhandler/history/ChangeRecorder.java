@@ -1,0 +1,193 @@
+package io.github.serfhandler.history;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.config.ConfigStore;
+import io.github.serfhandler.config.Entry;
+import io.github.serfhandler.config.Key;
+import io.github.serfhandler.config.RejectedException;
+import io.github.serfhandler.config.Version;
+import io.github.serfhandler.config.metadata.SharedMetadata;
+import io.github.serfhandler.discovery.ZoneProblems;
+import io.github.serfhandler.exec.FailureCause;
+import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.files.managed.GroupStatus;
+import io.github.serfhandler.handler.dispatch.HandlerStatus;
+import io.github.serfhandler.history.Change.Kind;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Compares what the daemon sees with what it saw before, and adds the differences to the {@link
+ * History}. It outlasts a reload. Only {@link #stored} is thread-safe; none of the methods blocks.
+ */
+public final class ChangeRecorder {
+  /** While the disk hangs, further snapshots are skipped, and the next one shows their result. */
+  private static final int MAX_SNAPSHOTS = 32;
+
+  private static final int MAX_AT_START = 50;
+
+  /** The problems whose reasons can quote a configuration value. */
+  private static final Set<Problem.Kind> QUOTING =
+      EnumSet.of(Problem.Kind.FILE, Problem.Kind.CONFIG, Problem.Kind.HANDLER);
+
+  private final History history;
+  private final String started;
+  private final AtomicInteger waiting = new AtomicInteger();
+  private final Map<String, Long> counts = new HashMap<>();
+  private Snapshot last = Snapshot.of(View.EMPTY);
+  private Map<String, Problem> problems = Map.of();
+
+  // Confined to the history's thread.
+  private final Map<Key, Version> versions = new HashMap<>();
+  private Set<String> failovers = Set.of();
+
+  public ChangeRecorder(History history) {
+    this.history = history;
+    this.started = Instant.ofEpochSecond(history.now() / 1000).toString();
+  }
+
+  /** Records the changes of nodes and instances, and zone failovers. */
+  public void snapshot(Snapshot next, ZonePreference zones) {
+    Snapshot before = last;
+    long now = history.now();
+    if (waiting.get() < MAX_SNAPSHOTS
+        && history.find(to -> compare(before, next, zones, now, to))) {
+      waiting.incrementAndGet();
+      last = next;
+    }
+  }
+
+  private void compare(
+      Snapshot before, Snapshot next, ZonePreference zones, long now, Consumer<Change> to) {
+    waiting.decrementAndGet();
+    List<Change> changes = new ArrayList<>();
+    new ClusterChanges(before, next, now, changes::add).describe();
+    int max = before.self().isEmpty() ? MAX_AT_START : changes.size();
+    changes.stream().limit(max).forEach(to);
+    if (changes.size() > max) {
+      to.accept(
+          Change.of(
+              now, Kind.AGENT, "", (changes.size() - max) + " more nodes and instances are down"));
+    }
+    Map<String, ZonePreference.Choice> choices = zones.choices(next);
+    choices.forEach(
+        (service, choice) -> {
+          if (choice.isFailover() != failovers.contains(service)) {
+            String what =
+                choice.isFailover()
+                    ? " failed over to other zones: " + ZoneProblems.failoverReason(zones, next)
+                    : " no longer uses other zones";
+            to.accept(Change.of(now, Kind.ZONE, service, service + what));
+          }
+        });
+    choices.values().removeIf(choice -> !choice.isFailover());
+    failovers = choices.keySet();
+  }
+
+  /** Records this node's problems that have appeared or been resolved. */
+  public void problems(List<Problem> own) {
+    Map<String, Problem> next = new LinkedHashMap<>();
+    own.stream()
+        .filter(one -> !one.isNote() && one.code() != ProblemCode.ROLLOUT_ROLLED_BACK)
+        .forEach(one -> next.putIfAbsent(one.text(), one));
+    problems.forEach(
+        (text, one) -> {
+          if (!next.containsKey(text)) {
+            history.add(Kind.SOLVED, subject(one), text + " – resolved");
+          }
+        });
+    next.forEach(
+        (text, one) -> {
+          if (!problems.containsKey(text)) {
+            String reason =
+                QUOTING.contains(one.kind())
+                    ? FailureCause.withoutOutput(one.reason())
+                    : one.reason();
+            history.add(Kind.PROBLEM, subject(one), reason.isEmpty() ? text : text + ": " + reason);
+          }
+        });
+    problems = next;
+  }
+
+  private static String subject(Problem problem) {
+    return problem.about().isEmpty() ? problem.code().word() : problem.about();
+  }
+
+  /** Records reloads and failed handlers, even if a retry has succeeded since. */
+  public void work(List<GroupStatus> files, List<HandlerStatus> handlers) {
+    for (GroupStatus group : files) {
+      count(group.name(), "could not be reloaded", group.counters().reloadsFailed(), group.cause());
+      count(group.name(), "was reloaded", group.counters().reloads(), "");
+      count(group.name(), "was updated without a reload", group.counters().liveUpdates(), "");
+    }
+    handlers.stream()
+        .collect(Collectors.groupingBy(HandlerStatus::name))
+        .forEach(
+            (name, same) ->
+                count(
+                    "the handler " + name,
+                    "failed",
+                    same.stream().mapToLong(one -> one.failed() + one.timedOut()).sum(),
+                    same.get(0).lastFailure()));
+  }
+
+  private void count(String subject, String what, long count, String failure) {
+    String text = subject + " " + what;
+    if (count > Objects.requireNonNullElse(counts.put(text, count), 0L)) {
+      long now = history.now();
+      String reason = failure.isEmpty() ? "" : ": " + FailureCause.withoutOutput(failure);
+      history.find(
+          to -> to.accept(new Change(now, now, Kind.FILE, "", subject, what, text + reason)));
+    }
+  }
+
+  /** Records a version of a key, unless it is only staged, or has returned through a rollback. */
+  public void stored(ConfigStore store, Key key, Version version) {
+    long now = history.now();
+    if (!key.name().startsWith(SharedMetadata.KEY_PREFIX)) {
+      history.find(
+          to ->
+              describe(store, key, version)
+                  .ifPresent(
+                      what -> to.accept(Change.of(now, Kind.CONFIG, key.toString(), key + what))));
+    }
+  }
+
+  private Optional<String> describe(ConfigStore store, Key key, Version version)
+      throws InterruptedException {
+    String what =
+        version.deleted()
+            ? " was deleted"
+            : version.number() == 1 ? " was added" : " was changed to version " + version.number();
+    try {
+      return store.history(key).stream()
+          .filter(entry -> entry.version().equals(version) && entry.time().compareTo(started) >= 0)
+          .findFirst()
+          .filter(entry -> !version.equals(versions.put(key, version)))
+          .map(
+              entry ->
+                  what
+                      + entry.authorship().describe()
+                      + (entry.isFromStore()
+                          ? " in " + entry.origin().substring(Entry.STORE.length())
+                          : ""));
+    } catch (StoreException | RejectedException e) {
+      return Optional.of(what); // The store reports its own faults.
+    }
+  }
+}

@@ -1,0 +1,251 @@
+package io.github.serfhandler.history;
+
+import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.status.NamedInstance;
+import io.github.serfhandler.cluster.status.RotationCount;
+import io.github.serfhandler.history.Change.Kind;
+import io.github.serfhandler.network.api.UserTags;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.service.DownReasons;
+import io.github.serfhandler.util.Names;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Describes the differences between two snapshots. Used once. */
+record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Change> receiver) {
+  /** If more tags than this change together, only their names are recorded. */
+  private static final int MAX_VALUES = 2;
+
+  private static final int MAX_VALUE_CHARS = 40;
+
+  /**
+   * The state of an instance.
+   *
+   * @param cause what has to differ for a new entry; the output of a check alone does not
+   * @param reason empty if the instance is healthy
+   */
+  private record State(String service, String name, boolean isIn, String cause, String reason) {}
+
+  /** Describes all changes. For the first snapshot, it describes only what is not normal. */
+  @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
+  void describe() {
+    boolean isGuarded =
+        Stream.of(before, after)
+            .anyMatch(one -> !one.unreachable().isEmpty() || !one.allZones().retained().isEmpty());
+    for (Node node : after.nodes()) {
+      Node old = before.node(node.name()).orElse(null);
+      if (old != node) {
+        describeNode(old, node);
+      }
+      // Other nodes decide whether an instance that is down fails open.
+      if (old != node || isGuarded || !node.down().isEmpty()) {
+        describeInstances(node.name(), states(before, old), states(after, node));
+      }
+    }
+    for (Node old : before.nodes()) {
+      if (after.node(old.name()).isEmpty() && old.status() != MemberStatus.LEFT) {
+        add(Kind.LEFT, old, "is no longer a member");
+        describeInstances(old.name(), states(before, old), Map.of());
+      }
+    }
+  }
+
+  private boolean isFirst() {
+    return before.self().isEmpty();
+  }
+
+  private void add(Kind kind, Node node, String what) {
+    String subject = kind == Kind.TAGS ? "tags" : "";
+    receiver.accept(
+        new Change(time, time, kind, node.name(), subject, "", node.name() + " " + what));
+  }
+
+  private void describeNode(@Nullable Node old, Node node) {
+    if (isFirst()) {
+      if (node.status() == MemberStatus.FAILED) {
+        add(Kind.FAILED, node, "has failed earlier");
+      }
+    } else if (old == null || old.status() != node.status()) {
+      switch (node.status()) {
+        case ALIVE -> add(Kind.JOINED, node, old == null ? "joined" : "rejoined");
+        case FAILED -> add(Kind.FAILED, node, "failed: it does not respond to Serf's probes");
+        case LEFT -> add(Kind.LEFT, node, "left");
+        default -> {} // A node that is still leaving gets no entry.
+      }
+    } else {
+      node.products().stream()
+          .filter(one -> !old.products().contains(one))
+          .forEach(one -> add(Kind.TAGS, node, "joined the product " + one));
+      old.products().stream()
+          .filter(one -> !node.products().contains(one))
+          .forEach(one -> add(Kind.TAGS, node, "left the product " + one));
+      describeTags(UserTags.of(old), UserTags.of(node), node);
+    }
+  }
+
+  private void describeTags(Map<String, String> old, Map<String, String> now, Node node) {
+    Set<String> changed = new TreeSet<>(old.keySet());
+    changed.addAll(now.keySet());
+    changed.removeIf(tag -> Objects.equals(old.get(tag), now.get(tag)));
+    if (changed.size() > MAX_VALUES) {
+      add(Kind.TAGS, node, "changed the tags " + Names.of(changed));
+      return;
+    }
+    for (String tag : changed) {
+      String from = SafeText.shorten(old.getOrDefault(tag, ""), MAX_VALUE_CHARS);
+      String to = SafeText.shorten(now.getOrDefault(tag, ""), MAX_VALUE_CHARS);
+      add(
+          Kind.TAGS,
+          node,
+          to.isEmpty()
+              ? "removed the tag " + tag + "=" + from
+              : from.isEmpty()
+                  ? "added the tag " + tag + "=" + to
+                  : "changed %s from %s to %s".formatted(tag, from, to));
+    }
+  }
+
+  private void describeInstances(String node, Map<String, State> old, Map<String, State> now) {
+    String removal = after.node(node).isPresent() ? "was deregistered" : "is gone with its node";
+    old.forEach(
+        (key, state) -> {
+          if (!now.containsKey(key)) {
+            add(node, key, state, state.isIn ? "left rotation: it " + removal : removal);
+          }
+        });
+    now.forEach(
+        (key, state) -> {
+          State last = old.get(key);
+          boolean wasIn = isFirst() ? state.isIn : last != null && last.isIn;
+          boolean isKnown =
+              last == null
+                  ? isFirst() && (state.cause.isEmpty() || state.cause.equals("node"))
+                  : last.cause.equals(state.cause);
+          if (wasIn != state.isIn || !isKnown) {
+            String what =
+                state.isIn ? wasIn ? "stays in" : "entered" : wasIn ? "left" : "is out of";
+            String reason =
+                !state.reason.isEmpty()
+                    ? state.reason
+                    : last == null
+                        ? "it was registered"
+                        : switch (last.cause) {
+                          case "node", "guard" -> "its node is back";
+                          case "unreachable" -> "it is reachable again";
+                          case "check", "warning" -> "its checks pass";
+                          case "tag" -> "it is no longer marked as down";
+                          default -> "it was undrained";
+                        };
+            add(node, key, state, what + " rotation: " + reason);
+          }
+        });
+  }
+
+  private void add(String node, String key, State state, String what) {
+    String endpoint = key.split(" ", 2)[0];
+    String title = node + ": " + endpoint + (state.name.isEmpty() ? " " : " (" + state.name + ") ");
+    receiver.accept(
+        new Change(
+            time,
+            time,
+            Kind.HEALTH,
+            node,
+            state.service,
+            state.name.isEmpty() ? endpoint : state.name,
+            title + what));
+  }
+
+  /** Returns the states of a node's instances by endpoint, and by ID where they share one. */
+  private static Map<String, State> states(Snapshot snapshot, @Nullable Node node) {
+    if (node == null) {
+      return Map.of();
+    }
+    Map<String, State> states = new LinkedHashMap<>();
+    for (ServiceRegistration service : node.services()) {
+      List<NamedInstance> ids = NamedInstance.of(node.name(), service);
+      states.put(
+          service.toString(),
+          state(
+              snapshot,
+              node,
+              service,
+              ids.size() == 1 ? ids.get(0) : new NamedInstance("", "", Reason.NONE)));
+      if (ids.size() > 1) {
+        ids.forEach(
+            id -> states.put(service + " " + id.name(), state(snapshot, node, service, id)));
+      }
+    }
+    return states;
+  }
+
+  private static State state(
+      Snapshot snapshot, Node node, ServiceRegistration service, NamedInstance id) {
+    String name = service.product() + "/" + service.service();
+    Instance instance = node.instance(service);
+    boolean isAlive =
+        node.status() == MemberStatus.ALIVE && !snapshot.lost().containsKey(node.name());
+    boolean isIn =
+        snapshot.subscription().sees(service.product(), service.service())
+            ? Collections.binarySearch(
+                    snapshot.allZones().instances(service.product(), service.service()), instance)
+                >= 0
+            : isAlive && (!service.down() || RotationCount.failsOpen(service, snapshot.catalog()));
+    Reason reason =
+        id.isDown()
+            ? id.reason()
+            : DownReasons.NONE
+                .of(service.product(), service.service(), instance)
+                .orElse(Reason.NONE);
+    if (!isAlive && isIn) {
+      return new State(name, id.name(), true, "guard", "the mass-loss guard retains it");
+    } else if (!isAlive) {
+      return new State(
+          name,
+          id.name(),
+          false,
+          "node",
+          node.status() == MemberStatus.FAILED ? "its node failed" : "its node left");
+    } else if (snapshot.unreachable().contains(instance)) {
+      return new State(name, id.name(), isIn, "unreachable", "this node cannot connect to it");
+    } else if (!service.down() && !id.isDown()) {
+      boolean warns = service.metadata().isWarning();
+      return new State(
+          name,
+          id.name(),
+          isIn,
+          warns ? "warning" : "",
+          warns ? "a check warns: " + reason.text() : "");
+    }
+    boolean failsOpen = isIn && service.down();
+    String cause =
+        switch (reason.code()) {
+          case DRAINED, AWAITING_CHECK -> reason.text();
+          default ->
+              reason.equals(Reason.NONE) || reason.code() == Reason.Code.SET_BY_HAND
+                  ? "tag"
+                  : "check";
+        };
+    String text = reason.equals(Reason.NONE) ? "its node marks it as down" : reason.text();
+    return new State(
+        name,
+        id.name(),
+        failsOpen,
+        cause,
+        (service.isStandby() ? "it is on standby; " : "")
+            + text
+            + (failsOpen ? "; no instance is healthy (fail-open)" : ""));
+  }
+}

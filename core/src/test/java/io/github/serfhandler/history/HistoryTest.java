@@ -1,0 +1,207 @@
+package io.github.serfhandler.history;
+
+import static io.github.serfhandler.catalog.Fixtures.member;
+import static io.github.serfhandler.client.MemberStatus.ALIVE;
+import static io.github.serfhandler.client.MemberStatus.FAILED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.awaitility.Awaitility.await;
+
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.catalog.View;
+import io.github.serfhandler.catalog.ZonePreference;
+import io.github.serfhandler.client.Member;
+import io.github.serfhandler.history.Change.Kind;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class HistoryTest {
+  private static final long START = 1_800_000_000_000L;
+
+  @TempDir private Path folder;
+  private final AtomicLong now = new AtomicLong(START);
+  private final History history = new History(() -> Instant.ofEpochMilli(now.get()));
+  private final ChangeRecorder recorder = new ChangeRecorder(history);
+
+  @AfterEach
+  void close() {
+    history.close();
+  }
+
+  private List<Change> saved() throws IOException {
+    return new HistoryFiles(folder).last(Integer.MAX_VALUE, any -> true);
+  }
+
+  /** Stops the history, and returns what it has saved between its start and its stop. */
+  private List<String> texts() {
+    history.close();
+    List<String> texts = new ArrayList<>();
+    await()
+        .untilAsserted(
+            () ->
+                assertThatCode(
+                        () -> {
+                          texts.clear();
+                          saved().forEach(one -> texts.add(one.text()));
+                          assertThat(texts).endsWith("serf-handler stopped");
+                        })
+                    .doesNotThrowAnyException());
+    return texts.subList(1, texts.size() - 1);
+  }
+
+  private void append(Stream<String> texts) throws IOException {
+    new HistoryFiles(folder)
+        .append(
+            new ArrayDeque<>(
+                texts.map(text -> Change.of(START - 9000, Kind.FILE, "", text)).toList()));
+  }
+
+  private Path firstFile() {
+    return folder.resolve(".serf-handler/history/000000001");
+  }
+
+  private void show(Member member) {
+    history.open(folder);
+    Catalog catalog = Catalog.of(List.of(member, member("web2", ALIVE, "svc=shop/web:80")));
+    recorder.snapshot(
+        new Snapshot("web2", catalog, View.EMPTY, Map.of()), new ZonePreference(Set.of(), 1));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "svc=shop/web:80 config_peer=1, svc=shop/web:80 config_peer=2, ''",
+    "svc=shop/web:80, svc=shop/web:81, web1: shop/web:80 left rotation: it was deregistered; web1: shop/web:81 entered rotation: it was registered",
+    "svc=shop/web:80, svc=shop/web:80 down=shop/web, web1: shop/web:80 left rotation: its node marks it as down",
+    "svc=shop/web:80 down=shop/web, svc=shop/web:80, web1: shop/web:80 is out of rotation: its node marks it as down; web1: shop/web:80 entered rotation: it is no longer marked as down",
+    "products=shop, products=search, web1 joined the product search; web1 left the product shop",
+    "release=41, release=42, web1 changed release from 41 to 42",
+    "a=1, role=db, web1 removed the tag a=1; web1 added the tag role=db",
+    "a=1 b=1 c=1, a=2 b=2 c=2, 'web1 changed the tags a, b, c'"
+  })
+  void describesChanges(String before, String after, String text) {
+    show(member("web1", ALIVE, before.split(" ")));
+    show(member("web1", ALIVE, after.split(" ")));
+    assertThat(String.join("; ", texts())).isEqualTo(text);
+  }
+
+  @Test
+  void namesTheInstancesOfAFailedNode() {
+    Stream.of(ALIVE, FAILED, FAILED, ALIVE)
+        .forEach(status -> show(member("web1", status, "svc=shop/web:80")));
+    assertThat(texts())
+        .containsExactly(
+            "web1 failed: it does not respond to Serf's probes",
+            "web1: shop/web:80 left rotation: its node failed",
+            "web1 rejoined",
+            "web1: shop/web:80 entered rotation: its node is back");
+  }
+
+  @Test
+  void omitsOutputThatMayQuoteAValue() {
+    history.open(folder);
+    recorder.problems(
+        List.of(
+            Problem.critical(ProblemCode.RELOAD_FAILED, "a.cfg is\nout of date")
+                .because("the reload failed: sh exited with status 3: bad password hunter2")));
+    recorder.problems(List.of());
+    assertThat(texts())
+        .containsExactly(
+            "a.cfg is out of date: the reload failed (exited with status 3)",
+            "a.cfg is out of date – resolved");
+  }
+
+  @Test
+  void continuesAfterATornWriteAndShowsTheGap() throws IOException {
+    append(Stream.of("before"));
+    Files.writeString(firstFile(), "12\t\0\0\0", StandardOpenOption.APPEND);
+    Files.setLastModifiedTime(firstFile(), FileTime.fromMillis(START - 5000));
+    history.open(folder);
+    assertThat(texts()).singleElement().asString().contains("after a crash");
+    assertThat(saved().get(1).since()).isEqualTo(START - 5000);
+  }
+
+  @Test
+  void losesOnlyTheLinesWithADamagedByte() throws IOException {
+    append(Stream.of("a", "b", "c", "d"));
+    List<Change> all = saved();
+    byte[] intact = Files.readAllBytes(firstFile());
+    for (int i = 0; i < intact.length - 1; i++) {
+      byte[] bytes = intact.clone();
+      bytes[i] ^= 1;
+      Files.write(firstFile(), bytes);
+      HistoryFiles files = new HistoryFiles(folder);
+      assertThat(files.last(4, any -> true)).hasSizeBetween(2, 3).isSubsetOf(all);
+      assertThat(files.damaged()).containsExactly(firstFile());
+    }
+  }
+
+  @Test
+  void keepsItsSizeWhileAReaderMissesNothing() throws IOException {
+    HistoryFiles reader = new HistoryFiles(folder);
+    for (int round = 0; round < 30; round++) {
+      List<String> texts = Collections.nCopies(9, round + "x".repeat(100_000));
+      append(texts.stream());
+      List<Change> read = new ArrayList<>();
+      reader.readNew(any -> true, read::addAll);
+      assertThat(read).map(Change::text).isEqualTo(texts);
+    }
+    assertThat(firstFile().resolveSibling("").toFile().listFiles())
+        .hasSize(HistoryFiles.MAX_FILES)
+        .allMatch(file -> file.length() <= HistoryFiles.MAX_FILE_BYTES);
+  }
+
+  @Test
+  void keepsChangesInMemoryUntilItCanWrite() throws IOException {
+    Path obstacle = Files.createDirectories(firstFile());
+    history.open(folder);
+    history.add(Kind.FILE, "", "meanwhile");
+    await().untilAsserted(() -> assertThat(history.recent()).hasSize(2));
+    assertThat(history.problems())
+        .map(Problem::code)
+        .containsExactly(ProblemCode.HISTORY_NOT_SAVED);
+    Files.delete(obstacle);
+    assertThat(texts()).containsExactly("meanwhile");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 20, 120})
+  void summarisesADayOfFlapping(int seconds) {
+    List<Change> passed = new ArrayList<>();
+    FlapFilter filter = new FlapFilter(passed::add);
+    for (int i = 0; i <= 86_400 + 4 * seconds + 6; i++) {
+      if (i % seconds == 0 && i <= 86_400) {
+        filter.add(
+            Change.of(START + i * 1000L, Kind.HEALTH, i == 6000 ? "db" : "web", "state " + i));
+      }
+      boolean unused = filter.flush(START + i * 1000L);
+    }
+    assertThat(passed)
+        .hasSizeLessThan(160)
+        .map(Change::text)
+        .contains("state 6000")
+        .anyMatch(text -> text.contains("flapping"));
+    boolean unused = filter.flush(START + 87_001_000);
+    assertThat(passed.get(passed.size() - 1).text()).startsWith("state 86400");
+  }
+}
