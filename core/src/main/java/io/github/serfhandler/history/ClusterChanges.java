@@ -6,10 +6,10 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.cluster.UserTags;
 import io.github.serfhandler.cluster.status.NamedInstance;
 import io.github.serfhandler.cluster.status.RotationCount;
 import io.github.serfhandler.history.Change.Kind;
-import io.github.serfhandler.network.api.UserTags;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.Names;
@@ -119,6 +119,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
   }
 
   private void describeInstances(String node, Map<String, State> old, Map<String, State> now) {
+    String arrival = before.node(node).isPresent() ? "it was registered" : "its node has joined";
     String removal = after.node(node).isPresent() ? "was deregistered" : "is gone with its node";
     old.forEach(
         (key, state) -> {
@@ -141,7 +142,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
                 !state.reason.isEmpty()
                     ? state.reason
                     : last == null
-                        ? "it was registered"
+                        ? arrival
                         : switch (last.cause) {
                           case "node", "guard" -> "its node is back";
                           case "unreachable" -> "it is reachable again";

@@ -3,6 +3,7 @@ package io.github.serfhandler.network.api;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.UserTags;
 import io.github.serfhandler.network.api.CatalogData.AnswerKey;
 import io.github.serfhandler.network.api.filter.Filter;
 import io.github.serfhandler.util.Addresses;

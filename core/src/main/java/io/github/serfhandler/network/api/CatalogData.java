@@ -11,6 +11,7 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.SharedInstance;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
+import io.github.serfhandler.cluster.UserTags;
 import io.github.serfhandler.network.api.Datacenter.NodeEntry;
 import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.problem.Reason;

@@ -16,7 +16,6 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.history.Change;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.history.HistoryFiles;
-import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
@@ -155,16 +154,17 @@ public final class HistoryCommand {
 
   private void print(List<Change> changes) {
     boolean isJson = invocation.value(Rows.FORMAT);
-    StringBuilder out = new StringBuilder();
+    StringBuilder out = new StringBuilder(changes.size() * (isJson ? 320 : 160));
     for (Change one : changes) {
       if (!isJson) {
         out.append(time(one.time())).append("  ").append(one.text());
         out.append(one.since() == one.time() ? "" : " (since " + time(one.since()) + ")")
             .append('\n');
       } else if (invocation.value(FOLLOW)) {
-        out.append(json(one)).append('\n');
+        json(one, out);
+        out.append('\n');
       } else {
-        out.append(printed == 0 ? "[\n" : ",\n").append(json(one));
+        json(one, out.append(printed == 0 ? "[\n" : ",\n"));
       }
       printed++;
     }
@@ -172,17 +172,21 @@ public final class HistoryCommand {
     invocation.out().flush();
   }
 
-  private String json(Change one) {
-    return JsonObject.builder()
-        .put("time", time(one.time()))
-        .put("since", time(one.since()))
-        .put("kind", one.kind().word())
-        .put("node", one.node())
-        .put("subject", one.subject())
-        .put("instance", one.kind() == Kind.HEALTH ? one.instance() : "")
-        .put("text", one.text())
-        .build()
-        .compact();
+  /** Appends a JSON object. Building a JsonObject would double the time for a long history. */
+  private void json(Change one, StringBuilder out) {
+    out.append("{\"time\":\"").append(time(one.time()));
+    out.append("\",\"since\":\"").append(time(one.since()));
+    out.append("\",\"kind\":\"").append(one.kind().word());
+    out.append("\",\"node\":\"").append(escaped(one.node()));
+    out.append("\",\"subject\":\"").append(escaped(one.subject()));
+    out.append("\",\"instance\":\"")
+        .append(one.kind() == Kind.HEALTH ? escaped(one.instance()) : "");
+    out.append("\",\"text\":\"").append(escaped(one.text())).append("\"}");
+  }
+
+  /** Escapes a text of the history, which has no control characters. */
+  private static String escaped(String text) {
+    return text.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
   /** Returns a time in ISO 8601, in the local time zone. */

@@ -1,4 +1,4 @@
-package io.github.serfhandler.network.api;
+package io.github.serfhandler.cluster;
 
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.config.publish.Publisher;
