@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An error affects only the service concerned and is reported as a {@link TagProblem}.
  */
-final class TagReader {
+public final class TagReader {
   /** Maximum number of problems reported for one node. The last one states that there are more. */
   static final int MAX_PROBLEMS = 32;
 
@@ -44,7 +44,7 @@ final class TagReader {
   /** The maximum number of services of one node. */
   static final int MAX_SERVICES = 256;
 
-  static final String CHECK_RULE =
+  public static final String CHECK_RULE =
       "not tcp, off or a path such as /health with at most 128 visible ASCII "
           + "characters, none of them \" ' \\ # % $ ; { } ` < > | ^";
 
@@ -356,9 +356,14 @@ final class TagReader {
     return ServiceRegistration.DEFAULT_WEIGHT;
   }
 
+  /** Returns whether a text is valid as the health check of a load balancer. */
+  public static boolean isCheck(String text) {
+    return Check.PATTERN.matcher(text).matches();
+  }
+
   private String check(String tag) {
     String text = tags.get(tag);
-    if (text == null || Check.PATTERN.matcher(text).matches()) {
+    if (text == null || isCheck(text)) {
       return text == null ? ServiceRegistration.CHECK_TCP : text;
     }
     reportIgnored(tag, CHECK_RULE);

@@ -3,6 +3,8 @@ package io.github.serfhandler.app.settings;
 import io.github.serfhandler.app.settings.Fields.Field;
 import io.github.serfhandler.catalog.ServiceMetadata;
 import io.github.serfhandler.catalog.ServiceRegistration;
+import io.github.serfhandler.catalog.TagReader;
+import io.github.serfhandler.config.metadata.CatalogMetadata;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.tags.ServiceTags;
@@ -32,6 +34,10 @@ final class ServicesType extends MappingType<LocalService> {
         Field.in(ALL, "checks", new ListType<>(new ChecksType()));
     static final Field<Boolean> ACTIVE_STANDBY =
         Field.in(ALL, "active_standby", ValueTypes.onOff());
+    static final Field<Integer> WEIGHT =
+        Field.in(ALL, "weight", ValueTypes.integer(0, ServiceRegistration.MAX_WEIGHT));
+    static final Field<String> HAPROXY_CHECK =
+        Field.in(ALL, "haproxy_check", ValueTypes.converted("PATH", ServicesType::check));
   }
 
   ServicesType() {
@@ -41,6 +47,13 @@ final class ServicesType extends MappingType<LocalService> {
   @Override
   List<Field<?>> fields() {
     return ServiceFields.ALL;
+  }
+
+  private static String check(String text) {
+    if (!TagReader.isCheck(text)) {
+      throw new IllegalArgumentException("is " + TagReader.CHECK_RULE);
+    }
+    return text;
   }
 
   private static InetAddress address(String text) {
@@ -77,6 +90,8 @@ final class ServicesType extends MappingType<LocalService> {
     fields
         .get(ServiceFields.ACTIVE_STANDBY)
         .ifPresent(isOn -> meta.put(ServiceMetadata.ACTIVE_STANDBY, isOn.toString()));
+    fields.get(ServiceFields.WEIGHT).ifPresent(n -> meta.put(CatalogMetadata.WEIGHT, n.toString()));
+    fields.get(ServiceFields.HAPROXY_CHECK).ifPresent(one -> meta.put(CatalogMetadata.CHECK, one));
     return LocalService.configured(
         name.substring(0, Math.max(0, slash)),
         name.substring(slash + 1),

@@ -3,12 +3,17 @@ package io.github.serfhandler.app.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.config.metadata.CatalogMetadata;
+import io.github.serfhandler.config.metadata.PublishedMetadata;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.check.CheckKind;
 import io.github.serfhandler.service.check.CheckOptions;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.service.tags.ServiceTags;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -349,5 +354,36 @@ class ServicesTypeTest {
       Stream.concat(ServicesType.ServiceFields.ALL.stream(), ChecksType.CheckFields.ALL.stream())
           .forEach(field -> assertThat(page).contains("`" + field.name() + "`"));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "weight: 0 | 0 | /tag",
+        "haproxy_check: off | 7 | off",
+        "weight: 256, haproxy_check: /up | 256 | /up",
+        "meta: {serf_handler_weight: 257, serf_handler_haproxy_check: /a b} | 7 | /tag"
+      })
+  void overridesTheWeightAndCheckOfTheTags(String fields, int weight, String check)
+      throws IOException {
+    LocalService defined = load("services: [{name: web, " + fields + "}]").get(0);
+    Map<String, String> tags =
+        Map.of("svc", "p/web:80", "p.web.weight", "7", "p.web.check", "/tag");
+    Node node = new ServiceTags(tags).node().with(one -> one.with(defined.metadata()));
+    Catalog catalog =
+        new CatalogMetadata(PublishedMetadata.NONE)
+            .apply(Catalog.of(List.of(node.member())).with(List.of(node)));
+    var service = catalog.nodes().get(0).services().get(0);
+    assertThat(service.weight()).isEqualTo(weight);
+    assertThat(service.check()).isEqualTo(check);
+  }
+
+  @Test
+  void rejectsAnInvalidWeightOrHaproxyCheck() {
+    assertThatThrownBy(() -> load("services: [{name: a, weight: 257}]"))
+        .hasMessageContaining("0 to 256");
+    assertThatThrownBy(() -> load("services: [{name: a, haproxy_check: up}]"))
+        .hasMessageContaining("/health");
   }
 }
