@@ -83,8 +83,10 @@ public final class Originals {
         // another backup.
         if (isForeign && (append("") || !Files.exists(copyName(file, 1)))) {
           Path copy = copyAnywhere(file, replaces);
-          store.warnOnce(
-              target, "was not written by serf-handler; the old file is kept as " + copy);
+          if (!hasHeader(copy)) {
+            store.warnOnce(
+                target, "was not written by serf-handler; the old file is kept as " + copy);
+          }
         }
         // Done last, so that a crash before this point causes only another backup.
         boolean unused = append(line(file));
@@ -186,6 +188,16 @@ public final class Originals {
 
   private Path own(String prefix, Path target) {
     return list.resolveSibling(prefix + UUID.nameUUIDFromBytes(target.toString().getBytes(UTF_8)));
+  }
+
+  /** Recognises a generated file that is not listed, such as that of {@code haproxy setup}. */
+  private static boolean hasHeader(Path file) {
+    try (FileChannel in = Directories.openToRead(file)) {
+      byte[] start = Channels.newInputStream(in).readNBytes(Renderer.HEADER.length());
+      return new String(start, ISO_8859_1).matches("(?s)# [Ww]" + Renderer.MARK + "[,;].*");
+    } catch (IOException e) {
+      return false; // The caller warns about the file.
+    }
   }
 
   private boolean isListed(Path file) {

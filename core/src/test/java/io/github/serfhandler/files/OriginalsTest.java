@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.serfhandler.render.Renderer;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -144,5 +145,15 @@ class OriginalsTest {
         .hasMessageStartingWith("cannot keep a copy of " + file + ": ")
         .hasMessageContaining("name too long");
     assertThat(file).hasContent("theirs");
+  }
+
+  @Test
+  void doesNotWarnAboutAFileThatAnotherCommandGenerated() throws IOException {
+    replace(Files.writeString(folder.resolve("a"), Renderer.HEADER + "global"), "ours");
+    replace(
+        Files.writeString(folder.resolve("b"), "# Written by serf-handler, which replaces it"),
+        "ours");
+    assertThat(notices).isEmpty();
+    assertThat(copy("a")).exists();
   }
 }
