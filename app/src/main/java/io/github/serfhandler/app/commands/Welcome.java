@@ -122,6 +122,7 @@ final class Welcome {
       values.put(
           SettingsTable.CONF_DIR.variable(), absolute(settings.value(SettingsTable.CONF_DIR)));
     }
+    values.put(SettingsTable.API_LISTEN.variable(), settings.text(SettingsTable.API_LISTEN));
     // Unset the installed service's variables, which would select its key and its directory.
     StringBuilder unset = new StringBuilder();
     for (Setting<?> setting : SettingsTable.ALL) {

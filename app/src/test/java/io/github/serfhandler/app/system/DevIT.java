@@ -99,9 +99,11 @@ class DevIT {
               .skip(1)
               .takeWhile(line -> line.startsWith("  "))
               .collect(Collectors.joining("\n"));
-      PackagedProgram second = programs.shell(terminal, commands);
+      PackagedProgram second = programs.shell(terminal, commands + " && ./serf-handler ui");
       assertThat(second.status()).as(commands + second).isZero();
       assertThat(second.out()).contains("dev3", "\"shop\"");
+      assertThat(program.err())
+          .contains("Dashboard: " + second.out().substring(second.out().lastIndexOf("http://")));
       assertThat(conf().file("shop/limits.json")).exists();
       conf().awaitNodes("shop", "web", "dev1");
       assertThat(program.terminate()).isZero();
