@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,6 +114,9 @@ final class Arguments {
 
   /** Parses one flag and returns whether it consumed the next argument as its value. */
   private boolean readFlag(String arg, @Nullable String next) {
+    if (arg.equals("--json") && command.options().contains(Rows.FORMAT)) {
+      return readFlag("--format=json", null);
+    }
     int equals = arg.indexOf('=');
     String name = equals < 0 ? arg : arg.substring(0, equals);
     String value = equals < 0 ? null : arg.substring(equals + 1);
@@ -171,6 +175,7 @@ final class Arguments {
     String name = next.split("=", 2)[0];
     return flag.type().isFreeText()
         && !name.equals("--help")
+        && !name.equals("--json")
         && find(name, command.options()) == null
         && find(name, command.settings()) == null;
   }
@@ -201,5 +206,42 @@ final class Arguments {
         "unknown option "
             + SafeText.escape(flag)
             + (hint.isEmpty() && command.takesProgram() ? "; write -- before the program" : hint));
+  }
+
+  /**
+   * Translates {@code __complete WORD...}, whose last word is being typed, to the command that
+   * lists names. For example, {@code why web n} becomes {@code __names -- why [NODE] n}. Flags that
+   * select the node are kept.
+   */
+  static Optional<String[]> forCompletion(CommandTable table, String[] args) {
+    int last = args.length - 1;
+    int from = last > 2 && table.group(args[1]).isPresent() ? 3 : 2;
+    String name = last < 2 ? "" : String.join(" ", List.of(args).subList(1, from));
+    Command command = table.find(name).orElse(null);
+    if (command == null) {
+      return Optional.empty();
+    }
+    List<Setting<?>> flags = new ArrayList<>(command.options());
+    flags.addAll(command.settings());
+    List<String> usage = new ArrayList<>(List.of(command.arguments().split(" ")));
+    List<String> result = new ArrayList<>(List.of("__names"));
+    for (int i = from; i <= last; i++) {
+      String[] parts = args[i].split("=", 2);
+      Setting<?> flag = find(parts[0], flags);
+      String placeholder = "";
+      if (flag != null && flag.takesValue()) {
+        placeholder = flag.type().placeholder();
+        i += parts.length == 1 && i < last ? 1 : 0;
+      } else if (!args[i].startsWith("-") && !usage.isEmpty()) {
+        placeholder = usage.indexOf("...") == 1 ? usage.get(0) : usage.remove(0);
+      }
+      String value = parts.length == 2 ? parts[1] : args[i];
+      if (i == last) {
+        result.addAll(List.of("--", name, placeholder, value));
+      } else if (parts[0].matches("--(rpc-.*|config|conf-dir)")) {
+        result.add(parts[0] + "=" + value);
+      }
+    }
+    return Optional.of(result.toArray(String[]::new));
   }
 }

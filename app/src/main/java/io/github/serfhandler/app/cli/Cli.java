@@ -92,6 +92,9 @@ public final class Cli {
     if (HELP.contains(first)) {
       return help(String.join(" ", List.of(args).subList(1, Math.min(3, args.length))));
     }
+    if (first.equals("__complete")) {
+      return Arguments.forCompletion(table, args).map(this::dispatch).orElse(ExitStatus.DONE);
+    }
     if (first.startsWith("-")) {
       return usageError("", "the command must come before its options");
     }

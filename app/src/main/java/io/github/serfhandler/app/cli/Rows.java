@@ -22,7 +22,7 @@ public final class Rows {
           "--format",
           ValueTypes.oneOf(List.of("table", "json"), List.of(false, true)),
           "table",
-          "output format");
+          "output format; --json is short for --format=json");
 
   private static final int GAP = 3;
 

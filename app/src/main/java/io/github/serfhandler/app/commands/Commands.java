@@ -9,6 +9,7 @@ import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.commands.cluster.CatalogCommands;
 import io.github.serfhandler.app.commands.cluster.ClusterStatusCommand;
 import io.github.serfhandler.app.commands.cluster.MembersCommand;
+import io.github.serfhandler.app.commands.cluster.NamesCommand;
 import io.github.serfhandler.app.commands.config.ConfigCommands;
 import io.github.serfhandler.app.commands.service.ChecksCommand;
 import io.github.serfhandler.app.commands.service.DrainCommands;
@@ -182,6 +183,7 @@ public final class Commands implements CommandTable {
           case "dns setup" -> DnsSetupCommand.command();
           case "ui" -> DashboardCommand.command();
           case "doctor" -> DoctorCommand.command();
+          case "__names" -> NamesCommand.command();
           case "completion" -> completion();
           default -> ConfigCommands.find(name);
         });

@@ -32,7 +32,7 @@ _serf_handler() {
 |init|join|;--zone=;
 |init|join|;--docker;
 |init|join|;--dry-run;
-|init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
+|init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
 ||help|;join;
 |join|;--token-file=;FILE
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-addr=;
@@ -40,15 +40,16 @@ _serf_handler() {
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-auth-file=;FILE
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-agent-uid=;
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-timeout=;
-|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--config=;FILE
-|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--log-level=;error warn info debug
+|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--config=;FILE
+|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--log-level=;error warn info debug
 ||help|;invite;
 |invite|;--ttl=;
 |invite|rotate-keys|agent|doctor|;--keyring-file=;FILE
 ||help|;leave;
 |leave|;--yes;
 ||help|;remove;
-|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
+|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
+|remove|;;NAMES
 ||help|;rotate-keys;
 ||help|;prepare-serf;
 ||help|;agent;
@@ -58,12 +59,12 @@ _serf_handler() {
 |agent|;--check;
 |agent|event|members|render|etcd|services|why|config publish|config set|config edit|config rollback|config delete|config import|doctor|;--products=;
 |agent|event|members|render|services|why|doctor|;--observe=;
-|agent|drain|undrain|doctor|;--service=;
+|agent|drain|undrain|doctor|;--service=;NAMES
 |agent|doctor|;--services-dir=;FILE
 |agent|doctor|;--docker-socket=;
 |agent|doctor|;--watch-ports=;on off
-|agent|doctor|;--uses=;
-|agent|event|members|render|why|doctor|;--prefer-zone=;
+|agent|doctor|;--uses=;NAMES
+|agent|event|members|render|why|doctor|;--prefer-zone=;NAMES
 |agent|event|members|render|why|doctor|;--prefer-zone-minimum=;
 |agent|event|members|render|why|doctor|;--default-files=;on off
 |agent|event|members|render|why|doctor|;--file=;
@@ -142,21 +143,23 @@ _serf_handler() {
 |status|;--watch;
 |status|;--wait;
 |status|drain|undrain|;--timeout=;
-|status|services|nodes|checks|why|history|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|doctor|;--format=;table json
+|status|services|nodes|checks|why|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|doctor|;--format=;table json
+|status|services|nodes|checks|why|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|doctor|;--json;
 ||help|;services;
+|services|;;NAMES
 ||help|;nodes;
 ||help|;checks;
 ||help|;why;
-||help|;history;
-|history|;--since=;
-|history|;--until=;
-|history|;--follow;
+|why|;;NAMES
 ||help|;tags;
 |tags|help tags|;add;
+|tags add|;;NAMES
 |tags|help tags|;remove;
+|tags remove|;;NAMES
 |tags|help tags|;list;
 ||help|;drain;
 |drain|undrain|;--wait;
+|drain|undrain|;;NAMES
 ||help|;undrain;
 ||help|;config;
 |config|help config|;publish;
@@ -165,8 +168,8 @@ _serf_handler() {
 |config publish|config set|config edit|config rollback|config delete|;--version=;
 |config publish|config set|config edit|config rollback|config delete|config import|;--wait;
 |config publish|config set|config edit|config rollback|config delete|config import|;--timeout=;
-|config publish|config set|config edit|config rollback|config delete|;--wait-for=;
-|config publish|config set|config edit|config rollback|config delete|;--nodes=;
+|config publish|config set|config edit|config rollback|config delete|;--wait-for=;NAMES
+|config publish|config set|config edit|config rollback|config delete|;--nodes=;NAMES
 |config publish|config set|config edit|config rollback|config delete|;--tag=;
 |config publish|config set|config edit|config rollback|config delete|config import|;--all-at-once;
 |config publish|config set|config edit|config rollback|;--rolling;
@@ -201,7 +204,7 @@ _serf_handler() {
 |watch|help watch|;store;
 ||help|;haproxy;
 |haproxy|help haproxy|;setup;
-|haproxy setup|;--bind=;
+|haproxy setup|;--bind=;NAMES
 |haproxy setup|;--protocol=;http tcp
 |haproxy setup|;--dry-run;
 ||help|;dns;
@@ -211,9 +214,19 @@ _serf_handler() {
 ||help|;completion;
 |completion|;;bash zsh fish
 ||;help;
+|help|;settings;
 ||;--version;
 END
   COMPREPLY=()
+  if [[ " $words " == *' NAMES '* && $word != -* ]]; then
+    # COMP_WORDS is also split at = and :. Names never go through compgen, which expands them.
+    local line=${COMP_LINE:0:COMP_POINT} typed
+    IFS=$' \t' read -r -a typed <<<"$line"
+    [[ $line != *' ' ]] || typed+=('')
+    compopt +o default 2>/dev/null
+    mapfile -t COMPREPLY < <(timeout -k 1 3 "${typed[0]}" __complete "${typed[@]:1}" </dev/null 2>/dev/null)
+    return
+  fi
   # Names of files are completed by bash itself, see "complete" below.
   if [[ " $words " != *' FILE '* || $word == -* ]]; then
     compopt +o default 2>/dev/null

@@ -1,9 +1,13 @@
 #compdef serf-handler
 # zsh completion for serf-handler, printed by: serf-handler completion zsh
 
+_serf_handler_names() {
+  compadd "$@" -- ${(f)"$(timeout -k 1 3 $request[1] __complete "${(@)request[2,-1]}" </dev/null 2>/dev/null)"}
+}
+
 _serf-handler() {
   local command=''
-  local -a choices flags
+  local -a choices flags request=("${(@Q)words[1,CURRENT]}")
   if ((CURRENT > 2)); then
     command=$words[2]
     if ((CURRENT > 3)) && [[ $command == (help|tags|config|watch|haproxy|dns) ]]; then
@@ -24,7 +28,7 @@ _serf-handler() {
     flags+=('*--docker[discover containers; gives the service root-equivalent access]')
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--dry-run[show the changes without making them]')
-  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'prepare-serf'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
+  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'prepare-serf'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
     flags+=('*--help[shows the options, with examples]')
   [[ $command == (''|'help') ]] &&
     choices+=('join:adds this machine to a cluster')
@@ -40,9 +44,9 @@ _serf-handler() {
     flags+=('*--rpc-agent-uid=[user ID of the Serf agent, if it runs as neither root nor the current user]:N:()')
   [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
     flags+=('*--rpc-timeout=[timeout for connections and requests to the Serf agent (default 10s)]:DURATION:()')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--config=[YAML settings file]:FILE:_files')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--log-level=[minimum level of log messages (default info)]:error|warn|info|debug:(error warn info debug)')
   [[ $command == (''|'help') ]] &&
     choices+=('invite:prints the command with which another machine joins')
@@ -56,8 +60,10 @@ _serf-handler() {
     flags+=('*--yes[confirm that this machine is to leave the cluster]')
   [[ $command == (''|'help') ]] &&
     choices+=('remove:makes the cluster forget a failed node')
-  [[ $command == ('remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
+  [[ $command == ('remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
     flags+=('*--conf-dir=[directory for generated files, configuration and state (default conf)]:DIR:_files')
+  [[ $command == ('remove') ]] &&
+    flags+=('*:NODE:_serf_handler_names')
   [[ $command == (''|'help') ]] &&
     choices+=('rotate-keys:replaces the cluster'\''s keys on all nodes, and invalidates all tokens')
   [[ $command == (''|'help') ]] &&
@@ -77,7 +83,7 @@ _serf-handler() {
   [[ $command == ('agent'|'event'|'members'|'render'|'services'|'why'|'doctor') ]] &&
     flags+=('*--observe=[products from which this node sees only the service named public]:NAME\[\:NAME...\]:()')
   [[ $command == ('agent'|'drain'|'undrain'|'doctor') ]] &&
-    flags+=('*--service=[service that this node runs and announces; may be repeated]:SERVICE\[\:PORT\]:()')
+    flags+=('*--service=[service that this node runs and announces; may be repeated]:SERVICE\[\:PORT\]:_serf_handler_names')
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--services-dir=[directory of Consul service definitions in JSON]:DIR:_files')
   [[ $command == ('agent'|'doctor') ]] &&
@@ -85,9 +91,9 @@ _serf-handler() {
   [[ $command == ('agent'|'doctor') ]] &&
     flags+=('*--watch-ports=[run a service'\''s checks as soon as its port closes or opens (default on)]:on|off:(on off)')
   [[ $command == ('agent'|'doctor') ]] &&
-    flags+=('*--uses=[services that this node consumes (default\: detected automatically)]:PRODUCT/SERVICE\[,...\]:()')
+    flags+=('*--uses=[services that this node consumes (default\: detected automatically)]:PRODUCT/SERVICE\[,...\]:_serf_handler_names')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
-    flags+=('*--prefer-zone=[services for which this node prefers its own zone; * for all]:PRODUCT/SERVICE\[,...\]:()')
+    flags+=('*--prefer-zone=[services for which this node prefers its own zone; * for all]:PRODUCT/SERVICE\[,...\]:_serf_handler_names')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
     flags+=('*--prefer-zone-minimum=[healthy instances that the own zone needs to be preferred (default 1)]:N:()')
   [[ $command == ('agent'|'event'|'members'|'render'|'why'|'doctor') ]] &&
@@ -244,36 +250,40 @@ _serf-handler() {
     flags+=('*--wait[wait until the cluster has had no problems for 5 s]')
   [[ $command == ('status'|'drain'|'undrain') ]] &&
     flags+=('*--timeout=[maximum time for --wait (default\: until 1m passes without progress)]:DURATION:()')
-  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'history'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'doctor') ]] &&
-    flags+=('*--format=[output format (default table)]:table|json:(table json)')
+  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'doctor') ]] &&
+    flags+=('*--format=[output format; --json is short for --format=json (default table)]:table|json:(table json)')
+  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'doctor') ]] &&
+    flags+=('*--json[short for --format=json]')
   [[ $command == (''|'help') ]] &&
     choices+=('services:lists the service instances in the cluster and their states')
+  [[ $command == ('services') ]] &&
+    flags+=('*:\[PRODUCT\[/SERVICE\]\]:_serf_handler_names')
   [[ $command == (''|'help') ]] &&
     choices+=('nodes:lists the nodes of the cluster')
   [[ $command == (''|'help') ]] &&
     choices+=('checks:shows the health of this node'\''s services')
   [[ $command == (''|'help') ]] &&
     choices+=('why:explains why an instance is in or out of rotation on this node')
-  [[ $command == (''|'help') ]] &&
-    choices+=('history:shows what has changed, when and why, as this node saw it')
-  [[ $command == ('history') ]] &&
-    flags+=('*--since=[shows all changes from this time on]:TIME:()')
-  [[ $command == ('history') ]] &&
-    flags+=('*--until=[shows the changes up to and including this time]:TIME:()')
-  [[ $command == ('history') ]] &&
-    flags+=('*--follow[keeps printing new changes]')
+  [[ $command == ('why') ]] &&
+    flags+=('*:SERVICE \[NODE\]:_serf_handler_names')
   [[ $command == (''|'help') ]] &&
     choices+=('tags:shows and changes the services that this node announces')
   [[ $command == ('tags'|'help tags') ]] &&
     choices+=('add:adds services to this node'\''s Serf tags')
+  [[ $command == ('tags add') ]] &&
+    flags+=('*:PRODUCT/SERVICE\[\:ADDR\]\[\:PORT\] ...:_serf_handler_names')
   [[ $command == ('tags'|'help tags') ]] &&
     choices+=('remove:removes services from this node'\''s Serf tags')
+  [[ $command == ('tags remove') ]] &&
+    flags+=('*:PRODUCT/SERVICE\[\:PORT\] ...:_serf_handler_names')
   [[ $command == ('tags'|'help tags') ]] &&
     choices+=('list:lists the services in this node'\''s Serf tags')
   [[ $command == (''|'help') ]] &&
     choices+=('drain:takes services of this node out of rotation')
   [[ $command == ('drain'|'undrain') ]] &&
     flags+=('*--wait[wait until all nodes have applied the change]')
+  [[ $command == ('drain'|'undrain') ]] &&
+    flags+=('*:\[SERVICE\]:_serf_handler_names')
   [[ $command == (''|'help') ]] &&
     choices+=('undrain:puts drained services of this node back into rotation')
   [[ $command == (''|'help') ]] &&
@@ -291,9 +301,9 @@ _serf-handler() {
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
     flags+=('*--timeout=[timeout for --wait (default\: as long as the nodes need)]:DURATION:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
-    flags+=('*--wait-for=[with --wait, wait only for these nodes; all nodes still get the change]:NODE\[,NODE...\]:()')
+    flags+=('*--wait-for=[with --wait, wait only for these nodes; all nodes still get the change]:NODE\[,NODE...\]:_serf_handler_names')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
-    flags+=('*--nodes=[alias for --wait-for]:NODE\[,NODE...\]:()')
+    flags+=('*--nodes=[alias for --wait-for; all nodes still get the change]:NODE\[,NODE...\]:_serf_handler_names')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete') ]] &&
     flags+=('*--tag=[with --wait, wait only for nodes with this tag; may be repeated]:KEY=REGEX:()')
   [[ $command == ('config publish'|'config set'|'config edit'|'config rollback'|'config delete'|'config import') ]] &&
@@ -363,7 +373,7 @@ _serf-handler() {
   [[ $command == ('haproxy'|'help haproxy') ]] &&
     choices+=('setup:configures HAProxy to balance requests over the instances of services')
   [[ $command == ('haproxy setup') ]] &&
-    flags+=('*--bind=[service and the address at which HAProxy accepts its requests; may be repeated]:SERVICE=ADDR\:PORT:()')
+    flags+=('*--bind=[service and the address at which HAProxy accepts its requests; may be repeated]:SERVICE=ADDR\:PORT:_serf_handler_names')
   [[ $command == ('haproxy setup') ]] &&
     flags+=('*--protocol=[protocol of the services (default http)]:http|tcp:(http tcp)')
   [[ $command == ('haproxy setup') ]] &&
@@ -382,6 +392,8 @@ _serf-handler() {
     flags+=('*:bash|zsh|fish:(bash zsh fish)')
   [[ $command == ('') ]] &&
     choices+=('help:shows the options of a command, with examples')
+  [[ $command == ('help') ]] &&
+    choices+=('settings:lists the settings that commands accept as options')
   [[ $command == ('') ]] &&
     choices+=('--version:shows the version')
   if (($#choices)); then

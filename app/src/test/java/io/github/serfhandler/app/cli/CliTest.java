@@ -157,7 +157,7 @@ class CliTest {
   @Test
   void printsHelpToStandardErrorWithoutACommand() {
     assertThat(run()).isEqualTo(ExitStatus.USAGE);
-    assertThat(err.toString(StandardCharsets.UTF_8)).contains("Commands:");
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("Inspect the cluster:");
     assertThat(out.toByteArray()).isEmpty();
   }
 
@@ -330,5 +330,16 @@ class CliTest {
             new PrintStream(err, false, StandardCharsets.UTF_8),
             Path.of("/dev/null"))
         .run(args);
+  }
+
+  @Test
+  void acceptsJsonOnlyWhereThereIsAFormat() {
+    assertThat(run("fake", "--json")).isEqualTo(ExitStatus.USAGE);
+    Command unused = command.find("fake").orElseThrow().options(Rows.FORMAT);
+    assertThat(run("fake", "--json", "thing")).isZero();
+    assertThat(requireNonNull(command.last).value(Rows.FORMAT)).isTrue();
+    assertThat(run("fake", "--json", "--format=table")).isZero();
+    assertThat(requireNonNull(command.last).value(Rows.FORMAT)).isFalse();
+    assertThat(run("fake", "--json=no")).isEqualTo(ExitStatus.USAGE);
   }
 }

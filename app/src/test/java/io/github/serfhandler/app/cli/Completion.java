@@ -22,6 +22,9 @@ public final class Completion {
   /** The result of {@link #words} for a placeholder that stands for a file name. */
   private static final String FILE = "FILE";
 
+  /** The result of {@link #words} for service or node names, which the program lists. */
+  private static final String NAMES = "NAMES";
+
   /** Each suggestion with the commands that it can follow. */
   private final Map<Suggestion, List<String>> suggestions = new LinkedHashMap<>();
 
@@ -51,12 +54,16 @@ public final class Completion {
       for (List<Setting<?>> flags : List.of(command.options(), command.settings())) {
         flags.forEach(flag -> suggest(name, flag.flag(), flag.type().placeholder(), flag.help()));
       }
+      if (command.options().contains(Rows.FORMAT)) {
+        suggest(name, "--json", "", "short for --format=json");
+      }
       suggest(name, "--help", "", "shows the options, with examples");
       if (!words(command.arguments()).isEmpty()) {
         suggest(name, "", command.arguments(), command.arguments());
       }
     }
     suggest("", "help", "", "shows the options of a command, with examples");
+    suggest("help", "settings", "", "lists the settings that commands accept as options");
     suggest("", "--version", "", "shows the version");
   }
 
@@ -77,6 +84,9 @@ public final class Completion {
    * for a file name.
    */
   private static String words(String placeholder) {
+    if (placeholder.matches(".*\\b(SERVICE|NODE)\\b.*")) {
+      return NAMES;
+    }
     return placeholder.matches("\\[?(FILE|DIR|JAR)\\b.*|.*\\[FILE]")
         ? FILE
         : placeholder.matches("[a-z]+(\\|[a-z]+)+") ? placeholder.replace('|', ' ') : "";
@@ -117,7 +127,10 @@ public final class Completion {
    */
   private static String zsh(Suggestion suggestion, List<String> commands) {
     String words = words(suggestion.value());
-    String action = words.equals(FILE) ? "_files" : "(" + words + ")";
+    String action =
+        words.equals(FILE)
+            ? "_files"
+            : words.equals(NAMES) ? "_serf_handler_names" : "(" + words + ")";
     String value =
         suggestion.value().isEmpty() ? "" : ":" + zshEscaped(suggestion.value()) + ":" + action;
     String flag =
@@ -140,7 +153,7 @@ public final class Completion {
   }
 
   private static String fish(Suggestion suggestion, List<String> commands) {
-    String words = words(suggestion.value());
+    String words = words(suggestion.value()).replace(NAMES, "(__serf_handler_names)");
     String option = suggestion.isFlag() ? " -l " + suggestion.word().substring(2) : "";
     String what =
         suggestion.word().isEmpty() || suggestion.isFlag()

@@ -43,6 +43,31 @@ class CompletionIT {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"bash", "zsh", "fish"})
+  void asksTheProgramForNamesAndHidesItsErrors(String shell) throws Exception {
+    // This stand-in replaces timeout too, so that the result does not depend on time.
+    for (String name : new String[] {"timeout", "serf-handler"}) {
+      Path program =
+          Files.writeString(
+              directory.resolve(name),
+              """
+        #!/bin/sh
+        echo warning >&2
+        case ${*} in
+          *' __complete why --rpc-addr=a:1 sh') echo shop/web ;;
+          *' __complete why web n' | *' __complete config set --nodes=n') echo node1 ;;
+        esac
+        """);
+      assertThat(program.toFile().setExecutable(true)).isTrue();
+    }
+    Path script = script(shell, new Commands());
+    assertThat(complete(shell, script, "serf-handler why --rpc-addr=a:1 sh")).isEqualTo("shop/web");
+    assertThat(complete(shell, script, "serf-handler why web n")).isEqualTo("node1");
+    assertThat(complete(shell, script, "serf-handler config set --nodes=n")).endsWith("node1");
+    assertThat(complete(shell, script, "serf-handler why --js")).isEqualTo("--json");
+  }
+
   private Path script(String shell, CommandTable table) throws IOException {
     return Files.writeString(directory.resolve("completion"), Completion.script(shell, table));
   }
@@ -58,7 +83,12 @@ class CompletionIT {
     Path output = directory.resolve("output");
     Process process =
         new ProcessBuilder(
-                shell, SCRIPTS.resolve("complete." + shell).toString(), script.toString(), line)
+                "env",
+                "PATH=" + directory + ":" + System.getenv("PATH"),
+                shell,
+                SCRIPTS.resolve("complete." + shell).toString(),
+                script.toString(),
+                line)
             .redirectInput(Path.of("/dev/null").toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())

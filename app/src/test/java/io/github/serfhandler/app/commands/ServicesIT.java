@@ -33,8 +33,10 @@ class ServicesIT {
     assertThat(none.out()).isEqualTo("[]\n");
     assertThat(none.err()).isEqualTo("no node announces \"nothing\"\n");
     assertThat(none.status()).isZero();
-    assertThat(Run.of("services", "web", rpc).err())
-        .isEqualTo("no node announces \"web\"; did you mean product1/web?\n");
+    assertThat(Run.of("services", "web", rpc, "--json").out())
+        .contains("product1")
+        .isEqualTo(Run.of("services", "product1/web", rpc, "--format=json").out());
+    assertThat(Run.of("__complete", "why", rpc, "product1/w").out()).isEqualTo("product1/web\n");
     assertThat(Run.of("services", rpc, "--products=prodct1").err())
         .isEqualTo("no node belongs to the product prodct1; did you mean product1?\n");
     assertThat(Run.of("nodes", rpc).out()).contains("g1").contains("alive");

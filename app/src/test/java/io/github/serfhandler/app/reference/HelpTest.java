@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class HelpTest {
   static List<String> commands() {
     List<String> names = new ArrayList<>(new Commands().names());
-    names.addAll(List.of("config", "dns", "haproxy", "tags", "watch"));
+    names.addAll(List.of("config", "dns", "haproxy", "tags", "watch", "settings"));
     names.add("serf-handler");
     return names;
   }

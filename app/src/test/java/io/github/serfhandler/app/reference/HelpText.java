@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,33 @@ final class HelpText {
   private static final Path FOLDER = Path.of("src/main/resources/io/github/serfhandler/app/help");
   private static final int MAX_WIDTH = 32;
 
+  /** The sections of the program's help. Every command or group must be in exactly one. */
+  private static final List<String> SECTIONS =
+      List.of(
+          "Inspect the cluster: status services nodes checks why ui doctor",
+          "Manage services: drain undrain tags run once",
+          "Manage configuration: config watch",
+          "Set up machines: init join invite leave remove rotate-keys haproxy dns",
+          "Run the daemon or generate files: agent render members",
+          "Run by other programs: event etcd prepare-serf",
+          "Help: completion help --version");
+
+  /** The settings that are the subject of a command, as patterns of keys by its first word. */
+  private static final Map<String, String> OWN_SETTINGS =
+      Map.of(
+          "watch",
+          "(watch|etcd)\\..*",
+          "etcd",
+          "(watch|etcd)\\..*",
+          "event",
+          "handlers\\..*",
+          "dns",
+          "dns\\..*",
+          "render",
+          "files\\..*",
+          "members",
+          "files\\..*");
+
   private HelpText() {}
 
   /** Returns the file of a command, a group or the program. */
@@ -30,6 +58,16 @@ final class HelpText {
   static String of(CommandTable table, String name) {
     if (name.equals("serf-handler")) {
       return ofProgram(table);
+    }
+    if (name.equals("settings")) {
+      return """
+          Settings are read from /etc/serf-handler/serf-handler.yml. A command also accepts the
+          settings that it uses as options, which take precedence; agent accepts all of them.
+          For their names in the file, see: man serf-handler.yml
+
+          Settings:
+          """
+          + rows(rows(table.find("agent").orElseThrow().settings()));
     }
     return table.group(name).isPresent()
         ? ofGroup(table, name, table.group(name).get())
@@ -63,6 +101,7 @@ final class HelpText {
           group, table.group(group).orElseGet(() -> table.find(name).orElseThrow().summary()));
     }
     commands.put("help COMMAND", "shows the options of a command, with examples");
+    commands.put("help settings", "lists the settings that commands accept as options");
     commands.put("--version", "shows the version");
     return """
     serf-handler is a daemon that runs beside the Serf agent on each node. It provides
@@ -71,10 +110,8 @@ final class HelpText {
 
     Usage:
       serf-handler COMMAND [OPTIONS]
-
-    Commands:
     """
-        + rows(commands)
+        + sections(commands)
         + """
 
         A product is a namespace for services and configuration. A node's "products" tag lists
@@ -86,6 +123,34 @@ final class HelpText {
         To try it in a private development cluster:
           serf-handler agent --dev
         """;
+  }
+
+  private static String sections(Map<String, String> commands) {
+    List<String> rest = new ArrayList<>(rows(commands).lines().toList());
+    StringBuilder out = new StringBuilder();
+    for (String section : SECTIONS) {
+      String[] parts = section.split(": ", 2);
+      out.append('\n').append(parts[0]).append(":\n");
+      for (String name : parts[1].split(" ", -1)) {
+        List<String> lines =
+            rest.stream().filter(row -> row.startsWith("  " + name + " ")).toList();
+        lines.forEach(line -> out.append(line).append('\n'));
+        rest.removeAll(lines);
+      }
+    }
+    if (!rest.isEmpty()) {
+      throw new IllegalStateException("add these commands to HelpText.SECTIONS: " + rest);
+    }
+    return out.toString();
+  }
+
+  /** Returns the settings that are a command's subject, or that its description or examples use. */
+  private static List<Setting<?>> ownSettings(Command command) {
+    List<String> words = List.of((description(command) + examples(command)).split("[^a-z-]+"));
+    String keys = OWN_SETTINGS.getOrDefault(command.name().split(" ", 2)[0], "");
+    return command.settings().stream()
+        .filter(one -> one.key().matches(keys) || words.contains(one.flag()))
+        .toList();
   }
 
   private static String ofGroup(CommandTable table, String group, String summary) {
@@ -110,12 +175,12 @@ final class HelpText {
 
   private static String of(Command command) {
     Map<String, String> options = rows(command.options());
+    rows(ownSettings(command)).forEach(options::putIfAbsent);
     options.put("-h, --help", "shows this help");
     String settings =
         command.settings().isEmpty()
             ? ""
-            : "\nSettings, which can also be set in /etc/serf-handler/serf-handler.yml:\n"
-                + rows(rows(command.settings()));
+            : "\nFor common settings such as --config, see: serf-handler help settings";
     return """
     %s
 

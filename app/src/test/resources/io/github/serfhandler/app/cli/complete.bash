@@ -2,5 +2,6 @@
 source "$1"
 read -r -a COMP_WORDS <<<"${2/=/ = }"
 COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+COMP_LINE=$2 COMP_POINT=${#2}
 _serf_handler
 printf '%s\n' "${COMPREPLY[@]}"

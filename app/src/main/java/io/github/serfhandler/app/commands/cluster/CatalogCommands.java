@@ -44,6 +44,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -75,8 +76,12 @@ public final class CatalogCommands {
     private static final Comparator<Row> ORDER =
         Comparator.comparing(Row::product).thenComparing(Row::service).thenComparing(Row::instance);
 
+    private String name() {
+      return product + "/" + service;
+    }
+
     private String key() {
-      return product + "/" + service + " " + instance;
+      return name() + " " + instance;
     }
 
     @Override
@@ -119,24 +124,15 @@ public final class CatalogCommands {
       }
       invocation
           .argument(0)
-          .ifPresent(
-              wanted -> {
-                String hint = hint(wanted, rows);
-                rows.removeIf(
-                    row ->
-                        !wanted.equals(row.product())
-                            && !wanted.equals(row.product() + "/" + row.service()));
-                if (rows.isEmpty()) {
-                  invocation.note("no node announces " + SafeText.quote(wanted) + hint);
-                }
-              });
+          .flatMap(name -> select(rows, name, catalog))
+          .ifPresent(invocation::note);
       table(rows, catalog, reasons(rows, client, invocation.settings()), isJson).print(invocation);
       if (!isJson && !isView) {
         invocation.out().flush();
         // Print the summary on standard error, because scripts read the table.
         counts(rows, catalog).forEach(invocation::note);
         Set<String> shown = new HashSet<>();
-        rows.forEach(row -> shown.add(row.product() + "/" + row.service()));
+        rows.forEach(row -> shown.add(row.name()));
         List<Problem> unreached =
             new ArrayList<>(
                 ClusterReport.uses(settings, client, catalog, shown).mergeProblems(List.of()));
@@ -166,8 +162,7 @@ public final class CatalogCommands {
   static List<String> counts(List<Row> rows, Catalog catalog) {
     Map<String, Integer> held = new HashMap<>();
     for (Row row : rows) {
-      held.merge(
-          row.product() + "/" + row.service(), row.status().equals(HELD) ? 1 : 0, Integer::sum);
+      held.merge(row.name(), row.status().equals(HELD) ? 1 : 0, Integer::sum);
     }
     List<String> lines = new ArrayList<>();
     RotationCount.of(catalog)
@@ -200,18 +195,28 @@ public final class CatalogCommands {
         .toList();
   }
 
-  /** Suggests the product or service that the user probably meant; empty if none is similar. */
-  private static String hint(String wanted, List<Row> rows) {
-    Set<String> names = new TreeSet<>();
+  /**
+   * Keeps the rows of a product, or else of the only service with this name. Returns a message if
+   * none remain.
+   */
+  static Optional<String> select(List<Row> rows, String typed, Catalog catalog) {
+    Set<String> names = new TreeSet<>(catalog.products());
+    Set<String> matches = new TreeSet<>();
     for (Row row : rows) {
-      String name = row.product() + "/" + row.service();
-      if (wanted.equals(row.service())) {
-        return NameSuggestions.suggestion(name);
+      names.addAll(List.of(row.product(), row.name()));
+      if (typed.equals(row.service())) {
+        matches.add(row.name());
       }
-      names.add(row.product());
-      names.add(name);
     }
-    return NameSuggestions.hint(wanted, List.copyOf(names));
+    boolean isShort = !names.remove(typed);
+    String wanted = isShort && matches.size() == 1 ? matches.iterator().next() : typed;
+    rows.removeIf(row -> !wanted.equals(row.product()) && !wanted.equals(row.name()));
+    String hint = NameSuggestions.hint(typed, List.copyOf(names));
+    String message =
+        isShort && matches.size() > 1
+            ? typed + " is ambiguous; specify one of " + String.join(", ", matches)
+            : "no node announces " + SafeText.quote(typed) + hint;
+    return rows.isEmpty() ? Optional.of(message) : Optional.empty();
   }
 
   /** Queries the nodes of the instances that are down for the reasons. */
@@ -259,14 +264,14 @@ public final class CatalogCommands {
     Set<String> reachable = new HashSet<>();
     for (Row row : rows) {
       if (results.reachable().contains(row.instance().endpoint())) {
-        reachable.add(row.product() + "/" + row.service());
+        reachable.add(row.name());
       }
     }
     rows.replaceAll(
         row ->
             row.status().equals(HELD)
                     && results.unreachable().contains(row.instance().endpoint())
-                    && reachable.contains(row.product() + "/" + row.service())
+                    && reachable.contains(row.name())
                 ? new Row(row.product(), row.service(), row.instance(), MemberStatus.FAILED.word())
                 : row);
   }

@@ -66,7 +66,10 @@ final class NodeResults {
   /** The former name of {@link #WAIT_FOR}. */
   static final Setting<List<String>> NODES =
       Setting.option(
-          "--nodes", ValueTypes.texts("NODE[,NODE...]", ","), null, "alias for --wait-for");
+          "--nodes",
+          ValueTypes.texts("NODE[,NODE...]", ","),
+          null,
+          "alias for --wait-for; all nodes still get the change");
 
   static final Setting<List<String>> TAG =
       Setting.option(
@@ -408,17 +411,15 @@ final class NodeResults {
    * Notes that unselected nodes also receive the update, since {@code --nodes} suggests otherwise.
    */
   private void explainSelection() {
-    SortedSet<String> others = ProductNodes.names();
-    others.addAll(fleet.of(update.key().product()));
-    others.removeAll(results.keySet());
-    boolean isSelection = invocation.given(NODES).isPresent() || invocation.given(TAG).isPresent();
-    if (isSelection && !others.isEmpty()) {
+    String product = update.key().product();
+    if (!results.keySet().containsAll(fleet.of(product))) {
       invocation.print(
-          "the other nodes of %s also receive the change: %s%s"
+          "all nodes of %s receive the change, not only the awaited nodes below%s"
               .formatted(
-                  update.key().product(),
-                  SafeText.escape(NodeReasons.names(others)),
-                  update.isDeletion() ? "" : "; to test it on one node first, use --rolling"));
+                  product,
+                  update.isDeletion()
+                      ? ""
+                      : "; to test a change on one node first, use --rolling"));
     }
   }
 
@@ -442,10 +443,10 @@ final class NodeResults {
   /** Prints the results as a table. */
   void print(boolean isSent) {
     if (!results.isEmpty()) {
-      table().printTable(invocation.out());
       if (isSent) {
         explainSelection();
       }
+      table().printTable(invocation.out());
     }
   }
 

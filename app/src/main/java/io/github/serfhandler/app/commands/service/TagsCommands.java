@@ -66,7 +66,8 @@ public final class TagsCommands {
               invocation.settings().value(SettingsTable.CONF_DIR),
               before -> {
                 ServiceTags after = before;
-                for (String entry : entries) {
+                for (String typed : entries) {
+                  String entry = withProduct(before.node(), typed);
                   ServiceTags next = change.apply(after, entry);
                   results.addAll(results(after, next, entry));
                   after = next;
@@ -80,6 +81,24 @@ public final class TagsCommands {
       explain(invocation, agent, done.before(), done.after());
     }
     return ExitStatus.DONE;
+  }
+
+  /**
+   * Adds the only product that has the service or, for a new one with a port, the node's only
+   * product.
+   */
+  static String withProduct(Node node, String entry) {
+    String name = ServiceTags.withoutPort(entry);
+    List<String> products =
+        node.services().stream()
+            .filter(one -> one.service().equals(name))
+            .map(ServiceRegistration::product)
+            .distinct()
+            .toList();
+    if (products.isEmpty() && entry.matches("[^/]+:[^/]+")) {
+      products = List.copyOf(node.products());
+    }
+    return products.size() == 1 ? products.get(0) + "/" + entry : entry;
   }
 
   private static int remove(Invocation invocation) throws IOException, InterruptedException {

@@ -3,6 +3,7 @@ package io.github.serfhandler.app.commands.setup;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.UsageException;
 import io.github.serfhandler.app.setup.Machine;
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.haproxy.Bind;
@@ -44,7 +45,7 @@ final class HaproxyBinds {
   }
 
   /** Returns the binds in a fixed order, and fails unless this node sees their services. */
-  static List<Bind> resolve(List<String> texts, ProductSubscription subscription) {
+  static List<Bind> resolve(List<String> texts, ProductSubscription subscription, Catalog catalog) {
     if (subscription.products().isEmpty() && subscription.observed().isEmpty()) {
       throw new FailedException(
           "this node has no product, so it sees no services; run serf-handler init or join first, or set products in "
@@ -54,12 +55,16 @@ final class HaproxyBinds {
     String own = products.isEmpty() ? "none" : String.join(", ", products);
     List<Bind> binds = new ArrayList<>();
     for (String text : texts) {
-      if (!hasProduct(text) && products.size() != 1) {
+      Set<String> owners = new TreeSet<>(products);
+      if (owners.size() > 1) {
+        owners.removeIf(product -> !catalog.services(product).contains(text.split("=", 2)[0]));
+      }
+      if (!hasProduct(text) && owners.size() != 1) {
         throw new FailedException(
-            "--bind %s needs a product, because this node does not have exactly one (it has: %s); write PRODUCT/%1$s"
+            "--bind %s needs a product, because this node does not have exactly one with this service (it has: %s); write PRODUCT/%1$s"
                 .formatted(text, own));
       }
-      Bind bind = parse(text, products.stream().findFirst().orElse(""));
+      Bind bind = parse(text, owners.stream().findFirst().orElse(""));
       ServiceName name = bind.service();
       if (!subscription.sees(name.product(), name.service())) {
         throw new FailedException(

@@ -51,7 +51,8 @@ public final class HaproxySetupCommand {
         new HaproxySetup(
             Machine.local(), settings, new HaproxyReadiness(new AgentClient(settings)));
     Snapshot snapshot = snapshot(invocation);
-    List<Bind> binds = HaproxyBinds.resolve(invocation.value(BIND), snapshot.subscription());
+    List<Bind> binds =
+        HaproxyBinds.resolve(invocation.value(BIND), snapshot.subscription(), snapshot.catalog());
     HaproxyBinds.warnings(binds, snapshot).forEach(invocation::warn);
     Mode protocol = invocation.value(PROTOCOL);
     boolean isDryRun = invocation.value(DRY_RUN);

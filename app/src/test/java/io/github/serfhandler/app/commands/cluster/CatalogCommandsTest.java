@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the output of {@code services} and {@code nodes}. */
 class CatalogCommandsTest {
@@ -236,5 +238,33 @@ class CatalogCommandsTest {
     rows.printTable(output);
     output.flush();
     return bytes.toString(StandardCharsets.UTF_8);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "web, shop/web,",
+    "blog, blog/db,",
+    "db, '', 'db is ambiguous; specify one of blog/db, shop/db'"
+  })
+  void selectsAProductOrAnUnambiguousService(String typed, String selected, String message) {
+    Catalog catalog =
+        Catalog.of(
+            List.of(
+                member("a", 1, MemberStatus.ALIVE, "svc", "shop/web,shop/blog,shop/db,blog/db")));
+    List<CatalogCommands.Row> rows = CatalogCommands.rows(catalog, GuardState.EMPTY, NOW);
+    assertThat(CatalogCommands.select(rows, typed, catalog).orElse(null)).isEqualTo(message);
+    assertThat(rows.stream().map(row -> row.product() + "/" + row.service()).toList())
+        .hasToString("[" + selected + "]");
+  }
+
+  @Test
+  void completesOnlyPlainNames() {
+    List<Node> nodes = Catalog.of(MEMBERS).nodes();
+    assertThat(NamesCommand.names(nodes, "NODE", "bare,te"))
+        .containsExactly("bare,test10", "bare,test2");
+    assertThat(NamesCommand.names(nodes, "SERVICE", ""))
+        .containsExactly("product1/web", "product2/public");
+    assertThat(NamesCommand.names(nodes, "SERVICE", "w")).containsExactly("web");
+    assertThat(NamesCommand.names(nodes, "PRODUCT/SERVICE[,...]", "w")).isEmpty();
   }
 }

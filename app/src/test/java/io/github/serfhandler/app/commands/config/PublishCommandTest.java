@@ -687,16 +687,14 @@ class PublishCommandTest {
     Run run = publish("--wait", "--nodes=node2", "--timeout=5s").assertDone();
     assertThat(run.out())
         .contains("node2   applied")
-        .endsWith(
-            "the other nodes of shop also receive the change: node1, node10; to test it on one node first, use --rolling\n");
+        .containsSubsequence("all nodes of shop receive the change", "use --rolling\nNODE");
     Request query = fleet.queries("config_updated").get(0);
     // Zero would select Serf's default timeout.
     assertThat(query.field("Timeout")).isNotEqualTo(0L);
     publish("--wait", "--wait-for=gone").assertFailed(1, "no alive node is named \"gone\"");
     String[] tags = {"--tag=role=^we", "--tag=products=blog"};
     run = publish("--wait", tags[0], tags[1]).assertDone();
-    assertThat(run.out())
-        .contains("node2   applied", "the other nodes of shop also receive the change");
+    assertThat(run.out()).contains("node2   applied", "all nodes of shop receive the change");
     publish("--wait", "--tag=role=db").assertFailed(1, "nothing was published", "with this tag");
   }
 

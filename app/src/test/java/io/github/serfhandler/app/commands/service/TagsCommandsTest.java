@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.service;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.app.cli.FailedException;
@@ -43,5 +44,18 @@ class TagsCommandsTest {
     assertThatThrownBy(() -> TagsCommands.remove(tags, "shop/mysql"))
         .isInstanceOf(FailedException.class)
         .hasMessageContaining("by the tag shop.mysql.service_port");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a/web:1, web, a/web",
+    "a/web:1, db:2, a/db:2",
+    "a/web:1, 8080, 8080",
+    "a/web:1, b/db:2, b/db:2",
+    "'a/web,b/web', web, web"
+  })
+  void addsAnUnambiguousProduct(String svc, String typed, String meant) {
+    ServiceTags tags = new ServiceTags(Map.of("products", "a", "svc", svc));
+    assertThat(TagsCommands.withProduct(tags.node(), typed)).isEqualTo(meant);
   }
 }

@@ -37,13 +37,15 @@ class HaproxyBindsTest {
   @Test
   void needsAProductIfTheNodeHasSeveral() {
     ProductSubscription two = ProductSubscription.of(List.of("shop", "blog"), List.of());
-    assertThatThrownBy(() -> HaproxyBinds.resolve(List.of("web=*:80"), two))
+    assertThatThrownBy(() -> HaproxyBinds.resolve(List.of("web=*:80"), two, Catalog.EMPTY))
         .hasMessageEndingWith("(it has: blog, shop); write PRODUCT/web=*:80");
   }
 
   @Test
   void pointsToInitIfTheNodeHasNoProduct() {
-    assertThatThrownBy(() -> HaproxyBinds.resolve(List.of("web=*:80"), ProductSubscription.NONE))
+    assertThatThrownBy(
+            () ->
+                HaproxyBinds.resolve(List.of("web=*:80"), ProductSubscription.NONE, Catalog.EMPTY))
         .hasMessageContaining("init or join");
   }
 
@@ -73,6 +75,15 @@ class HaproxyBindsTest {
   }
 
   private static List<Bind> resolve(String... texts) {
-    return HaproxyBinds.resolve(List.of(texts), SHOP);
+    return HaproxyBinds.resolve(List.of(texts), SHOP, Catalog.EMPTY);
+  }
+
+  @Test
+  void choosesTheOnlyProductThatHasTheService() {
+    Map<String, String> tags = Map.of("svc", "shop/web:80,crm/web:80");
+    Member member = new Member("a", InetAddress.getLoopbackAddress(), 1, tags, MemberStatus.ALIVE);
+    ProductSubscription two = ProductSubscription.of(List.of("shop", "blog"), List.of());
+    assertThat(HaproxyBinds.resolve(List.of("web=*:80"), two, Catalog.of(List.of(member))))
+        .hasToString("[shop/web=*:80]");
   }
 }
