@@ -32,7 +32,7 @@ _serf_handler() {
 |init|join|;--zone=;
 |init|join|;--docker;
 |init|join|;--dry-run;
-|init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
+|init|join|invite|leave|remove|rotate-keys|prepare-serf|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|completion|;--help;
 ||help|;join;
 |join|;--token-file=;FILE
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-addr=;
@@ -40,15 +40,15 @@ _serf_handler() {
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-auth-file=;FILE
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-agent-uid=;
 |join|invite|remove|rotate-keys|agent|event|members|render|once|etcd|status|services|nodes|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config status|config rollback|config delete|config import|watch etcd|watch dir|watch store|haproxy setup|doctor|;--rpc-timeout=;
-|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--config=;FILE
-|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--log-level=;error warn info debug
+|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--config=;FILE
+|join|invite|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|tags list|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|config keygen|watch etcd|watch dir|watch store|haproxy setup|dns setup|ui|doctor|;--log-level=;error warn info debug
 ||help|;invite;
 |invite|;--ttl=;
 |invite|rotate-keys|agent|doctor|;--keyring-file=;FILE
 ||help|;leave;
 |leave|;--yes;
 ||help|;remove;
-|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
+|remove|rotate-keys|agent|event|members|render|run|once|etcd|status|services|nodes|checks|why|history|tags add|tags remove|drain|undrain|config publish|config set|config edit|config get|config list|config status|config history|config diff|config rollback|config delete|config restore|config export|config import|watch etcd|watch dir|watch store|ui|doctor|;--conf-dir=;FILE
 |remove|;;NAMES
 ||help|;rotate-keys;
 ||help|;prepare-serf;
@@ -143,14 +143,19 @@ _serf_handler() {
 |status|;--watch;
 |status|;--wait;
 |status|drain|undrain|;--timeout=;
-|status|services|nodes|checks|why|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|doctor|;--format=;table json
-|status|services|nodes|checks|why|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|doctor|;--json;
+|status|services|nodes|checks|why|history|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|doctor|;--format=;table json
+|status|services|nodes|checks|why|history|tags list|config publish|config set|config edit|config list|config status|config history|config rollback|config delete|doctor|;--json;
 ||help|;services;
 |services|;;NAMES
 ||help|;nodes;
 ||help|;checks;
 ||help|;why;
 |why|;;NAMES
+||help|;history;
+|history|;--since=;
+|history|;--until=;
+|history|;--follow;
+|history|;;NAMES
 ||help|;tags;
 |tags|help tags|;add;
 |tags add|;;NAMES

@@ -28,7 +28,7 @@ _serf-handler() {
     flags+=('*--docker[discover containers; gives the service root-equivalent access]')
   [[ $command == ('init'|'join') ]] &&
     flags+=('*--dry-run[show the changes without making them]')
-  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'prepare-serf'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
+  [[ $command == ('init'|'join'|'invite'|'leave'|'remove'|'rotate-keys'|'prepare-serf'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor'|'completion') ]] &&
     flags+=('*--help[shows the options, with examples]')
   [[ $command == (''|'help') ]] &&
     choices+=('join:adds this machine to a cluster')
@@ -44,9 +44,9 @@ _serf-handler() {
     flags+=('*--rpc-agent-uid=[user ID of the Serf agent, if it runs as neither root nor the current user]:N:()')
   [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'once'|'etcd'|'status'|'services'|'nodes'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config status'|'config rollback'|'config delete'|'config import'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'doctor') ]] &&
     flags+=('*--rpc-timeout=[timeout for connections and requests to the Serf agent (default 10s)]:DURATION:()')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--config=[YAML settings file]:FILE:_files')
-  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
+  [[ $command == ('join'|'invite'|'remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'tags list'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'config keygen'|'watch etcd'|'watch dir'|'watch store'|'haproxy setup'|'dns setup'|'ui'|'doctor') ]] &&
     flags+=('*--log-level=[minimum level of log messages (default info)]:error|warn|info|debug:(error warn info debug)')
   [[ $command == (''|'help') ]] &&
     choices+=('invite:prints the command with which another machine joins')
@@ -60,7 +60,7 @@ _serf-handler() {
     flags+=('*--yes[confirm that this machine is to leave the cluster]')
   [[ $command == (''|'help') ]] &&
     choices+=('remove:makes the cluster forget a failed node')
-  [[ $command == ('remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
+  [[ $command == ('remove'|'rotate-keys'|'agent'|'event'|'members'|'render'|'run'|'once'|'etcd'|'status'|'services'|'nodes'|'checks'|'why'|'history'|'tags add'|'tags remove'|'drain'|'undrain'|'config publish'|'config set'|'config edit'|'config get'|'config list'|'config status'|'config history'|'config diff'|'config rollback'|'config delete'|'config restore'|'config export'|'config import'|'watch etcd'|'watch dir'|'watch store'|'ui'|'doctor') ]] &&
     flags+=('*--conf-dir=[directory for generated files, configuration and state (default conf)]:DIR:_files')
   [[ $command == ('remove') ]] &&
     flags+=('*:NODE:_serf_handler_names')
@@ -250,9 +250,9 @@ _serf-handler() {
     flags+=('*--wait[wait until the cluster has had no problems for 5 s]')
   [[ $command == ('status'|'drain'|'undrain') ]] &&
     flags+=('*--timeout=[maximum time for --wait (default\: until 1m passes without progress)]:DURATION:()')
-  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'doctor') ]] &&
+  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'history'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'doctor') ]] &&
     flags+=('*--format=[output format; --json is short for --format=json (default table)]:table|json:(table json)')
-  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'doctor') ]] &&
+  [[ $command == ('status'|'services'|'nodes'|'checks'|'why'|'history'|'tags list'|'config publish'|'config set'|'config edit'|'config list'|'config status'|'config history'|'config rollback'|'config delete'|'doctor') ]] &&
     flags+=('*--json[short for --format=json]')
   [[ $command == (''|'help') ]] &&
     choices+=('services:lists the service instances in the cluster and their states')
@@ -266,6 +266,16 @@ _serf-handler() {
     choices+=('why:explains why an instance is in or out of rotation on this node')
   [[ $command == ('why') ]] &&
     flags+=('*:SERVICE \[NODE\]:_serf_handler_names')
+  [[ $command == (''|'help') ]] &&
+    choices+=('history:shows what has changed, when and why, as this node saw it')
+  [[ $command == ('history') ]] &&
+    flags+=('*--since=[shows all changes from this time on]:TIME:()')
+  [[ $command == ('history') ]] &&
+    flags+=('*--until=[shows the changes up to and including this time]:TIME:()')
+  [[ $command == ('history') ]] &&
+    flags+=('*--follow[keeps printing new changes]')
+  [[ $command == ('history') ]] &&
+    flags+=('*:\[SERVICE \[NODE\]\]:_serf_handler_names')
   [[ $command == (''|'help') ]] &&
     choices+=('tags:shows and changes the services that this node announces')
   [[ $command == ('tags'|'help tags') ]] &&

@@ -23,7 +23,7 @@ final class HelpText {
   /** The sections of the program's help. Every command or group must be in exactly one. */
   private static final List<String> SECTIONS =
       List.of(
-          "Inspect the cluster: status services nodes checks why ui doctor",
+          "Inspect the cluster: status services nodes checks why history ui doctor",
           "Manage services: drain undrain tags run once",
           "Manage configuration: config watch",
           "Set up machines: init join invite leave remove rotate-keys haproxy dns",

@@ -66,7 +66,7 @@ public final class HistoryCommand {
             "history",
             "shows what has changed, when and why, as this node saw it",
             invocation -> new HistoryCommand(invocation).run())
-        .arguments("[SERVICE] [NODE]")
+        .arguments("[SERVICE [NODE]]")
         .options(SINCE, UNTIL, FOLLOW, Rows.FORMAT)
         .settings("conf_dir");
   }
