@@ -1,5 +1,8 @@
 package io.github.serfhandler.app;
 
+import io.github.serfhandler.problem.legacy.LegacyReasons;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.targetOwner;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -85,7 +88,19 @@ class ArchitectureTest {
     return Stream.of(names).map(name -> ROOT + name + "..").toArray(String[]::new);
   }
 
-  /** The client is a standalone library. */
+  /**
+ * Only the classes that read or write a message or a file convert between a reason and its released sentence. The three exempt methods examine problems, not reasons.
+ */
+@ArchTest
+static final ArchRule ONLY_CODECS_ENCODE_REASONS = noClasses().that().haveNameNotMatching(
+".*\\.(LegacyReasons"
+// Responses to queries, and status files
++ "|BatchResponse|ConsumerReports|DownReasons|DrainAckQuery|ReachabilityQuery|Progress"
+// The service record
++ "|RecordBuilder|DrainedServices.Drain|ServiceRegistration|NamedInstance)")
+.should().accessTargetWhere(targetOwner(type(LegacyReasons.class)).and(not(target(nameMatching("code|remedySeparator|commandStart")))));
+
+/** The client is a standalone library. */
   @ArchTest
   static final ArchRule THE_CLIENT_USES_NO_OTHER_PACKAGE =
       classes()

@@ -1,8 +1,8 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -17,10 +17,7 @@ import java.util.stream.Stream;
  * @param isRejected whether the instances reject the check request itself, so that they stay in
  *     rotation unchecked
  */
-public record Unreached(String service, SortedMap<String, String> reasons, boolean isRejected) {
-  /** The prefix of a reason when the instance accepts connections but returns a bad response. */
-  public static final String ANSWERS = LegacyReasons.ANSWERS;
-
+public record Unreached(String service, SortedMap<String, Reason> reasons, boolean isRejected) {
   public Unreached {
     reasons = Collections.unmodifiableSortedMap(new TreeMap<>(reasons));
   }
@@ -37,7 +34,7 @@ public record Unreached(String service, SortedMap<String, String> reasons, boole
                 .because(
                     reasons.firstKey()
                         + ": "
-                        + LegacyReasons.readFailure(reasons.getOrDefault(reasons.firstKey(), ""))
+                        + reasons.getOrDefault(reasons.firstKey(), Reason.NONE)
                             .text())
                 .fix("set host (files.render) to a host name that the application accepts"));
   }

@@ -15,7 +15,6 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
@@ -247,8 +246,8 @@ public final class HaproxyUpdater implements LiveUpdate {
           // The instance's own node already reports why it is down.
           .filter(server -> !server.instance().source().down())
           .forEach(server -> nodes.put(server.endpoint(), server.instance().node()));
-      SortedMap<String, String> reasons = new TreeMap<>();
-      SortedMap<String, String> rejections = new TreeMap<>();
+      SortedMap<String, Reason> reasons = new TreeMap<>();
+      SortedMap<String, Reason> rejections = new TreeMap<>();
       for (RunningServer server : actual) {
         String node = nodes.get(server.endpoint());
         if (node == null || !server.backend().equals(backend.name()) || server.isOutOfRotation()) {
@@ -262,9 +261,9 @@ public final class HaproxyUpdater implements LiveUpdate {
         }
         long since = server.stopped() ? failingSince.getOrDefault(server.path(), now) : now;
         if (REJECTED.matcher(check).find()) {
-          rejections.put(node, LegacyReasons.write(cause(check)));
+          rejections.put(node, cause(check));
         } else if (now - since >= GRACE_PERIOD.toNanos()) {
-          reasons.put(node, LegacyReasons.write(cause(check)));
+          reasons.put(node, cause(check));
         }
       }
       String service = backend.service().toString();

@@ -85,7 +85,10 @@ public record Reason(
     return new Reason(code, subject, ownAddress, since, detail, cause, verbatim);
   }
 
-  /** Returns whether a service is out of rotation on purpose, or returns without help. */
+  /** Returns whether this is {@link #NONE}. */
+public boolean isEmpty() { return equals(NONE); }
+
+/** Returns whether a service is out of rotation on purpose, or returns without help. */
   public boolean isPlanned() {
     return switch (code) {
       case DRAINED, SET_BY_HAND, AWAITING_CHECK, RETURNING -> true;

@@ -1,5 +1,6 @@
 package io.github.serfhandler.service;
 
+import java.util.Optional;
 import static io.github.serfhandler.problem.legacy.ResponseToken.NOT_YET;
 import static io.github.serfhandler.problem.legacy.ResponseToken.OK;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -69,9 +70,9 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
    *
    * @param snapshot this node's view of the cluster
    * @param pending supplies the reason why a local file or program may lag behind the snapshot; an
-   *     empty string if all are up to date
+   *     empty reason if all are up to date
    */
-  public String answer(Snapshot snapshot, Supplier<String> pending) {
+  public String answer(Snapshot snapshot, Supplier<Reason> pending) {
     List<String> wanted = new ArrayList<>(services);
     wanted.removeIf(one -> !snapshot.subscription().sees(product(one), name(one)));
     if (wanted.isEmpty() && !services.isEmpty()) {
@@ -99,11 +100,14 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
     if (inUse && !wanted.isEmpty()) {
       return NOT_YET.write(wanted.get(0) + " is not known yet");
     }
-    String reason = seen ? pending.get() : "";
+    String reason = seen ? LegacyReasons.write(pending.get()) : "";
     return reason.isEmpty() ? OK : NOT_YET.write(reason);
   }
 
-  /** Returns whether this query covers a service, which is given in the form {@code shop/web}. */
+  /** Reads from a response why the state has not been reached; empty if it gives no reason. */
+public static Optional<Reason> pending(String response) { return NOT_YET.read(response).map(LegacyReasons::readDrainAck); }
+
+/** Returns whether this query covers a service, which is given in the form {@code shop/web}. */
   public boolean isAbout(String service) {
     return services.isEmpty()
         || services.stream().anyMatch(one -> service.equals(product(one) + "/" + name(one)));

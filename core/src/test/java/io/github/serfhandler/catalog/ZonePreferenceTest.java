@@ -1,5 +1,6 @@
 package io.github.serfhandler.catalog;
 
+import io.github.serfhandler.problem.Reason;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.render.PrometheusRenderer;
@@ -80,9 +81,9 @@ class ZonePreferenceTest {
   void anUndrainInAnotherZoneIsConfirmed() {
     Snapshot snapshot = ALL.applyTo(Sites.of("a1 b1"));
 
-    assertThat(new DrainAckQuery("b1", List.of(), true).answer(snapshot, () -> "")).isEqualTo("ok");
+    assertThat(new DrainAckQuery("b1", List.of(), true).answer(snapshot, () -> Reason.NONE)).isEqualTo("ok");
     // This node would still fail over to the instance.
-    assertThat(new DrainAckQuery("b1", List.of(), false).answer(snapshot, () -> ""))
+    assertThat(new DrainAckQuery("b1", List.of(), false).answer(snapshot, () -> Reason.NONE))
         .contains("still in rotation");
   }
 }

@@ -34,7 +34,7 @@ class DrainAckQueryTest {
         new DrainAckQuery("web1", service.isEmpty() ? List.of() : List.of(service), inUse);
     assertThat(DrainAckQuery.parse(query.payload())).isEqualTo(query);
     Snapshot snapshot = new Snapshot("lb", catalog, catalog.view(subscription), Map.of());
-    return ResponseToken.NOT_YET.read(query.answer(snapshot, () -> pending)).orElse("ok");
+    return ResponseToken.NOT_YET.read(query.answer(snapshot, () -> Reason.other(pending))).orElse("ok");
   }
 
   @Test
@@ -70,12 +70,12 @@ class DrainAckQueryTest {
     ProductSubscription subscription = ProductSubscription.of(List.of("shop"), List.of());
     Snapshot snapshot = new Snapshot("lb", catalog, catalog.view(subscription), Map.of());
     DrainAckQuery known = new DrainAckQuery("web1", List.of("shop/web:80"), true);
-    assertThat(ResponseToken.NOT_YET.read(known.answer(snapshot, () -> "")))
+    assertThat(ResponseToken.NOT_YET.read(known.answer(snapshot, () -> Reason.NONE)))
         .hasValue(
             "shop/web:80 is not in rotation: its Serf agent reports that web1 has failed; check the network"
                 + " between them");
     DrainAckQuery unknown = new DrainAckQuery("web9", List.of("shop/web:80"), true);
-    assertThat(ResponseToken.NOT_YET.read(unknown.answer(snapshot, () -> "")))
+    assertThat(ResponseToken.NOT_YET.read(unknown.answer(snapshot, () -> Reason.NONE)))
         .hasValue("its Serf agent does not know web9");
   }
 

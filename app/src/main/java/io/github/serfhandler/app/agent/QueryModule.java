@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.app.doctor.KeyStorage;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.Queries;
@@ -18,7 +19,7 @@ record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)
     ClusterMonitor cluster = context.state().cluster();
     handlers.answerDrainQueries(
         query -> {
-          String reason = files.progress().reason();
+          Reason reason = files.progress().cause();
           return reason.isEmpty() && query.inUse() ? cluster.reach().unreached(query) : reason;
         });
     NodeQueries queries = handlers.queries();

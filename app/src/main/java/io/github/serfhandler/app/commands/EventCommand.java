@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands;
 
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -163,7 +164,7 @@ final class EventCommand implements Command.Work {
         Queries.DRAIN_ACK,
         query ->
             query
-                .answer(node.refreshFiles().snapshot(), node::problems)
+                .answer(node.refreshFiles().snapshot(), () -> Reason.other(node.problems()))
                 .getBytes(StandardCharsets.UTF_8));
     return queries;
   }

@@ -13,7 +13,6 @@ import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.ConnectProbe;
@@ -211,7 +210,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
     long wait;
     synchronized (this) {
       for (Target one : targets) {
-        reach.recordResult(one, failures.getOrDefault(one.instance().endpoint(), ""), begin);
+        String error = failures.getOrDefault(one.instance().endpoint(), "");
+boolean isRefused = error.equalsIgnoreCase(ConnectProbe.REFUSED);
+reach.recordResult(one, isRefused ? Reason.of(Reason.Code.REFUSED) : Reason.other(error), begin);
       }
       uses = List.copyOf(reach.uses(now));
       wait = Math.max(forGuard.isEmpty() ? reach.remaining(now) : 0, nextConnection - now);
@@ -301,7 +302,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
    * Returns why this node cannot reach the instances that a query expects to be in rotation; empty
    * if it reaches them.
    */
-  public String unreached(DrainAckQuery query) {
+  public Reason unreached(DrainAckQuery query) {
     List<UnconfirmedTarget> doubts;
     synchronized (this) {
       long now = nanoTime.getAsLong();
@@ -310,7 +311,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
     }
     worker.signal();
     if (!doubts.isEmpty()) {
-      return LegacyReasons.write(LegacyReasons.readDoubt(doubts.get(0).reason()));
+      return doubts.get(0).reason();
     }
     // Failures that only a load balancer detects, from the responses to its health checks.
     return uses.stream()
@@ -320,9 +321,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
             use ->
                 Reason.unreachable(
                     use.service(), "", use.unreached().getOrDefault(query.node(), Reason.NONE)))
-        .map(LegacyReasons::write)
-        .findFirst()
-        .orElse("");
+        .findFirst().orElse(Reason.NONE);
   }
 
   private static boolean isAbout(DrainAckQuery query, Instance instance) {

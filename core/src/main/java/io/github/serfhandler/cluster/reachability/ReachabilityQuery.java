@@ -1,5 +1,7 @@
 package io.github.serfhandler.cluster.reachability;
 
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.json.JsonArray;
@@ -50,7 +52,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
    * @param seconds how long connections have been failing; 0 if none has failed
    * @param isFailure whether the failures have lasted too long to be explained by a restart
    */
-  public record UnconfirmedTarget(String node, String reason, long seconds, boolean isFailure) {}
+  public record UnconfirmedTarget(String node, Reason reason, long seconds, boolean isFailure) {}
 
   public ReachabilityQuery {
     seconds = Map.copyOf(seconds);
@@ -105,7 +107,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
       JsonValue entry =
           JsonArray.of(
               JsonValue.of(doubt.node),
-              JsonValue.of(doubt.reason),
+              JsonValue.of(LegacyReasons.writeDoubt(doubt.reason)),
               JsonValue.of(doubt.seconds),
               JsonValue.of(doubt.isFailure));
       room -= entry.compact().getBytes(UTF_8).length + 1;
@@ -129,7 +131,7 @@ public record ReachabilityQuery(Map<String, Long> seconds) {
         doubts.add(
             new UnconfirmedTarget(
                 values.get(0).asText(),
-                ConsumerReports.text(values.get(1).asText()),
+                LegacyReasons.readDoubt(ConsumerReports.text(values.get(1).asText())),
                 values.get(2).asLong(),
                 values.get(3).asBoolean()));
       }

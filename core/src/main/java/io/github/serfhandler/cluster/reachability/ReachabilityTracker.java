@@ -10,7 +10,6 @@ import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -87,7 +86,7 @@ final class ReachabilityTracker {
     long triedAt;
 
     /** Why the last attempt failed; empty if it succeeded. */
-    String failure = "";
+    Reason failure = Reason.NONE;
 
     /** When the first failed attempt since the last success started. */
     long failingSince;
@@ -244,9 +243,9 @@ final class ReachabilityTracker {
     }
   }
 
-  private static String reason(ProbeState state, Map<String, Unreached> balancerFailures) {
+  private static Reason reason(ProbeState state, Map<String, Unreached> balancerFailures) {
     Unreached one = balancerFailures.get(state.service);
-    return one == null ? "" : one.reasons().getOrDefault(state.instance.node(), "");
+    return one == null ? Reason.NONE : one.reasons().getOrDefault(state.instance.node(), Reason.NONE);
   }
 
   /** Returns up to {@code max} targets for which a connection is due. */
@@ -283,7 +282,7 @@ final class ReachabilityTracker {
    *
    * @param failure the error; empty if the connection succeeded
    */
-  void recordResult(Target target, String failure, long begin) {
+  void recordResult(Target target, Reason failure, long begin) {
     for (ProbeState state : targetsOf(target.service()).states()) {
       if (state.instance.equals(target.instance())) {
         recordResult(state, failure, begin);
@@ -291,7 +290,7 @@ final class ReachabilityTracker {
     }
   }
 
-  private void recordResult(ProbeState state, String failure, long begin) {
+  private void recordResult(ProbeState state, Reason failure, long begin) {
     state.failingSince = state.failure.isEmpty() ? begin : state.failingSince;
     state.failure = failure;
     state.isTried = true;
@@ -316,14 +315,14 @@ final class ReachabilityTracker {
   }
 
   /** Returns why a target counts as unreachable; empty if it does not. */
-  private String failure(ProbeState state) {
+  private Reason failure(ProbeState state) {
     if (state.failure.isEmpty() && balancerFailures.isEmpty()) {
-      return "";
+      return Reason.NONE;
     }
     if (use(state.service).isChecked()) {
       return reason(state, balancerFailures);
     }
-    return state.failing() >= FAILURE_THRESHOLD.toNanos() ? state.failure : "";
+    return state.failing() >= FAILURE_THRESHOLD.toNanos() ? state.failure : Reason.NONE;
   }
 
   /** Returns whether a connection has failed but the failure is not yet confirmed. */
@@ -345,14 +344,13 @@ final class ReachabilityTracker {
     int reached = 0;
     boolean isInDoubt = false;
     for (ProbeState state : states) {
-      String failure = failure(state);
+      Reason failure = failure(state);
       if (failure.isEmpty()) {
         reached++;
         isInDoubt |= isInDoubt(state, now);
       } else {
         InetAddress own = state.instance.source().addr();
-        Reason reason = LegacyReasons.readFailure(failure);
-        unreached.put(state.instance.node(), own == null ? reason : reason.at(Addresses.text(own)));
+        unreached.put(state.instance.node(), own == null ? failure : failure.at(Addresses.text(own)));
       }
     }
     return new ConsumerReport(
@@ -408,7 +406,7 @@ final class ReachabilityTracker {
       boolean isFailure = !failure(state).isEmpty();
       if (state.failing() >= 0 && (isFailure || isInDoubt(state, now))) {
         long seconds = (now - state.failingSince) / SECOND;
-        doubts.add(doubt(state.target(), Reason.other(state.failure), seconds, isFailure));
+        doubts.add(doubt(state.target(), state.failure, seconds, isFailure));
       } else if (isOld && state.failing() < 0) {
         doubts.add(doubt(state.target(), Reason.of(Code.CONNECTING), 0, false));
       }
@@ -422,6 +420,6 @@ final class ReachabilityTracker {
     String address = Addresses.text(instance.addr()) + ":" + instance.port();
     Reason reason = Reason.unreachable(target.service(), address, cause);
     return new UnconfirmedTarget(
-        instance.node(), LegacyReasons.writeDoubt(reason), seconds, isFailure);
+        instance.node(), reason, seconds, isFailure);
   }
 }

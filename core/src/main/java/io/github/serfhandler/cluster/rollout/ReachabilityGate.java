@@ -8,7 +8,6 @@ import io.github.serfhandler.cluster.reachability.ReachabilityQuery;
 import io.github.serfhandler.cluster.reachability.ReachabilityQuery.UnconfirmedTarget;
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.cluster.rollout.RolloutCoordinator.Host;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -206,7 +205,7 @@ final class ReachabilityGate {
           for (UnconfirmedTarget doubt :
               consumer.doubts == null ? List.<UnconfirmedTarget>of() : consumer.doubts) {
             if (trial.isAbout(doubt, now)) {
-              found.add(Map.entry(doubt, LegacyReasons.readDoubt(doubt.reason()).text(name)));
+              found.add(Map.entry(doubt, doubt.reason().text(name)));
             }
           }
         });

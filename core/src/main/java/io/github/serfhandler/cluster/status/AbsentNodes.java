@@ -8,7 +8,6 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.Reason.Code;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -131,6 +130,6 @@ public final class AbsentNodes {
     return !node.services().isEmpty()
         && node.services().stream()
             .allMatch(
-                one -> one.down() && LegacyReasons.readDown(one.reason()).code() == Code.DRAINED);
+                one -> one.down() && one.decodedReason().code() == Code.DRAINED);
   }
 }

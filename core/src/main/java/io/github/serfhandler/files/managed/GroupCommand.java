@@ -9,7 +9,6 @@ import io.github.serfhandler.exec.ProgramRunner;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.util.RetrySchedule;
 import io.github.serfhandler.util.Sha256;
 import io.github.serfhandler.util.WorkerThread;
@@ -506,14 +505,12 @@ final class GroupCommand {
 
   /** Returns the progress of a run that the caller knows to be pending. Thread-safe. */
   Progress progress() {
-    String reason = cause();
-    if (reason.isEmpty()) {
-      Long start = slot;
+    Reason reason = Reason.other(cause()); if (reason.isEmpty()) { Long start = slot;
       long seconds = start == null ? 0 : (start - now()) / 1_000_000_000;
       String turn = seconds > 0 ? ", which is scheduled on this node in " + seconds + " s" : "";
-      reason = LegacyReasons.write(Reason.of(Code.WAITING, "", this + turn));
+      reason = Reason.of(Code.WAITING, "", this + turn);
     }
-    return last.progress.and(Progress.inProgress(reason));
+    return last.progress.and(new Progress(Progress.Stage.UNDER_WAY, reason));
   }
 
   /** Returns the last failure with the command's output; empty if there is no failure. */

@@ -1,5 +1,6 @@
 package io.github.serfhandler.handler.dispatch;
 
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
@@ -225,7 +226,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
    * @param pending returns why a file or program does not yet reflect the state that a query asks
    *     about; empty if all do
    */
-  public void answerDrainQueries(Function<DrainAckQuery, String> pending) {
+  public void answerDrainQueries(Function<DrainAckQuery, Reason> pending) {
     queries.register(
         Queries.DRAIN_ACK,
         query -> {
@@ -235,8 +236,8 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
         });
   }
 
-  private String pending(
-      PassResult pass, DrainAckQuery query, Function<DrainAckQuery, String> files) {
+  private Reason pending(
+      PassResult pass, DrainAckQuery query, Function<DrainAckQuery, Reason> files) {
     if (!pass.failures().isEmpty()) {
       return pass.failures().get(0);
     }

@@ -15,7 +15,6 @@ import io.github.serfhandler.cluster.UserTags;
 import io.github.serfhandler.network.api.Datacenter.NodeEntry;
 import io.github.serfhandler.network.api.Datacenter.ServiceEntry;
 import io.github.serfhandler.problem.Reason;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.util.http.HttpException;
 import io.github.serfhandler.util.http.ServerResponse;
@@ -285,7 +284,7 @@ final class CatalogData {
   }
 
   private static String reasonOf(Instance instance) {
-    return LegacyReasons.readDown(instance.source().reason()).text();
+    return instance.source().decodedReason().text();
   }
 
   private List<ServiceEntry> build(

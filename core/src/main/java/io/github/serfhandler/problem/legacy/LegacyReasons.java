@@ -19,9 +19,7 @@ import java.util.regex.Pattern;
  * text of one kind may contain a sentence of another. A reader accepts any text.
  */
 public final class LegacyReasons {
-  /** The prefix of {@link Code#BAD_RESPONSE}. */
-  public static final String ANSWERS = "it answers ";
-
+  private static final String ANSWERS = "it answers ";
   private static final String UNREACHABLE = "it does not reach ";
   private static final String FAIL_OPEN = "because all its instances are out of service";
   private static final String CONNECTING = "connecting";

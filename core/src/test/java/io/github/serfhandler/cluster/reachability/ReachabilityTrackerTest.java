@@ -1,5 +1,6 @@
 package io.github.serfhandler.cluster.reachability;
 
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import static io.github.serfhandler.catalog.Fixtures.member;
 import static io.github.serfhandler.client.MemberStatus.ALIVE;
 import static io.github.serfhandler.client.MemberStatus.FAILED;
@@ -62,7 +63,7 @@ public class ReachabilityTrackerTest {
       for (Target target : reach.due(10, now)) {
         String node = target.instance().node();
         connections.add(node + ":" + target.instance().port());
-        reach.recordResult(target, closed.contains(node) ? "connection refused" : "", now);
+        reach.recordResult(target, closed.contains(node) ? Reason.of(Code.REFUSED) : Reason.NONE, now);
       }
     }
     return List.copyOf(connections);
@@ -154,12 +155,12 @@ public class ReachabilityTrackerTest {
 
     closed.add("web1"); // This happens long after the last connection.
     reach.balancerFailures(
-        List.of(new Unreached("shop/web", new TreeMap<>(Map.of("web1", "no answer")), false)), now);
+        List.of(new Unreached("shop/web", new TreeMap<>(Map.of("web1", Reason.other("no answer"))), false)), now);
     assertThat(use().unreached()).isEqualTo(Map.of("web1", Reason.other("no answer")));
     unused = run(30);
     assertThat(doubts("web1", 60))
         .containsExactly(
-            new UnconfirmedTarget("web1", "shop/web at 10.0.0.1:80: connection refused", 29, true));
+            new UnconfirmedTarget("web1", LegacyReasons.readDoubt("shop/web at 10.0.0.1:80: connection refused"), 29, true));
   }
 
   @Test
@@ -169,7 +170,7 @@ public class ReachabilityTrackerTest {
     assertThat(doubts("web1", 120)).isEmpty();
     assertThat(doubts("web1", 5))
         .containsExactly(
-            new UnconfirmedTarget("web1", "shop/web at 10.0.0.1:80: connecting", 0, false));
+            new UnconfirmedTarget("web1", LegacyReasons.readDoubt("shop/web at 10.0.0.1:80: connecting"), 0, false));
     assertThat(run(2)).containsExactly("web1:80");
     assertThat(doubts("web1", 5)).isEmpty();
   }

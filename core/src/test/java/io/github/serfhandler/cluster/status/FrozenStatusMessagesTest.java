@@ -193,7 +193,7 @@ class FrozenStatusMessagesTest {
     }
     assertThat(all)
         .extracting(
-            UnconfirmedTarget::node, UnconfirmedTarget::reason, UnconfirmedTarget::isFailure)
+            UnconfirmedTarget::node, one -> LegacyReasons.writeDoubt(one.reason()), UnconfirmedTarget::isFailure)
         .contains(
             tuple("m2", "shop/closed at 127.0.0.2:8081: connection refused", true),
             tuple("m2", "shop/web at 127.0.0.2:8080: connecting", false));
@@ -215,7 +215,7 @@ class FrozenStatusMessagesTest {
         DrainAckQuery.parse(release.find(DrainAckQuery.NAME, "query", "shop/pair").bytes());
     assertThat(drain).isEqualTo(new DrainAckQuery("m2", List.of("shop/pair:8080"), false));
     assertThat(notYet("stays in use")).isEqualTo(Reason.of(Code.FAIL_OPEN, "shop/pair:8080", ""));
-    assertThat(drain.answer(snapshot, () -> ""))
+    assertThat(drain.answer(snapshot, () -> Reason.NONE))
         .isEqualTo(release.find(DrainAckQuery.NAME, "response", "stays in use").text());
   }
 

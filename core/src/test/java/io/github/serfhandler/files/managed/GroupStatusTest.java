@@ -1,5 +1,6 @@
 package io.github.serfhandler.files.managed;
 
+import io.github.serfhandler.problem.Reason;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.Unreached;
@@ -77,7 +78,7 @@ class GroupStatusTest {
 
   @Test
   void namesOnlyChecksThatTheApplicationRejects() {
-    SortedMap<String, String> reasons = new TreeMap<>(Map.of("web1", "it answers 400"));
+    SortedMap<String, Reason> reasons = new TreeMap<>(Map.of("web1", Reason.of(Reason.Code.BAD_RESPONSE, "", "400")));
     List<Unreached> unreached =
         List.of(new Unreached("shop/web", reasons, true), new Unreached("shop/db", reasons, false));
     assertThat(

@@ -1,5 +1,6 @@
 package io.github.serfhandler.handler.dispatch;
 
+import io.github.serfhandler.problem.Reason;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
@@ -870,7 +871,7 @@ class AgentHandlersTest {
     passed(member("self"));
     String question = new String(new DrainAckQuery("web1", List.of(), false).payload(), UTF_8);
     query(DrainAckQuery.NAME, question);
-    queues.answerDrainQueries(query -> "");
+    queues.answerDrainQueries(query -> Reason.NONE);
     query(DrainAckQuery.NAME, "no JSON");
     query(DrainAckQuery.NAME, question);
     assertThat(answers.take()).contains("ok");
@@ -894,7 +895,7 @@ class AgentHandlersTest {
             throw new HandlerException("the reload failed");
           }
         });
-    queues.answerDrainQueries(query -> "");
+    queues.answerDrainQueries(query -> Reason.NONE);
     passed(member("self"), member("web1", "svc=p/web:80"));
     String question = new String(new DrainAckQuery("web1", List.of(), false).payload(), UTF_8);
     String notYet = "agent not yet: the handler balancer is running or has failed; see the log";
@@ -920,7 +921,7 @@ class AgentHandlersTest {
             restarted.await();
           }
         });
-    queues.answerDrainQueries(query -> "");
+    queues.answerDrainQueries(query -> Reason.NONE);
     passed(member("self", "svc=p/web:80"));
     query(
         DrainAckQuery.NAME,

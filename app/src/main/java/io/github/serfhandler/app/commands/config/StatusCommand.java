@@ -1,5 +1,6 @@
 package io.github.serfhandler.app.commands.config;
 
+import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
@@ -16,7 +17,6 @@ import io.github.serfhandler.config.ConfigStatus.ProductStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.problem.Reason.Code;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -119,11 +119,11 @@ final class StatusCommand {
    * effect.
    */
   private static String unapplied(String reason) {
-    return LegacyReasons.readPending(reason).code() == Code.WAITING ? WAITING : NOT_APPLIED;
+    return Progress.decode(reason).code() == Code.WAITING ? WAITING : NOT_APPLIED;
   }
 
   private static @Nullable String text(String reason) {
-    return reason.isEmpty() ? null : LegacyReasons.readPending(reason).text();
+    return reason.isEmpty() ? null : Progress.decode(reason).text();
   }
 
   private SortedSet<String> nodes(String state) {

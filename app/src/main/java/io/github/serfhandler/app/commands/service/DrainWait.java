@@ -25,7 +25,6 @@ import io.github.serfhandler.cluster.reachability.DependencyQuery;
 import io.github.serfhandler.cluster.status.InstanceState;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.registry.LocalServices;
@@ -457,9 +456,7 @@ public final class DrainWait {
    * Returns why a node has not yet applied the change; empty if there is no need to wait for it.
    */
   private Optional<Reason> reasonOf(String node) {
-    return ResponseToken.NOT_YET
-        .read(answers.getOrDefault(node, ""))
-        .map(LegacyReasons::readDrainAck);
+    return DrainAckQuery.pending(answers.getOrDefault(node, ""));
   }
 
   private static String text(Map<String, Reason> reasons) {
