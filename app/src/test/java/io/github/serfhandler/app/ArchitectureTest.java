@@ -1,7 +1,5 @@
 package io.github.serfhandler.app;
 
-import io.github.serfhandler.problem.legacy.LegacyReasons;
-import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.targetOwner;
@@ -9,6 +7,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -24,6 +23,7 @@ import io.github.serfhandler.app.settings.LocalConfiguration;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.handler.LocalNode;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.stream.Stream;
 
 /** Checks the dependencies between packages, in all modules. */
@@ -89,18 +89,25 @@ class ArchitectureTest {
   }
 
   /**
- * Only the classes that read or write a message or a file convert between a reason and its released sentence. The three exempt methods examine problems, not reasons.
- */
-@ArchTest
-static final ArchRule ONLY_CODECS_ENCODE_REASONS = noClasses().that().haveNameNotMatching(
-".*\\.(LegacyReasons"
-// Responses to queries, and status files
-+ "|BatchResponse|ConsumerReports|DownReasons|DrainAckQuery|ReachabilityQuery|Progress"
-// The service record
-+ "|RecordBuilder|DrainedServices.Drain|ServiceRegistration|NamedInstance)")
-.should().accessTargetWhere(targetOwner(type(LegacyReasons.class)).and(not(target(nameMatching("code|remedySeparator|commandStart")))));
+   * Only the classes that read or write a message or a file convert between a reason and its
+   * released sentence. The three exempt methods examine problems, not reasons.
+   */
+  @ArchTest
+  static final ArchRule ONLY_CODECS_ENCODE_REASONS =
+      noClasses()
+          .that()
+          .haveNameNotMatching(
+              ".*\\.(LegacyReasons"
+                  // Responses to queries, and status files
+                  + "|BatchResponse|ConsumerReports|DownReasons|DrainAckQuery|ReachabilityQuery|Progress"
+                  // The service record
+                  + "|RecordBuilder|DrainedServices.Drain|ServiceRegistration|NamedInstance)")
+          .should()
+          .accessTargetWhere(
+              targetOwner(type(LegacyReasons.class))
+                  .and(not(target(nameMatching("code|remedySeparator|commandStart")))));
 
-/** The client is a standalone library. */
+  /** The client is a standalone library. */
   @ArchTest
   static final ArchRule THE_CLIENT_USES_NO_OTHER_PACKAGE =
       classes()

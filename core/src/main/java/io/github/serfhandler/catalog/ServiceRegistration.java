@@ -1,8 +1,8 @@
 package io.github.serfhandler.catalog;
 
+import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
-import io.github.serfhandler.catalog.InstanceMetadata.Weights;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -118,9 +118,11 @@ public record ServiceRegistration(
   }
 
   /** Decodes {@link #reason}, which is in the form of the service record. */
-public Reason decodedReason() { return LegacyReasons.readDown(reason); }
+  public Reason decodedReason() {
+    return LegacyReasons.readDown(reason);
+  }
 
-/** Returns a copy with the given reason for being down or having a warning. */
+  /** Returns a copy with the given reason for being down or having a warning. */
   public ServiceRegistration withReason(String why) {
     return new ServiceRegistration(
         product, service, port, weight, check, addr, down, starting, metadata, why);

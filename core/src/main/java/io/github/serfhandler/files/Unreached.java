@@ -1,8 +1,8 @@
 package io.github.serfhandler.files;
 
-import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.problem.Reason;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -34,8 +34,7 @@ public record Unreached(String service, SortedMap<String, Reason> reasons, boole
                 .because(
                     reasons.firstKey()
                         + ": "
-                        + reasons.getOrDefault(reasons.firstKey(), Reason.NONE)
-                            .text())
+                        + reasons.getOrDefault(reasons.firstKey(), Reason.NONE).text())
                 .fix("set host (files.render) to a host name that the application accepts"));
   }
 }

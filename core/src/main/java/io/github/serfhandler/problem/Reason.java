@@ -86,9 +86,11 @@ public record Reason(
   }
 
   /** Returns whether this is {@link #NONE}. */
-public boolean isEmpty() { return equals(NONE); }
+  public boolean isEmpty() {
+    return equals(NONE);
+  }
 
-/** Returns whether a service is out of rotation on purpose, or returns without help. */
+  /** Returns whether a service is out of rotation on purpose, or returns without help. */
   public boolean isPlanned() {
     return switch (code) {
       case DRAINED, SET_BY_HAND, AWAITING_CHECK, RETURNING -> true;

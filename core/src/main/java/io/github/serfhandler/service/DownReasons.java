@@ -8,6 +8,7 @@ import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.Map;
 import java.util.Optional;
@@ -38,17 +39,15 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
   /**
    * Returns why an instance is out of service, or empty if its node gave no reason. The node's
    * response, which covers only the services in its Serf tags, takes precedence over its service
-   * record.
+   * record, unless both report a drain: the response may be truncated or have an earlier reason.
    */
   public Optional<Reason> of(String product, String service, Instance instance) {
     Map<String, Reason> reasons = byNode.getOrDefault(instance.node(), Map.of());
-    return Optional.ofNullable(
-            reasons.get(key(new ServiceRegistration(product, service, instance.port()))))
-        .or(
-            () ->
-                Optional.of(instance.source().reason())
-                    .filter(text -> !text.isEmpty())
-                    .map(LegacyReasons::readDown));
+    Reason recorded = instance.source().decodedReason();
+    Reason answer = reasons.get(key(new ServiceRegistration(product, service, instance.port())));
+    return answer == null || (answer.code() == Code.DRAINED && recorded.code() == Code.DRAINED)
+        ? Optional.of(recorded).filter(reason -> !reason.isEmpty())
+        : Optional.of(answer);
   }
 
   /** Returns one attribute of the reasons, such as their text, as an object for each node. */

@@ -1,6 +1,5 @@
 package io.github.serfhandler.service;
 
-import java.util.Optional;
 import static io.github.serfhandler.problem.legacy.ResponseToken.NOT_YET;
 import static io.github.serfhandler.problem.legacy.ResponseToken.OK;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -18,6 +17,7 @@ import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.service.tags.ServiceTags;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -105,9 +105,11 @@ public record DrainAckQuery(String node, List<String> services, boolean inUse) {
   }
 
   /** Reads from a response why the state has not been reached; empty if it gives no reason. */
-public static Optional<Reason> pending(String response) { return NOT_YET.read(response).map(LegacyReasons::readDrainAck); }
+  public static Optional<Reason> pending(String response) {
+    return NOT_YET.read(response).map(LegacyReasons::readDrainAck);
+  }
 
-/** Returns whether this query covers a service, which is given in the form {@code shop/web}. */
+  /** Returns whether this query covers a service, which is given in the form {@code shop/web}. */
   public boolean isAbout(String service) {
     return services.isEmpty()
         || services.stream().anyMatch(one -> service.equals(product(one) + "/" + name(one)));

@@ -1,8 +1,8 @@
 package io.github.serfhandler.catalog;
 
-import io.github.serfhandler.problem.Reason;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.render.PrometheusRenderer;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.testing.Sites;
@@ -81,7 +81,8 @@ class ZonePreferenceTest {
   void anUndrainInAnotherZoneIsConfirmed() {
     Snapshot snapshot = ALL.applyTo(Sites.of("a1 b1"));
 
-    assertThat(new DrainAckQuery("b1", List.of(), true).answer(snapshot, () -> Reason.NONE)).isEqualTo("ok");
+    assertThat(new DrainAckQuery("b1", List.of(), true).answer(snapshot, () -> Reason.NONE))
+        .isEqualTo("ok");
     // This node would still fail over to the instance.
     assertThat(new DrainAckQuery("b1", List.of(), false).answer(snapshot, () -> Reason.NONE))
         .contains("still in rotation");

@@ -42,4 +42,16 @@ class DownReasonsTest {
             (service, reason) ->
                 assertThat(LegacyReasons.readDown(reason.asText()).code()).isEqualTo(Code.DRAINED));
   }
+
+  @Test
+  void theRecordHasTheCurrentReasonOfADrain() {
+    Reason drain = Reason.since(Code.DRAINED, Instant.EPOCH, "by alice: new disks");
+    ServiceRegistration web =
+        new ServiceRegistration("shop", "web", 80).withReason(LegacyReasons.write(drain));
+    Reason earlier = Reason.since(Code.DRAINED, Instant.EPOCH, "by bob");
+    DownReasons asked = new DownReasons(Map.of("n1", Map.of("shop/web:80", earlier)));
+    assertThat(
+            asked.of("shop", "web", new Instance("n1", InetAddress.getLoopbackAddress(), 80, web)))
+        .contains(drain);
+  }
 }

@@ -34,7 +34,9 @@ class DrainAckQueryTest {
         new DrainAckQuery("web1", service.isEmpty() ? List.of() : List.of(service), inUse);
     assertThat(DrainAckQuery.parse(query.payload())).isEqualTo(query);
     Snapshot snapshot = new Snapshot("lb", catalog, catalog.view(subscription), Map.of());
-    return ResponseToken.NOT_YET.read(query.answer(snapshot, () -> Reason.other(pending))).orElse("ok");
+    return ResponseToken.NOT_YET
+        .read(query.answer(snapshot, () -> Reason.other(pending)))
+        .orElse("ok");
   }
 
   @Test

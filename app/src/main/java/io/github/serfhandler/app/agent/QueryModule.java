@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.agent;
 
-import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.app.doctor.KeyStorage;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.cluster.Queries;
@@ -10,6 +9,7 @@ import io.github.serfhandler.files.managed.ManagedFiles;
 import io.github.serfhandler.handler.dispatch.AgentHandlers;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
 import io.github.serfhandler.membership.MembershipReport;
+import io.github.serfhandler.problem.Reason;
 
 /** Responds to the queries of other nodes about this node's files, services and status. */
 record QueryModule(Context context, AgentHandlers handlers, ManagedFiles files)

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.commands;
 
-import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.FailedException;
@@ -31,6 +30,7 @@ import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.ForkedEvent;
 import io.github.serfhandler.handler.dispatch.NodeQueries;
 import io.github.serfhandler.handler.dispatch.OneShotRun;
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.service.replication.DirectMessages;

@@ -258,7 +258,8 @@ class LocalServiceCommandsTest {
 
   private String drain(SocketAddress server, long until) throws Exception {
     String body =
-        new DrainRequest(null, /* inUse= */ false, "", /* mustExist= */ false)
+        new DrainRequest(
+                null, /* inUse= */ false, "", /* keepsReason= */ false, /* mustExist= */ false)
             .json()
             .with(CommandRoutes.CONF_DIR, JsonValue.of(conf.toString()))
             .with(CommandRoutes.UNTIL, JsonValue.of(until))
@@ -707,5 +708,21 @@ class LocalServiceCommandsTest {
       Run.of(command, "mysql", "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr())
           .assertFailed(1, "this node has no service \"mysql\"; it has shop/web:80\n");
     }
+  }
+
+  @Test
+  void drainSavesItsReasonWithoutADaemon() throws Exception {
+    agent.members(FakeMember.named("fake").withTag("products", "shop"));
+    assertThat(registered(conf).services()).isNotEmpty();
+    Path saved = conf.resolve(".serf-handler/drain-reasons.json");
+    Files.writeString(conf.resolve("socket.yml"), "");
+    assertThat(withSocket("drain", "--reason=new\ndisks").status()).isZero();
+    assertThat(withSocket("drain", "--timeout=1h").status()).isZero();
+    assertThat(saved).content().containsPattern("\"by .+: new disks\"");
+    assertThat(withSocket("drain", "--reason=" + "x".repeat(999)).err())
+        .contains("truncated to 120", "the reason is saved");
+    assertThat(saved).content().contains("x".repeat(100)).doesNotContain("x".repeat(121));
+    assertThat(withSocket("drain", "--reason=").status()).isZero();
+    assertThat(saved).content().doesNotContain("xxx");
   }
 }

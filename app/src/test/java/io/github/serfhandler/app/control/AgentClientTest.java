@@ -45,7 +45,13 @@ class AgentClientTest {
         assertThat(agent.status("status.json").orElseThrow().required("pid").asLong()).isEqualTo(7);
       }
       assertThat(
-              agent.order(new DrainRequest(null, /* inUse= */ false, "", /* mustExist= */ false)))
+              agent.order(
+                  new DrainRequest(
+                      null,
+                      /* inUse= */ false,
+                      "",
+                      /* keepsReason= */ false,
+                      /* mustExist= */ false)))
           .isEmpty();
       assertThat(agent.timeoutWarning().orElseThrow()).contains(conf + " does not respond");
       int questions = 0;

@@ -207,6 +207,13 @@ class HealthIT {
             assertThat(critical())
                 .contains("\"Output\":\"check failed at 2", "\"Output\":\"drained since 2"));
 
+    assertThat(run("drain", "jobs", "--reason=TICKET-7").status()).isZero();
+    Waiting.until(
+        "the new reason",
+        () ->
+            assertThat(Run.of("status", "--rpc-addr=" + second.rpcAddr()).out())
+                .contains("TICKET-7"));
+
     Path drained = temp.resolve("conf/.serf-handler/drained.json");
     String old = Files.readString(drained).strip().replaceAll("\\d{4}-", "2001-");
     Files.move(

@@ -211,8 +211,9 @@ public final class ReachabilityMonitor implements AutoCloseable {
     synchronized (this) {
       for (Target one : targets) {
         String error = failures.getOrDefault(one.instance().endpoint(), "");
-boolean isRefused = error.equalsIgnoreCase(ConnectProbe.REFUSED);
-reach.recordResult(one, isRefused ? Reason.of(Reason.Code.REFUSED) : Reason.other(error), begin);
+        boolean isRefused = error.equalsIgnoreCase(ConnectProbe.REFUSED);
+        reach.recordResult(
+            one, isRefused ? Reason.of(Reason.Code.REFUSED) : Reason.other(error), begin);
       }
       uses = List.copyOf(reach.uses(now));
       wait = Math.max(forGuard.isEmpty() ? reach.remaining(now) : 0, nextConnection - now);
@@ -321,7 +322,8 @@ reach.recordResult(one, isRefused ? Reason.of(Reason.Code.REFUSED) : Reason.othe
             use ->
                 Reason.unreachable(
                     use.service(), "", use.unreached().getOrDefault(query.node(), Reason.NONE)))
-        .findFirst().orElse(Reason.NONE);
+        .findFirst()
+        .orElse(Reason.NONE);
   }
 
   private static boolean isAbout(DrainAckQuery query, Instance instance) {

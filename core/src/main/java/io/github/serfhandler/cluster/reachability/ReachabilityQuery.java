@@ -1,13 +1,13 @@
 package io.github.serfhandler.cluster.reachability;
 
-import io.github.serfhandler.problem.Reason;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

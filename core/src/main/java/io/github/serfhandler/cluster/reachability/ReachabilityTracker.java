@@ -245,7 +245,9 @@ final class ReachabilityTracker {
 
   private static Reason reason(ProbeState state, Map<String, Unreached> balancerFailures) {
     Unreached one = balancerFailures.get(state.service);
-    return one == null ? Reason.NONE : one.reasons().getOrDefault(state.instance.node(), Reason.NONE);
+    return one == null
+        ? Reason.NONE
+        : one.reasons().getOrDefault(state.instance.node(), Reason.NONE);
   }
 
   /** Returns up to {@code max} targets for which a connection is due. */
@@ -350,7 +352,8 @@ final class ReachabilityTracker {
         isInDoubt |= isInDoubt(state, now);
       } else {
         InetAddress own = state.instance.source().addr();
-        unreached.put(state.instance.node(), own == null ? failure : failure.at(Addresses.text(own)));
+        unreached.put(
+            state.instance.node(), own == null ? failure : failure.at(Addresses.text(own)));
       }
     }
     return new ConsumerReport(
@@ -419,7 +422,6 @@ final class ReachabilityTracker {
     Instance instance = target.instance();
     String address = Addresses.text(instance.addr()) + ":" + instance.port();
     Reason reason = Reason.unreachable(target.service(), address, cause);
-    return new UnconfirmedTarget(
-        instance.node(), reason, seconds, isFailure);
+    return new UnconfirmedTarget(instance.node(), reason, seconds, isFailure);
   }
 }

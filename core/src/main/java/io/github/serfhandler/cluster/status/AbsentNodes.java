@@ -129,7 +129,6 @@ public final class AbsentNodes {
   private static boolean isDrained(Node node) {
     return !node.services().isEmpty()
         && node.services().stream()
-            .allMatch(
-                one -> one.down() && one.decodedReason().code() == Code.DRAINED);
+            .allMatch(one -> one.down() && one.decodedReason().code() == Code.DRAINED);
   }
 }

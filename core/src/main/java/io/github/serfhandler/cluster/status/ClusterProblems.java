@@ -192,7 +192,7 @@ public final class ClusterProblems {
       addSplitOff();
       addServices();
       addGuard();
-      problems.addAll(ForgottenDrains.of(snapshot.catalog(), evidence.reasons, now));
+      problems.addAll(ForgottenDrains.of(snapshot.catalog(), evidence.reasons, undrainable, now));
     }
     addTags();
     if (alive > KnownNodes.MAX_NODES) {

@@ -14,44 +14,56 @@ import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Finds the services that were drained more than a day ago. Stateless. */
+/** Reports drains as notes, so that they are not forgotten. Stateless. */
 final class ForgottenDrains {
   private ForgottenDrains() {}
 
   /**
-   * Returns one note for each drain that is more than a day old, naming its services.
+   * Returns one note for each drain, naming its services. The code changes after a day.
    *
+   * @param reported the services whose recent drains another problem already shows
    * @param now the current time in epoch milliseconds
    */
-  static List<Problem> of(Catalog catalog, DownReasons reasons, long now) {
+  static List<Problem> of(Catalog catalog, DownReasons reasons, Set<String> reported, long now) {
     List<Problem> notes = new ArrayList<>();
     for (Node node : catalog.nodes()) {
-      Map<String, Set<String>> byReason = new TreeMap<>();
+      Map<Reason, Set<String>> byReason = new TreeMap<>(Comparator.comparing(Reason::text));
       for (ServiceRegistration one :
-          node.status() == MemberStatus.ALIVE ? node.down() : List.<ServiceRegistration>of()) {
-        reasons
-            .of(one.product(), one.service(), node.instance(one))
-            .filter(reason -> isOld(reason, now))
-            .ifPresent(
-                reason ->
-                    byReason
-                        .computeIfAbsent(reason.text(), same -> new TreeSet<>())
-                        .add(one.product() + "/" + one.service()));
+          node.status() == MemberStatus.ALIVE ? node.services() : List.<ServiceRegistration>of()) {
+        Map<String, Reason> named = new TreeMap<>();
+        if (one.down()) {
+          reasons
+              .of(one.product(), one.service(), node.instance(one))
+              .ifPresent(reason -> named.put(one.product() + "/" + one.service(), reason));
+        } else if (one.metadata().listing().entries().size() > 1) {
+          NamedInstance.of(node.name(), one).forEach(id -> named.put(id.name(), id.reason()));
+        }
+        named.forEach(
+            (name, reason) -> {
+              if (reason.code() == Code.DRAINED
+                  && (isOld(reason, now) || !reported.contains(name))) {
+                byReason.computeIfAbsent(reason, same -> new TreeSet<>()).add(name);
+              }
+            });
       }
       byReason.forEach(
           (reason, names) ->
               notes.add(
                   Problem.of(
                           Severity.NOTE,
-                          ProblemCode.DRAIN_FORGOTTEN,
-                          "drained for more than a day: " + Names.of(names))
-                      .because(reason)
+                          isOld(reason, now)
+                              ? ProblemCode.DRAIN_FORGOTTEN
+                              : ProblemCode.SERVICE_DRAINED,
+                          (isOld(reason, now) ? "drained for more than a day: " : "drained: ")
+                              + Names.of(names))
+                      .because(reason.text())
                       .fix(
                           "if the drain is no longer needed, run on that node: serf-handler undrain"
                               + (names.size() == 1 && node.down().size() < node.services().size()
@@ -64,8 +76,6 @@ final class ForgottenDrains {
 
   private static boolean isOld(Reason reason, long now) {
     Instant since = reason.since();
-    return reason.code() == Code.DRAINED
-        && since != null
-        && since.isBefore(Instant.ofEpochMilli(now).minus(Duration.ofDays(1)));
+    return since != null && since.isBefore(Instant.ofEpochMilli(now).minus(Duration.ofDays(1)));
   }
 }

@@ -3,6 +3,7 @@ package io.github.serfhandler.cluster.status;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.ClusterQuery;
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
@@ -150,7 +152,14 @@ public final class ReasonQueries implements AutoCloseable {
     asked.forEach(
         (name, node) -> {
           if (node.reasons != null) {
-            reasons.put(name, node.reasons);
+            // A second drain changes the reason in the service record, but not the tag.
+            Map<String, Reason> known = new TreeMap<>(node.reasons);
+            for (ServiceRegistration one : latest.node(name).map(Node::down).orElse(List.of())) {
+              if (one.decodedReason().code() == Reason.Code.DRAINED) {
+                known.put(DownReasons.key(one), one.decodedReason());
+              }
+            }
+            reasons.put(name, known);
           }
         });
     return new DownReasons(reasons);

@@ -505,7 +505,9 @@ final class GroupCommand {
 
   /** Returns the progress of a run that the caller knows to be pending. Thread-safe. */
   Progress progress() {
-    Reason reason = Reason.other(cause()); if (reason.isEmpty()) { Long start = slot;
+    Reason reason = Reason.other(cause());
+    if (reason.isEmpty()) {
+      Long start = slot;
       long seconds = start == null ? 0 : (start - now()) / 1_000_000_000;
       String turn = seconds > 0 ? ", which is scheduled on this node in " + seconds + " s" : "";
       reason = Reason.of(Code.WAITING, "", this + turn);

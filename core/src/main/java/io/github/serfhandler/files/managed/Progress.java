@@ -2,12 +2,13 @@ package io.github.serfhandler.files.managed;
 
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
+
 /**
  * This node's progress in applying a change. A change is fully applied when the files reflect it,
  * the programs have read the files, and the commands have run. Immutable.
  *
- * @param cause one line that says what is outstanding and why; it contains no configuration
- *     values, because other nodes display it; empty if the change is fully applied
+ * @param cause one line that says what is outstanding and why; it contains no configuration values,
+ *     because other nodes display it; empty if the change is fully applied
  */
 public record Progress(Stage stage, Reason cause) {
   /** Nothing is left to do. */
@@ -30,15 +31,21 @@ public record Progress(Stage stage, Reason cause) {
     FAILED
   }
 
-  public Progress(Stage stage, String text) { this(stage, Reason.other(text)); }
+  public Progress(Stage stage, String text) {
+    this(stage, Reason.other(text));
+  }
 
-/** Encodes the cause for status files and for responses to other nodes. */
-public String reason() { return LegacyReasons.write(cause); }
+  /** Encodes the cause for status files and for responses to other nodes. */
+  public String reason() {
+    return LegacyReasons.write(cause);
+  }
 
-/** Decodes the result of {@link #reason}. */
-public static Reason decode(String reason) { return LegacyReasons.readPending(reason); }
+  /** Decodes the result of {@link #reason}. */
+  public static Reason decode(String reason) {
+    return LegacyReasons.readPending(reason);
+  }
 
-/** Returns the progress of work that is still in progress. */
+  /** Returns the progress of work that is still in progress. */
   public static Progress inProgress(String reason) {
     return new Progress(Stage.UNDER_WAY, reason);
   }

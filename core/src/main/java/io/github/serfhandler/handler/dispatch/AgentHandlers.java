@@ -1,6 +1,5 @@
 package io.github.serfhandler.handler.dispatch;
 
-import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
@@ -35,6 +34,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.util.MetricSink;
@@ -239,7 +239,7 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
   private Reason pending(
       PassResult pass, DrainAckQuery query, Function<DrainAckQuery, Reason> files) {
     if (!pass.failures().isEmpty()) {
-      return pass.failures().get(0);
+      return Reason.other(pass.failures().get(0));
     }
     List<Handler> handlers = proxy.handlersFor(node.self().roles());
     for (HandlerQueue queue : queues.values()) {
@@ -248,9 +248,10 @@ public final class AgentHandlers implements SnapshotListener, AutoCloseable {
           && !queue.hasProcessed(newest)) {
         String delay = queue.delay();
         queue.retryFailed();
-        return delay.isEmpty()
-            ? "the handler " + handler.name() + " is running or has failed; see the log"
-            : delay;
+        return Reason.other(
+            delay.isEmpty()
+                ? "the handler " + handler.name() + " is running or has failed; see the log"
+                : delay);
       }
     }
     return files.apply(query);

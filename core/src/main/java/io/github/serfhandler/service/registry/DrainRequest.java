@@ -22,10 +22,11 @@ import org.jspecify.annotations.Nullable;
  * @param typed the service, container or ID as the user typed it; null for all services of the node
  * @param inUse true to undrain, false to drain
  * @param reason the reason to show while the service is drained
+ * @param keepsReason whether an earlier drain by an operator keeps its reason
  * @param mustExist false if the service may register later
  */
 public record DrainRequest(
-    @Nullable String typed, boolean inUse, String reason, boolean mustExist) {
+    @Nullable String typed, boolean inUse, String reason, boolean keepsReason, boolean mustExist) {
   /**
    * The result of a drain request. Immutable.
    *
@@ -78,6 +79,7 @@ public record DrainRequest(
   public JsonObject json() {
     JsonObject.Builder json =
         JsonObject.builder().put("inUse", inUse).put("reason", reason).put("mustExist", mustExist);
+    json.put("keepsReason", keepsReason);
     return (typed == null ? json : json.put("typed", typed)).build();
   }
 
@@ -87,6 +89,7 @@ public record DrainRequest(
         json.member("typed").map(JsonValue::asText).orElse(null),
         json.required("inUse").asBoolean(),
         json.required("reason").asText(),
+        json.member("keepsReason").map(JsonValue::asBoolean).orElse(false),
         json.required("mustExist").asBoolean());
   }
 

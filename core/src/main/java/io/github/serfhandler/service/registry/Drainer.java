@@ -63,7 +63,7 @@ public final class Drainer {
       List<String> entries = isService(typed) ? List.of() : entries(typed, named);
       boolean isNamed = !entries.isEmpty();
       String service =
-          isNamed || request.typed() == null ? typed : find(typed, request.mustExist());
+          isNamed || request.typed() == null ? typed : find(qualified(typed), request.mustExist());
       boolean isAll = service.equals(LocalServices.ALL);
       if (inUse && !isAll && isNodeDrained()) {
         return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "", List.of());
@@ -72,7 +72,8 @@ public final class Drainer {
       String unsaved = "";
       try {
         if (!inUse) {
-          List<String> added = isNamed ? entries : List.of(service);
+          List<String> added = new ArrayList<>(isNamed ? entries : List.of(service));
+          added.removeIf(entry -> request.keepsReason() && drains.isByOperator(entry));
           drains.add(added, request.reason(), announcer.report().known(), Owner.OPERATOR);
         } else if (isNamed) {
           undrainOnly(named, entries);
@@ -105,6 +106,15 @@ public final class Drainer {
     return name.startsWith(LocalServices.ALL)
         || announcer.report().known().stream()
             .anyMatch(one -> ServiceTags.matches(one.toString(), service));
+  }
+
+  /** Adds the product to a name that the first product lacks and exactly one other has. */
+  private String qualified(String name) {
+    Set<String> found = new TreeSet<>();
+    announcer.report().known().forEach(one -> found.add(one.product() + "/" + name));
+    found.removeIf(one -> name.contains("/") || !isService(one));
+    boolean isExact = isService(name) || drains.isByOperator(registrations.full(name));
+    return found.size() == 1 && !isExact ? found.iterator().next() : name;
   }
 
   /** Returns the services of the container with this name, or else the service with this ID. */

@@ -208,6 +208,11 @@ final class Drains {
         .map(drain -> Listing.Check.ofNodeMaintenance(drain.reason(), drain.encoded()));
   }
 
+  boolean isByOperator(String entry) {
+    Drain drain = drained.drains().get(entry);
+    return drain != null && drain.owner().equals(Owner.OPERATOR);
+  }
+
   /** Returns the IDs of the drained services. */
   Set<String> ids() {
     return registrations.all().stream()

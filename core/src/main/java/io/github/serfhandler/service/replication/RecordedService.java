@@ -87,11 +87,12 @@ public record RecordedService(
 
   /**
    * Returns whether two entries are equal except for their reason and local user. Such a difference
-   * is not replicated.
+   * is not replicated, unless it is in the reason of a drain.
    */
   boolean equalsIgnoringReason(RecordedService other) {
     return state == other.state
         && isInTags == other.isInTags
+        && (state != State.DRAINED || reason.equals(other.reason))
         && since == other.since
         && metadata.equals(other.metadata);
   }

@@ -1,6 +1,5 @@
 package io.github.serfhandler.cluster.reachability;
 
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import static io.github.serfhandler.catalog.Fixtures.member;
 import static io.github.serfhandler.client.MemberStatus.ALIVE;
 import static io.github.serfhandler.client.MemberStatus.FAILED;
@@ -16,6 +15,7 @@ import io.github.serfhandler.cluster.reachability.ServiceDependencies.Dependency
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -63,7 +63,8 @@ public class ReachabilityTrackerTest {
       for (Target target : reach.due(10, now)) {
         String node = target.instance().node();
         connections.add(node + ":" + target.instance().port());
-        reach.recordResult(target, closed.contains(node) ? Reason.of(Code.REFUSED) : Reason.NONE, now);
+        reach.recordResult(
+            target, closed.contains(node) ? Reason.of(Code.REFUSED) : Reason.NONE, now);
       }
     }
     return List.copyOf(connections);
@@ -155,12 +156,19 @@ public class ReachabilityTrackerTest {
 
     closed.add("web1"); // This happens long after the last connection.
     reach.balancerFailures(
-        List.of(new Unreached("shop/web", new TreeMap<>(Map.of("web1", Reason.other("no answer"))), false)), now);
+        List.of(
+            new Unreached(
+                "shop/web", new TreeMap<>(Map.of("web1", Reason.other("no answer"))), false)),
+        now);
     assertThat(use().unreached()).isEqualTo(Map.of("web1", Reason.other("no answer")));
     unused = run(30);
     assertThat(doubts("web1", 60))
         .containsExactly(
-            new UnconfirmedTarget("web1", LegacyReasons.readDoubt("shop/web at 10.0.0.1:80: connection refused"), 29, true));
+            new UnconfirmedTarget(
+                "web1",
+                LegacyReasons.readDoubt("shop/web at 10.0.0.1:80: connection refused"),
+                29,
+                true));
   }
 
   @Test
@@ -170,7 +178,8 @@ public class ReachabilityTrackerTest {
     assertThat(doubts("web1", 120)).isEmpty();
     assertThat(doubts("web1", 5))
         .containsExactly(
-            new UnconfirmedTarget("web1", LegacyReasons.readDoubt("shop/web at 10.0.0.1:80: connecting"), 0, false));
+            new UnconfirmedTarget(
+                "web1", LegacyReasons.readDoubt("shop/web at 10.0.0.1:80: connecting"), 0, false));
     assertThat(run(2)).containsExactly("web1:80");
     assertThat(doubts("web1", 5)).isEmpty();
   }

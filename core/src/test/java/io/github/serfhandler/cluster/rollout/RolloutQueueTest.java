@@ -1,6 +1,5 @@
 package io.github.serfhandler.cluster.rollout;
 
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import static io.github.serfhandler.cluster.rollout.SimulatedRollout.KEY;
 import static io.github.serfhandler.cluster.rollout.SimulatedRollout.OLD;
 import static io.github.serfhandler.cluster.rollout.SimulatedRollout.SECOND;
@@ -21,6 +20,7 @@ import io.github.serfhandler.config.publish.Publisher;
 import io.github.serfhandler.config.publish.SigningKey;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -148,7 +148,8 @@ class RolloutQueueTest {
         node -> {
           long seconds = (fleet.now - since.computeIfAbsent(node, first -> fleet.now)) / SECOND;
           return List.of(
-              new UnconfirmedTarget(node, LegacyReasons.readDoubt("shop/web: no answer"), seconds, seconds >= 20));
+              new UnconfirmedTarget(
+                  node, LegacyReasons.readDoubt("shop/web: no answer"), seconds, seconds >= 20));
         });
     web1.finds("new");
     runFor(120);
@@ -164,7 +165,12 @@ class RolloutQueueTest {
   void addsWhatUsersSayToTheFailureOfANode() throws Exception {
     fleet.bad = node -> true;
     Follower web1 = new Follower("web1");
-    usersSay(web1, node -> List.of(new UnconfirmedTarget(node, LegacyReasons.readDoubt("shop/web: no answer"), 8, false)));
+    usersSay(
+        web1,
+        node ->
+            List.of(
+                new UnconfirmedTarget(
+                    node, LegacyReasons.readDoubt("shop/web: no answer"), 8, false)));
     web1.finds("new");
     runFor(300);
     assertThat(web1.results)
@@ -176,7 +182,12 @@ class RolloutQueueTest {
   @Test
   void endsWhenAUserStaysInDoubt() throws Exception {
     Follower web1 = new Follower("web1");
-    usersSay(web1, node -> List.of(new UnconfirmedTarget(node, LegacyReasons.readDoubt("shop/web: connecting"), 0, false)));
+    usersSay(
+        web1,
+        node ->
+            List.of(
+                new UnconfirmedTarget(
+                    node, LegacyReasons.readDoubt("shop/web: connecting"), 0, false)));
     web1.finds("new");
     runFor(150);
     assertThat(web1.results).singleElement().asString().startsWith("FAILED");
@@ -186,7 +197,12 @@ class RolloutQueueTest {
   @Test
   void doesNotBlameAVersionForWhatUsersDidNotReachBefore() throws Exception {
     Follower web1 = new Follower("web1");
-    usersSay(web1, node -> List.of(new UnconfirmedTarget(node, LegacyReasons.readDoubt("shop/web: no answer"), 3600, true)));
+    usersSay(
+        web1,
+        node ->
+            List.of(
+                new UnconfirmedTarget(
+                    node, LegacyReasons.readDoubt("shop/web: no answer"), 3600, true)));
     web1.finds("new");
     runFor(150);
     assertThat(web1.results).containsExactly("published 13");
@@ -218,7 +234,12 @@ class RolloutQueueTest {
   void believesAUserThatSeemsToHaveOnlySerf() throws Exception {
     Follower web1 = new Follower("web1");
     web1.host.serfOnly.add("node0");
-    usersSay(web1, node -> List.of(new UnconfirmedTarget(node, LegacyReasons.readDoubt("shop/web: connecting"), 0, false)));
+    usersSay(
+        web1,
+        node ->
+            List.of(
+                new UnconfirmedTarget(
+                    node, LegacyReasons.readDoubt("shop/web: connecting"), 0, false)));
     web1.finds("new");
     runFor(150);
     assertThat(web1.results).singleElement().asString().startsWith("FAILED");

@@ -161,6 +161,7 @@ class ClusterProblemsTest {
             .with(Map.of("web2", Port.OTHER_KEY));
     assertThat(problems(drained(FAILED, ALIVE)))
         .as("a drained node that is not rebooting")
+        .filteredOn(one -> !one.text().equals("drained: shop/web"))
         .singleElement()
         .satisfies(problem(WARNING, NODE_FAILED, "web2"))
         .asString()
@@ -237,6 +238,7 @@ class ClusterProblemsTest {
     known = known.next("web1", drained(ALIVE, ALIVE), false, NOW - 1);
     known = known.next("web1", drained(FAILED, ALIVE), false, NOW);
     assertThat(problems(drained(FAILED, ALIVE)))
+        .filteredOn(one -> !one.text().equals("drained: shop/web"))
         .singleElement()
         .satisfies(problem(NOTE, DRAINED_NODE_DOWN, "web2"));
   }
@@ -399,7 +401,7 @@ class ClusterProblemsTest {
             "web2: no instance of shop/web is healthy: a check fails or the instance is"
                 + " drained; 0 of 1 in rotation; for details, run: serf-handler why shop/web");
     reasons = Map.of("web2", Map.of("shop/web:80", "drained since yesterday"));
-    assertThat(problems(web1, web2)).isEmpty();
+    assertThat(problems(web1, web2)).singleElement().returns(NOTE, Problem::severity);
     assertThat(problems(web2))
         .singleElement()
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web2"))
@@ -441,6 +443,7 @@ class ClusterProblemsTest {
         .startsWith("web2 failed;");
     reasons = Map.of("web1", drained, "web2", Map.of("shop/web:80", "returns after 2 successes"));
     assertThat(problems(web1, web2))
+        .filteredOn(one -> !one.text().equals("drained: shop/web"))
         .singleElement()
         .satisfies(problem(CRITICAL, SERVICE_DOWN, "web1", "web2"))
         .asString()
@@ -485,12 +488,16 @@ class ClusterProblemsTest {
   }
 
   @Test
-  void notesWhatIsDrainedForMoreThanADay() {
+  void notesADrainAndChangesTheCodeAfterADay() {
     Member web1 = node(1, ALIVE, "svc=shop/web:80");
     Member web2 = node(2, ALIVE, "svc=shop/web:80,shop/db:1", "down=shop/web:80");
     Instant dayAgo = Instant.ofEpochMilli(NOW).minus(Duration.ofDays(1));
     reasons = Map.of("web2", Map.of("shop/web:80", "drained since " + dayAgo + ": by alice"));
-    assertThat(problems(web1, web2)).isEmpty();
+    assertThat(problems(web1, web2))
+        .singleElement()
+        .returns(NOTE, Problem::severity)
+        .returns("drained: shop/web", Problem::text)
+        .returns("drained since " + dayAgo + ": by alice", Problem::reason);
     String reason = "drained since " + dayAgo.minusSeconds(1) + ": by alice";
     reasons = Map.of("web2", Map.of("shop/web:80", reason));
     assertThat(problems(web1, web2))

@@ -193,7 +193,9 @@ class FrozenStatusMessagesTest {
     }
     assertThat(all)
         .extracting(
-            UnconfirmedTarget::node, one -> LegacyReasons.writeDoubt(one.reason()), UnconfirmedTarget::isFailure)
+            UnconfirmedTarget::node,
+            one -> LegacyReasons.writeDoubt(one.reason()),
+            UnconfirmedTarget::isFailure)
         .contains(
             tuple("m2", "shop/closed at 127.0.0.2:8081: connection refused", true),
             tuple("m2", "shop/web at 127.0.0.2:8080: connecting", false));
@@ -261,11 +263,18 @@ class FrozenStatusMessagesTest {
     DownReasons reasons = reasons("m1", "by root");
     assertThat(
             ForgottenDrains.of(
-                snapshot.catalog(), reasons, since.plus(Duration.ofHours(23)).toEpochMilli()))
-        .isEmpty();
+                snapshot.catalog(),
+                reasons,
+                Set.of(),
+                since.plus(Duration.ofHours(23)).toEpochMilli()))
+        .singleElement()
+        .returns("drained: shop/pair", Problem::text);
     assertThat(
             ForgottenDrains.of(
-                snapshot.catalog(), reasons, since.plus(Duration.ofHours(25)).toEpochMilli()))
+                snapshot.catalog(),
+                reasons,
+                Set.of(),
+                since.plus(Duration.ofHours(25)).toEpochMilli()))
         .singleElement()
         .satisfies(problem -> assertThat(problem.nodes()).containsExactly("m1"));
   }

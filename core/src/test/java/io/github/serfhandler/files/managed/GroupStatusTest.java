@@ -1,11 +1,11 @@
 package io.github.serfhandler.files.managed;
 
-import io.github.serfhandler.problem.Reason;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.files.Unreached;
 import io.github.serfhandler.files.managed.GroupStatus.FileStatus;
 import io.github.serfhandler.files.managed.GroupStatus.State;
+import io.github.serfhandler.problem.Reason;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -78,7 +78,8 @@ class GroupStatusTest {
 
   @Test
   void namesOnlyChecksThatTheApplicationRejects() {
-    SortedMap<String, Reason> reasons = new TreeMap<>(Map.of("web1", Reason.of(Reason.Code.BAD_RESPONSE, "", "400")));
+    SortedMap<String, Reason> reasons =
+        new TreeMap<>(Map.of("web1", Reason.of(Reason.Code.BAD_RESPONSE, "", "400")));
     List<Unreached> unreached =
         List.of(new Unreached("shop/web", reasons, true), new Unreached("shop/db", reasons, false));
     assertThat(

@@ -1,6 +1,5 @@
 package io.github.serfhandler.handler.dispatch;
 
-import io.github.serfhandler.problem.Reason;
 import static java.lang.System.Logger.Level.DEBUG;
 import static java.lang.System.Logger.Level.ERROR;
 import static java.lang.System.Logger.Level.INFO;
@@ -44,6 +43,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.service.DrainAckQuery;
 import io.github.serfhandler.testing.RecordingLog;
 import java.io.IOException;

@@ -62,13 +62,17 @@ class InstanceDrainTest {
   private DrainRequest.Outcome drain(String name) {
     return services
         .drainer()
-        .apply(new DrainRequest(name, /* inUse= */ false, "", /* mustExist= */ true));
+        .apply(
+            new DrainRequest(
+                name, /* inUse= */ false, "", /* keepsReason= */ false, /* mustExist= */ true));
   }
 
   private DrainRequest.Outcome undrain(String name) {
     return services
         .drainer()
-        .apply(new DrainRequest(name, /* inUse= */ true, "", /* mustExist= */ true));
+        .apply(
+            new DrainRequest(
+                name, /* inUse= */ true, "", /* keepsReason= */ false, /* mustExist= */ true));
   }
 
   private List<String> drained() {
@@ -173,5 +177,16 @@ class InstanceDrainTest {
         .filteredOn(one -> SharedInstance.isExcluded(instance, one))
         .map(one -> one.id())
         .containsExactly(failing);
+  }
+
+  @Test
+  void aServiceOfAnotherProductNeedsNoProductIfItIsUnambiguous() {
+    services.adopt(
+        new ServiceTags(
+            Map.of("products", "shop", "svc", "shop/db:1,blog/db:2,blog/web:3,a/x:4,b/x:5")));
+    assertThat(drain("db").service()).isEqualTo("shop/db");
+    assertThat(drain("web").changed()).containsExactly("blog/web:3");
+    assertThat(undrain("web").changed()).containsExactly("blog/web:3");
+    assertThatThrownBy(() -> drain("x")).hasMessageContaining("has no service");
   }
 }

@@ -486,7 +486,9 @@ class LocalServicesTest {
     for (LocalServices node : List.of(first, open(folder))) {
       node.configure(List.of(configured(80)));
       assertThat(node.next(other)).isEqualTo(other);
-      DrainRequest undrain = new DrainRequest("web", /* inUse= */ true, "", /* mustExist= */ true);
+      DrainRequest undrain =
+          new DrainRequest(
+              "web", /* inUse= */ true, "", /* keepsReason= */ false, /* mustExist= */ true);
       assertThat(node.drainer().apply(undrain).service()).isEqualTo("shop/web");
       // The application registers again with a different ID and port.
       node.registrar().register(service("api2", "", 82, false));

@@ -1,6 +1,5 @@
 package io.github.serfhandler.app.commands.config;
 
-import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
 import io.github.serfhandler.app.cli.Invocation;
@@ -16,6 +15,7 @@ import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStatus.ProductStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Version;
+import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.problem.Reason.Code;
 import java.time.Duration;
 import java.util.ArrayList;

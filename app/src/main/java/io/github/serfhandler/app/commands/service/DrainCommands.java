@@ -53,6 +53,16 @@ public final class DrainCommands {
           null,
           "maximum time for --wait (default: until 1m passes without progress)");
 
+  private static final Setting<String> REASON =
+      Setting.option(
+          "--reason",
+          ValueTypes.freeText("TEXT"),
+          null,
+          "why the service is drained; shown on all nodes");
+
+  /** Leaves room for the time and the user in the reason of a service record. */
+  private static final int MAX_REASON = 120;
+
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration STATUS_INTERVAL = Duration.ofMillis(20);
 
@@ -76,18 +86,19 @@ public final class DrainCommands {
   }
 
   public static Command drain() {
-    return command("drain", "takes services of this node out of rotation", /* inUse= */ false);
+    return command("drain", "takes services of this node out of rotation", /* inUse= */ false)
+        .options(REASON, WAIT, TIMEOUT);
   }
 
   public static Command undrain() {
     return command(
-        "undrain", "puts drained services of this node back into rotation", /* inUse= */ true);
+            "undrain", "puts drained services of this node back into rotation", /* inUse= */ true)
+        .options(WAIT, TIMEOUT);
   }
 
   private static Command command(String name, String summary, boolean inUse) {
     return new Command(name, summary, invocation -> run(invocation, inUse))
         .arguments("[SERVICE]")
-        .options(WAIT, TIMEOUT)
         .settings("rpc conf_dir services")
         .optionalInUnits();
   }
@@ -106,11 +117,17 @@ public final class DrainCommands {
   private int run() throws IOException, InterruptedException {
     String fault = connect();
     boolean hasDaemon = hasDaemon();
+    Optional<String> given = inUse ? Optional.empty() : invocation.given(REASON);
+    String reason = SafeText.replace(given.orElse(""), ' ').strip();
+    if (reason.length() > MAX_REASON) {
+      invocation.warn("--reason is truncated to " + MAX_REASON + " characters");
+    }
     DrainRequest order =
         new DrainRequest(
             invocation.argument(0).orElse(null),
             inUse,
-            "by " + user(),
+            "by " + user() + (reason.isEmpty() ? "" : ": " + SafeText.shorten(reason, MAX_REASON)),
+            /* keepsReason= */ given.isEmpty(),
             /* mustExist= */ fault.isEmpty() && !(inUse && invocation.value(WAIT)));
     Optional<Outcome> fromDaemon = agent.order(order);
     Outcome outcome =
@@ -127,7 +144,8 @@ public final class DrainCommands {
     String name = isAll ? "this node" : outcome.service();
     outcome.changed().forEach(one -> invocation.note(one + (inUse ? " undrained" : " drained")));
     if (outcome.changed().isEmpty()) {
-      invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : " is already drained"));
+      String drained = " is already drained" + (given.isEmpty() ? "" : "; the reason is saved");
+      invocation.note(SafeText.escape(name) + (inUse ? " is not drained" : drained));
     }
     agent.timeoutWarning().ifPresent(invocation::warn);
     if (!hasDaemon) {

@@ -310,7 +310,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
               "send it no requests: its weight is 0",
               isTag
                   ? "set a positive weight in the tag " + tag
-                  : "the application registered this weight; register it again with positive Weights"));
+                  : "set a positive weight in the service's definition or registration"));
     } else if (service.port() == 0 && known.files.stream().anyMatch(file -> !file.hasService())) {
       steps.add(
           place(
