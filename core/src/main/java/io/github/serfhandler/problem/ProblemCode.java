@@ -130,7 +130,8 @@ public enum ProblemCode {
   OUT_OF_MEMORY(115, Kind.MACHINE),
   CHECK_WARNING(116, Kind.SERVICE),
   ROUTE_CONFLICT(117, Kind.SERVICE),
-  HISTORY_NOT_SAVED(118, Kind.MACHINE);
+  HISTORY_NOT_SAVED(118, Kind.MACHINE),
+INSTANCE_DRAINED(119, Kind.SERVICE);
 
   private final int number;
   private final Kind kind;

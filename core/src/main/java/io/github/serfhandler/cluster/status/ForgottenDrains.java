@@ -60,7 +60,7 @@ final class ForgottenDrains {
                           Severity.NOTE,
                           isOld(reason, now)
                               ? ProblemCode.DRAIN_FORGOTTEN
-                              : ProblemCode.SERVICE_DRAINED,
+                              : ProblemCode.INSTANCE_DRAINED,
                           (isOld(reason, now) ? "drained for more than a day: " : "drained: ")
                               + Names.of(names))
                       .because(reason.text())

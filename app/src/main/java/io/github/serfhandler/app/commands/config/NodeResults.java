@@ -1,4 +1,5 @@
 package io.github.serfhandler.app.commands.config;
+import io.github.serfhandler.files.managed.Progress;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
@@ -156,12 +157,12 @@ final class NodeResults {
      */
     static Result planned(String reason) {
       return new Result(
-          "stored", "stored, but " + LegacyReasons.readPending(reason).text(), IN_PROGRESS_TIMEOUT);
+          "stored", "stored, but " + Progress.decode(reason).text(), IN_PROGRESS_TIMEOUT);
     }
 
     static Result stored(String reason) {
       return new Result(
-          "stored", "stored, but " + LegacyReasons.readPending(reason).text(), FETCH_TIMEOUT);
+          "stored", "stored, but " + Progress.decode(reason).text(), FETCH_TIMEOUT);
     }
 
     /** Returns whether this result can still change. */
