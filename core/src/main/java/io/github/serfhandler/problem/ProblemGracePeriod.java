@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Debounces the problems of a component by reporting only those that have persisted for a grace
@@ -17,41 +16,41 @@ import java.util.function.Supplier;
  * attempt, the Serf agent is restarting, or a new version is still propagating. These should not
  * trigger an alert.
  */
-public final class ProblemGracePeriod implements Supplier<List<Problem>> {
-  private final Supplier<List<Problem>> part;
+public final class ProblemGracePeriod {
   private final Duration gracePeriod;
   private final LongSupplier nanoTime;
 
-  /** When each problem was first seen, keyed by its identity. */
+  /** When each problem was first seen, by each of its {@link #keys}. */
   @GuardedBy("this")
   private Map<String, Long> seen = Map.of();
 
-  /**
-   * Creates a filter for a component's problems. Call {@link #get} about once a second.
-   *
-   * @param gracePeriod the grace period, during which a problem must be present on every call
-   * @param nanoTime a clock like {@link System#nanoTime}
-   */
-  public ProblemGracePeriod(
-      Supplier<List<Problem>> part, Duration gracePeriod, LongSupplier nanoTime) {
-    this.part = part;
+  public ProblemGracePeriod(Duration gracePeriod, LongSupplier nanoTime) {
     this.gracePeriod = gracePeriod;
     this.nanoTime = nanoTime;
   }
 
-  @Override
-  public synchronized List<Problem> get() {
+  /** Returns the problems that every call has found for at least the grace period. */
+  public synchronized List<Problem> lasting(List<Problem> found) {
     long now = nanoTime.getAsLong();
+    Map<String, Long> before = seen;
     Map<String, Long> next = new HashMap<>();
     List<Problem> lasting = new ArrayList<>();
-    for (Problem problem : part.get()) {
-      long first = seen.getOrDefault(problem.identity(), now);
-      next.put(problem.identity(), first);
-      if (now - first >= gracePeriod.toNanos()) {
+    for (Problem problem : found) {
+      List<String> keys = keys(problem);
+      keys.forEach(key -> next.put(key, before.getOrDefault(key, now)));
+      if (keys.stream()
+          .anyMatch(key -> now - next.getOrDefault(key, now) >= gracePeriod.toNanos())) {
         lasting.add(problem);
       }
     }
     seen = next;
     return lasting;
+  }
+
+  /** Identifies a problem on each of its nodes, since nodes may restart one after another. */
+  private static List<String> keys(Problem problem) {
+    return problem.nodes().isEmpty() || problem.kind() == Problem.Kind.SERVICE
+        ? List.of(problem.identity())
+        : problem.nodes().stream().map(node -> node + ": " + problem.identity()).toList();
   }
 }

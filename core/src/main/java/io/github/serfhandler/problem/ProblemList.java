@@ -101,12 +101,9 @@ public final class ProblemList {
     return lastFound;
   }
 
-  /**
-   * Loads detection times from a list that {@link #json} wrote. They apply to the problems that
-   * still exist.
-   */
-  public synchronized void restore(JsonValue saved) {
-    for (Problem problem : parse(saved)) {
+  /** Adopts the detection times of saved problems, for those that still exist. */
+  public synchronized void restore(List<Problem> saved) {
+    for (Problem problem : saved) {
       times.putIfAbsent(problem.identity(), problem.since());
     }
   }

@@ -67,7 +67,8 @@ class ProblemListTest {
     assertThat(list.evaluate("web1")).extracting(Problem::since).containsExactly(found);
 
     ProblemList next = new ProblemList(clock);
-    next.restore(JsonValue.parse(ProblemList.json(list.last()).build().indented()));
+    next.restore(
+        ProblemList.parse(JsonValue.parse(ProblemList.json(list.last()).build().indented())));
     next.own("files", () -> own);
     assertThat(next.evaluate("web1")).containsExactly(more.on(List.of("web1")).found(found));
     own = List.of();

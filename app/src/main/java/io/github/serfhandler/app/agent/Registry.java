@@ -59,7 +59,7 @@ final class Registry {
   final List<Runnable> onForcedStop = new ArrayList<>();
 
   private final Map<Stage, List<SnapshotListener>> listeners = new EnumMap<>(Stage.class);
-  private final List<ProblemGracePeriod> problems = new ArrayList<>();
+  private final List<Supplier<List<Problem>>> problems = new ArrayList<>();
 
   /** Registers a module, and returns it for the modules that depend on it. */
   <M extends AgentModule> M add(M module) {
@@ -77,7 +77,8 @@ final class Registry {
 
   /** Reports each problem of a thread-safe source once it has lasted for the grace period. */
   void report(Duration gracePeriod, Supplier<List<Problem>> source) {
-    problems.add(new ProblemGracePeriod(source, gracePeriod, System::nanoTime));
+    ProblemGracePeriod filter = new ProblemGracePeriod(gracePeriod, System::nanoTime);
+    problems.add(() -> filter.lasting(source.get()));
   }
 
   /** Returns the problems of all modules. Any thread may call this after the last registration. */

@@ -3,7 +3,6 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.diagnostics.MachineProblems;
-import io.github.serfhandler.app.diagnostics.ProblemReport;
 import io.github.serfhandler.app.diagnostics.RejectedJoins;
 import io.github.serfhandler.app.diagnostics.SnapshotWarnings;
 import io.github.serfhandler.app.doctor.MissingPrograms;
@@ -36,7 +35,8 @@ final class StatusModule implements AgentModule, SnapshotListener {
   private final SnapshotWarnings warnings;
   private final NameConflict conflict;
   private final RejectedJoins rejectedJoins;
-  private final ProblemReport report;
+  private String self = "";
+  private long nextEvaluation = System.nanoTime();
 
   /** Whether the Serf agent rejected the RPC key in the last step. */
   private boolean isKeyRejected;
@@ -71,7 +71,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
     machine =
         new MachineProblems(
             settings, () -> MissingPrograms.excludingServiceChecks(settings, System.getenv()));
-    report = new ProblemReport(context.state().problems(), problemsFile);
+    context.state().problems().restore(problemsFile.read(List.of(), ProblemList::parse));
   }
 
   @Override
@@ -79,7 +79,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
     Timing timing = context.timing();
     registry.lifecycle.add(Part.AGENT, conflict::close);
     registry.listen(Stage.SERF_AGENT_STATE, conflict, logger, context.state().metrics());
-    registry.listen(Stage.DIAGNOSTICS, report, this);
+    registry.listen(Stage.DIAGNOSTICS, this);
     registry.report(Duration.ZERO, conflict::problems);
     registry.report(Duration.ZERO, rejectedJoins::problems);
     registry.report(timing.restartGrace(), logger::problems);
@@ -93,7 +93,16 @@ final class StatusModule implements AgentModule, SnapshotListener {
     registry.metrics.add(StderrLoggerFinder::collect);
     registry.statusFiles.put(ChangeLogger.STATUS_FILE, statusFile::latest);
     registry.statusFiles.put(ProblemList.STATUS_FILE, problemsFile::latest);
-    registry.afterStep.add(report::update);
+    registry.afterStep.add(this::evaluateProblems);
+  }
+
+  /** Evaluates the daemon's problems and saves them for commands, at most once a second. */
+  private void evaluateProblems() {
+    long now = System.nanoTime();
+    if (now - nextEvaluation >= 0) {
+      nextEvaluation = now + Duration.ofSeconds(1).toNanos();
+      problemsFile.writeStatus(ProblemList.json(context.state().problems().evaluate(self)));
+    }
   }
 
   @Override
@@ -103,6 +112,7 @@ final class StatusModule implements AgentModule, SnapshotListener {
 
   @Override
   public void passed(PassResult result) {
+    self = result.agentName();
     isKeyRejected = false;
   }
 

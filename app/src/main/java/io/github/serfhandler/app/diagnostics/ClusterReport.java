@@ -20,10 +20,9 @@ import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.SerfReader;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.DependencyQuery;
-import io.github.serfhandler.cluster.status.ClusterProblems;
-import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
 import io.github.serfhandler.cluster.status.ClusterStatus;
 import io.github.serfhandler.cluster.status.NodeStatus;
+import io.github.serfhandler.cluster.status.ProblemAssembly;
 import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.cluster.status.StatusQuery;
 import io.github.serfhandler.config.RolloutProgress;
@@ -106,15 +105,10 @@ public record ClusterReport(
     Clock clock = Clock.systemUTC();
     ProblemList list = new ProblemList(clock);
     List<Problem> saved =
-        !isDaemonRunning
-            ? List.of()
-            : agent.status(
-                ProblemList.STATUS_FILE,
-                List.of(),
-                file -> {
-                  list.restore(file);
-                  return ProblemList.parse(file);
-                });
+        isDaemonRunning
+            ? agent.status(ProblemList.STATUS_FILE, List.of(), ProblemList::parse)
+            : List.of();
+    list.restore(saved);
     KnownNodes before = knownNodes(settings);
     try (SerfReader client = pacing.apply(RelayClient.reader(settings))) {
       String self = client.agentName();
@@ -137,20 +131,19 @@ public record ClusterReport(
       ClusterStatus status = query.ask(isDaemonRunning, now);
       ConsumerReports uses = query.consumerReports(QueryEnd.ANSWERS, maxCheckAge);
       KnownNodes latest = status.update(known);
-      Evidence evidence = new Evidence(reasons.join(), latest, status.isFailedForOthers(self));
-      List<Problem> found = new ArrayList<>(ClusterProblems.of(snapshot, evidence, now));
-      List<Problem> own = new ArrayList<>(own(saved, status.answers().get(self)));
-      // The daemon's status file merges these problems with those of other nodes.
-      own.removeIf(ClusterReport::isMerged);
-      List<Problem> reported = new ArrayList<>(status.problems(snapshot));
-      reported.addAll(unmerged(status.answers().get(self), self));
-      found.addAll(uses.mergeProblems(reported));
+      List<Problem> own = own(saved, status.answers().get(self), self);
+      List<Problem> reach = own.stream().filter(one -> one.kind() == Kind.REACH).toList();
+      ProblemAssembly assembly = new ProblemAssembly(Duration.ZERO, System::nanoTime);
+      List<Problem> found =
+          assembly.assemble(snapshot, latest, reasons.join(), status, uses, reach, now);
+      List<Problem> derived = found.stream().filter(one -> one.nodes().contains(self)).toList();
+      own.removeIf(one -> one.kind() == Kind.REACH || hasText(derived, one));
       if (!isDaemonRunning && before.self().equals(self)) {
-        found.add(ClusterStatus.silent(List.of(self)));
+        list.others("stopped", () -> List.of(ClusterStatus.silent(List.of(self))));
       }
       list.foundElsewhere(status::found);
       list.others("found", () -> found);
-      list.own("own", () -> own.stream().filter(one -> isNew(one, self, found)).toList());
+      list.own("own", () -> own);
       List<Node> alive =
           snapshot.catalog().nodes().stream().filter(ClusterReport::isAlive).toList();
       return new ClusterReport(
@@ -178,8 +171,7 @@ public record ClusterReport(
    *     conflict
    */
   static List<Problem> exclusion(List<Problem> saved, String self, boolean isAlone) {
-    List<Problem> own =
-        saved.stream().filter(one -> one.nodes().isEmpty() || one.nodes().contains(self)).toList();
+    List<Problem> own = ofNode(saved, self);
     List<Problem> shown = new ArrayList<>(own);
     shown.removeIf(
         one ->
@@ -262,16 +254,6 @@ public record ClusterReport(
             .exceptionally(e -> DownReasons.NONE);
   }
 
-  private static boolean isMerged(Problem problem) {
-    return problem.kind() == Kind.REACH || problem.code() == ProblemCode.GOSSIP_OVERLOADED;
-  }
-
-  /** Returns the local daemon's own part of the problems that its status file merges. */
-  private static List<Problem> unmerged(@Nullable NodeStatus answer, String self) {
-    return (answer == null ? List.<Problem>of() : answer.problems())
-        .stream().filter(ClusterReport::isMerged).map(one -> one.on(List.of(self))).toList();
-  }
-
   private static boolean isAlive(Node node) {
     return node.status() == MemberStatus.ALIVE;
   }
@@ -282,34 +264,25 @@ public record ClusterReport(
    *
    * @param answer null if the daemon did not respond
    */
-  private static List<Problem> own(List<Problem> saved, @Nullable NodeStatus answer) {
-    if (answer == null) {
-      return saved;
-    }
-    Set<String> now = texts(answer.problems());
-    Set<String> before = texts(saved);
-    List<Problem> own = new ArrayList<>(answer.problems());
-    own.removeIf(one -> before.contains(one.text()));
-    for (Problem problem : saved) {
-      // The response may be truncated, and omits problems that the daemon derives from the member
-      // list.
-      if (now.contains(problem.text())
-          || answer.omittedProblems() > 0
-          || problem.kind() == Kind.GUARD) {
-        own.add(problem);
+  private static List<Problem> own(List<Problem> saved, @Nullable NodeStatus answer, String self) {
+    List<Problem> own = new ArrayList<>(ofNode(saved, self));
+    // The saved status has merged these problems with those of other nodes.
+    own.removeIf(one -> one.kind() == Kind.REACH || one.code() == ProblemCode.GOSSIP_OVERLOADED);
+    if (answer != null) {
+      if (answer.omittedProblems() == 0) {
+        // Even a complete response omits the problems of the guard.
+        own.removeIf(one -> one.kind() != Kind.GUARD && !hasText(answer.problems(), one));
       }
+      own.addAll(answer.problems().stream().filter(one -> !hasText(own, one)).toList());
     }
     return own;
   }
 
-  private static Set<String> texts(List<Problem> problems) {
-    return problems.stream().map(Problem::text).collect(Collectors.toSet());
+  private static List<Problem> ofNode(List<Problem> all, String node) {
+    return all.stream().filter(one -> one.nodes().isEmpty() || one.nodes().contains(node)).toList();
   }
 
-  /** Returns whether a problem of this node is known only to the local daemon. */
-  private static boolean isNew(Problem own, String self, List<Problem> found) {
-    return (own.nodes().isEmpty() || own.nodes().contains(self))
-        && found.stream()
-            .noneMatch(one -> one.text().equals(own.text()) && one.nodes().contains(self));
+  private static boolean hasText(List<Problem> problems, Problem wanted) {
+    return problems.stream().anyMatch(one -> one.text().equals(wanted.text()));
   }
 }

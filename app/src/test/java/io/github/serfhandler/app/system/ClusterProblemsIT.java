@@ -135,7 +135,11 @@ class ClusterProblemsIT {
   }
 
   private static String metrics() throws IOException, InterruptedException {
-    URI uri = URI.create("http://127.0.0.1:" + API + "/metrics");
+    return get("/metrics");
+  }
+
+  private static String get(String path) throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + API + path);
     return HttpClient.newHttpClient()
         .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
         .body();
@@ -287,6 +291,49 @@ class ClusterProblemsIT {
       Files.writeString(settings, original);
       localDaemon.signal("HUP");
     }
+  }
+
+  /** Stages one fault for each input: the node itself, the member list and the status query. */
+  @Test
+  void statusDashboardAndMetricsListTheSameProblems() throws IOException {
+    Path settings = temp.resolve("here.yml");
+    String original = Files.readString(settings);
+    try {
+      Files.writeString(settings, original.replace("[shop/web]", "[shop/web, shop/db]"));
+      localDaemon.signal("HUP");
+      localInstance.close();
+      int unused = remoteDaemon.signal("KILL").status();
+      Waiting.until(
+          "the same problems everywhere",
+          () -> {
+            JsonValue dashboard = JsonValue.parse(get("/ui/data/state")).required("problems");
+            List<Problem> status = status(here);
+            assertThat(status)
+                .extracting(Problem::code)
+                .containsExactlyInAnyOrder(
+                    ProblemCode.REQUIRED_SERVICE_MISSING,
+                    ProblemCode.INSTANCE_UNHEALTHY,
+                    ProblemCode.DAEMON_UNAVAILABLE);
+            assertThat(dashboard.asArray().elements())
+                .map(one -> Problem.parse(one).found(0))
+                .isEqualTo(status.stream().map(one -> one.found(0)).toList());
+            assertThat(metrics().lines().filter(line -> line.startsWith("serf_handler_problem{")))
+                .containsExactlyInAnyOrderElementsOf(
+                    status.stream().map(ClusterProblemsIT::series).toList());
+          });
+    } finally {
+      Files.writeString(settings, original);
+      localDaemon.signal("HUP");
+    }
+  }
+
+  private static String series(Problem problem) {
+    return "serf_handler_problem{kind=\"%s\",nodes=\"%s\",problem=\"%s\",severity=\"%s\"} 1.0"
+        .formatted(
+            problem.kind().word(),
+            String.join(", ", problem.nodes()),
+            problem.text(),
+            problem.severity().word());
   }
 
   @Test

@@ -19,7 +19,6 @@ import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.ReachabilityMonitor;
-import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
@@ -29,7 +28,6 @@ import io.github.serfhandler.gossip.GossipBudget.Priority;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Kind;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.replication.RecordExchange;
@@ -91,8 +89,6 @@ public final class ClusterMonitor
   private static final long ROLLOUT_NANOS = Duration.ofSeconds(30).toNanos();
 
   private static final long WRITE_NANOS = Duration.ofSeconds(2).toNanos();
-
-  private static final long MINUTE_MILLIS = Duration.ofMinutes(1).toMillis();
 
   private final Supplier<SerfClient> agent;
   private final ProblemList problems;
@@ -190,14 +186,8 @@ public final class ClusterMonitor
   @GuardedBy("this")
   private long statusAt;
 
-  /**
-   * The cached cluster problems and their inputs. Computing them is expensive with many members.
-   */
   @GuardedBy("this")
-  private List<Problem> cluster = List.of();
-
-  @GuardedBy("this")
-  private List<?> clusterBasis = List.of();
+  private final ProblemAssembly assembly;
 
   /**
    * Creates a monitor and registers its problem sources. The thread is not started yet.
@@ -225,9 +215,8 @@ public final class ClusterMonitor
     this.budget = budget;
     this.askedAt = nanoTime.getAsLong() - PAUSE_NANOS;
     this.statusAt = askedAt;
-    problems.others(
-        "cluster", new ProblemGracePeriod(this::clusterProblems, MIN_PROBLEM_DURATION, nanoTime));
-    problems.others("fleet", this::remoteProblems);
+    this.assembly = new ProblemAssembly(MIN_PROBLEM_DURATION, nanoTime);
+    problems.others("cluster", this::clusterProblems);
     problems.foundElsewhere(this::foundElsewhere);
   }
 
@@ -579,27 +568,8 @@ public final class ClusterMonitor
 
   private synchronized List<Problem> clusterProblems() {
     DownReasons why = reasons.reasons(snapshot.catalog());
-    long now = clock.millis();
-    List<?> basis =
-        List.of(
-            snapshot.catalog(),
-            snapshot.view().retained(),
-            snapshot.unreachable(),
-            why,
-            known,
-            status,
-            // The time is an input because a drain becomes a problem as it ages.
-            known.isComplete() ? now / MINUTE_MILLIS : now);
-    if (!basis.equals(clusterBasis)) {
-      Evidence evidence = new Evidence(why, known, status.isFailedForOthers(snapshot.self()));
-      cluster = ClusterProblems.of(snapshot, evidence, now);
-      clusterBasis = basis;
-    }
-    return cluster;
-  }
-
-  private synchronized List<Problem> remoteProblems() {
-    return presentUses().mergeProblems(isValid() ? status.problems(snapshot) : List.of());
+    ClusterStatus valid = isValid() ? status : ClusterStatus.NONE;
+    return assembly.assemble(snapshot, known, why, valid, presentUses(), List.of(), clock.millis());
   }
 
   private synchronized Map<String, Long> foundElsewhere() {

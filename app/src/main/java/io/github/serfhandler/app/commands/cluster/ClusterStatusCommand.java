@@ -28,6 +28,7 @@ import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.problem.ProblemGracePeriod;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.util.Names;
 import java.time.Duration;
@@ -117,10 +118,12 @@ public final class ClusterStatusCommand {
     }
     StopSignal stop = invocation.stopSignal();
     @Nullable List<Object> printed = null;
-    ProblemDebouncer sightings = new ProblemDebouncer();
+    // After the first poll, two polls must find a problem, so that a restart is not reported.
+    ProblemGracePeriod grace = new ProblemGracePeriod(Duration.ofNanos(1), System::nanoTime);
     do {
       ClusterReport report = read(Optional.empty());
-      List<Problem> problems = sightings.lasting(report.problems());
+      List<Problem> lasting = grace.lasting(report.problems());
+      List<Problem> problems = printed == null ? report.problems() : lasting;
       List<Object> shown = new ArrayList<>(problems.stream().map(one -> one.found(0)).toList());
       shown.addAll(isJson ? List.of() : report.rollouts());
       if (!shown.equals(printed)) {

@@ -1,0 +1,60 @@
+package io.github.serfhandler.cluster.status;
+
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.cluster.KnownNodes;
+import io.github.serfhandler.cluster.reachability.ConsumerReports;
+import io.github.serfhandler.cluster.status.ClusterProblems.Evidence;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemGracePeriod;
+import io.github.serfhandler.problem.ProblemList;
+import io.github.serfhandler.service.DownReasons;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Derives the cluster's problems from the member list and the responses of the nodes. The daemon
+ * and the commands differ only in how they obtain these inputs. Not thread-safe.
+ */
+public final class ProblemAssembly {
+  private final ProblemGracePeriod grace;
+
+  // The problems of the member list are cached, because they are expensive with many members.
+  private List<Problem> cached = List.of();
+  private List<?> cacheKey = List.of();
+
+  /** The grace period does not apply to the problems that nodes report, which have had theirs. */
+  public ProblemAssembly(Duration gracePeriod, LongSupplier nanoTime) {
+    grace = new ProblemGracePeriod(gracePeriod, nanoTime);
+  }
+
+  /**
+   * Returns the problems for {@link ProblemList#others}.
+   *
+   * @param ownReach this node's reachability problems, in case {@code uses} lacks its report
+   */
+  public List<Problem> assemble(
+      Snapshot snapshot,
+      KnownNodes known,
+      DownReasons reasons,
+      ClusterStatus status,
+      ConsumerReports uses,
+      List<Problem> ownReach,
+      long now) {
+    // The time is an input because a drain becomes a problem as it ages.
+    long time = known.isComplete() ? Duration.ofMillis(now).toMinutes() : now;
+    List<?> view = List.of(snapshot.catalog(), snapshot.view().retained(), snapshot.unreachable());
+    List<?> key = List.of(view, reasons, known, status, time);
+    if (!key.equals(cacheKey)) {
+      Evidence evidence = new Evidence(reasons, known, status.isFailedForOthers(snapshot.self()));
+      cached = ClusterProblems.of(snapshot, evidence, now);
+      cacheKey = key;
+    }
+    List<Problem> reported = new ArrayList<>(status.problems(snapshot));
+    ownReach.forEach(problem -> reported.add(problem.on(List.of(snapshot.self()))));
+    List<Problem> all = new ArrayList<>(grace.lasting(cached));
+    all.addAll(uses.mergeProblems(reported));
+    return all;
+  }
+}
