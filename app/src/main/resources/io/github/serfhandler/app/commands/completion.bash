@@ -163,6 +163,7 @@ _serf_handler() {
 |tags remove|;;NAMES
 |tags|help tags|;list;
 ||help|;drain;
+|drain|;--reason=;
 |drain|undrain|;--wait;
 |drain|undrain|;;NAMES
 ||help|;undrain;

@@ -156,6 +156,7 @@ complete -c serf-handler -n '__serf_handler_typed "tags" "help tags"' -a remove 
 complete -c serf-handler -n '__serf_handler_typed "tags remove"' -x -a '(__serf_handler_names)' -d 'PRODUCT/SERVICE[:PORT] ...'
 complete -c serf-handler -n '__serf_handler_typed "tags" "help tags"' -a list -d 'lists the services in this node\'s Serf tags'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a drain -d 'takes services of this node out of rotation'
+complete -c serf-handler -n '__serf_handler_typed "drain"' -l reason -x -d 'why the service is drained; shown on all nodes'
 complete -c serf-handler -n '__serf_handler_typed "drain" "undrain"' -l wait -d 'wait until all nodes have applied the change'
 complete -c serf-handler -n '__serf_handler_typed "drain" "undrain"' -x -a '(__serf_handler_names)' -d '[SERVICE]'
 complete -c serf-handler -n '__serf_handler_typed "" "help"' -a undrain -d 'puts drained services of this node back into rotation'

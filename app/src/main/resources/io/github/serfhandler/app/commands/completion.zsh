@@ -290,6 +290,8 @@ _serf-handler() {
     choices+=('list:lists the services in this node'\''s Serf tags')
   [[ $command == (''|'help') ]] &&
     choices+=('drain:takes services of this node out of rotation')
+  [[ $command == ('drain') ]] &&
+    flags+=('*--reason=[why the service is drained; shown on all nodes]:TEXT:()')
   [[ $command == ('drain'|'undrain') ]] &&
     flags+=('*--wait[wait until all nodes have applied the change]')
   [[ $command == ('drain'|'undrain') ]] &&

@@ -89,7 +89,7 @@ public final class AbsentNodes {
    *
    * @param now the current time in epoch milliseconds
    */
-  static List<Problem> ofDrained(Set<String> drained, KnownNodes known, long now) {
+  static List<Problem> ofDrained(Catalog catalog, Set<String> drained, KnownNodes known, long now) {
     Set<String> recent = new TreeSet<>(drained);
     recent.removeIf(name -> known.failedFor(name, now).compareTo(MAX_REBOOT) > 0);
     Set<String> overdue = new TreeSet<>(drained);
@@ -108,7 +108,15 @@ public final class AbsentNodes {
                       + ClusterStatus.name(overdue))
               .on(overdue));
     }
+    problems.replaceAll(one -> one.because(one.reason() + drainOf(catalog, one.nodes().get(0))));
     return problems;
+  }
+
+  private static String drainOf(Catalog catalog, String node) {
+    return catalog
+        .node(node)
+        .map(one -> "; " + node + " is " + one.services().get(0).decodedReason().text())
+        .orElse("");
   }
 
   /**

@@ -358,7 +358,7 @@ public final class ClusterProblems {
     Set<String> rebooting = AbsentNodes.drained(snapshot.catalog(), others);
     rebooting.removeIf(evidence.known::hasOtherKey);
     others.removeAll(rebooting);
-    problems.addAll(AbsentNodes.ofDrained(rebooting, evidence.known, now));
+    problems.addAll(AbsentNodes.ofDrained(snapshot.catalog(), rebooting, evidence.known, now));
     if (!others.isEmpty()) {
       Problem failure =
           isMajority()

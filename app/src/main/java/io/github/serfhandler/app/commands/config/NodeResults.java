@@ -1,5 +1,4 @@
 package io.github.serfhandler.app.commands.config;
-import io.github.serfhandler.files.managed.Progress;
 
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
@@ -20,8 +19,8 @@ import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.publish.Publisher;
+import io.github.serfhandler.files.managed.Progress;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.util.Backoff;
 import java.time.Duration;
@@ -161,8 +160,7 @@ final class NodeResults {
     }
 
     static Result stored(String reason) {
-      return new Result(
-          "stored", "stored, but " + Progress.decode(reason).text(), FETCH_TIMEOUT);
+      return new Result("stored", "stored, but " + Progress.decode(reason).text(), FETCH_TIMEOUT);
     }
 
     /** Returns whether this result can still change. */
