@@ -55,7 +55,10 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
         describeInstances(node.name(), states(before, old), states(after, node));
       }
     }
-    for (Node old : before.nodes()) {
+    if (isCutOff(after) && !isCutOff(before)) {
+ receiver.accept(Change.of(time, Kind.GUARD, "partition", "most nodes have failed in this node's view, which is probably a network partition"));
+}
+for (Node old : before.nodes()) {
       if (after.node(old.name()).isEmpty() && old.status() != MemberStatus.LEFT) {
         add(Kind.LEFT, old, "is no longer a member");
         describeInstances(old.name(), states(before, old), Map.of());
@@ -66,6 +69,11 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
   private boolean isFirst() {
     return before.self().isEmpty();
   }
+
+private static boolean isCutOff(Snapshot snapshot) {
+ List<MemberStatus> all = snapshot.catalog().nodes().stream().map(Node::status).toList();
+ return Collections.frequency(all, MemberStatus.FAILED) > Collections.frequency(all, MemberStatus.ALIVE);
+}
 
   private void add(Kind kind, Node node, String what) {
     String subject = kind == Kind.TAGS ? "tags" : "";
@@ -210,7 +218,8 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
             : DownReasons.NONE
                 .of(service.product(), service.service(), instance)
                 .orElse(Reason.NONE);
-    if (!isAlive && isIn) {
+    if (snapshot.unreachable().contains(instance)) { return new State(name, id.name(), isIn, "unreachable", "this node cannot connect to it");
+} else if (!isAlive && isIn) {
       return new State(name, id.name(), true, "guard", "the mass-loss guard retains it");
     } else if (!isAlive) {
       return new State(
@@ -219,8 +228,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
           false,
           "node",
           node.status() == MemberStatus.FAILED ? "its node failed" : "its node left");
-    } else if (snapshot.unreachable().contains(instance)) {
-      return new State(name, id.name(), isIn, "unreachable", "this node cannot connect to it");
+    
     } else if (!service.down() && !id.isDown()) {
       boolean warns = service.metadata().isWarning();
       return new State(

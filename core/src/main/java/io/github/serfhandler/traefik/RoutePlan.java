@@ -150,12 +150,15 @@ public final class RoutePlan {
   private void compareProtections(Definition one, Definition other) {
     for (Router mine : one.routers.values()) {
       for (Router theirs : other.routers.values()) {
-        boolean isRenamed =
+        if (mine.protections().equals(theirs.protections()) || !mine.mayOverlap(theirs)) {
+continue;
+}
+boolean isRenamed =
             !mine.isRedirect()
                 && !other.tags.defines(mine.id())
                 && !one.tags.defines(theirs.id())
                 && mine.path().equals(theirs.path());
-        if ((isRenamed || mine.id().equals(theirs.id())) && mine.mayOverlap(theirs)) {
+        if (isRenamed || mine.id().equals(theirs.id())) {
           theirs.protections().stream()
               .filter(protection -> !mine.protections().contains(protection))
               .forEach(
