@@ -31,7 +31,29 @@ import org.jspecify.annotations.Nullable;
  * removed immediately.
  *
  * <table>
- *  <caption>What is retained, and for how long</caption> <tr><th>Observation</th><th>Probable cause</th><th>Retained</th></tr> <tr><td>Most nodes, and at least two, have failed; or the local Serf agent has forgotten most nodes or knows only itself.</td> <td>This node is partitioned from the network, or its Serf agent was restarted.</td> <td>All instances of those nodes, for the hold time (10 min). If most nodes return, the others have one window (30 s) to follow.</td></tr> <tr><td>The local Serf agent has forgotten a node that was alive at the last pass.</td> <td>The Serf agent was restarted and has not yet found all other nodes.</td> <td>All instances of that node, for one window.</td></tr> <tr><td>All instances of a service, and at least two, have failed, but most nodes are alive.</td> <td>A rack is partitioned or has lost power.</td> <td>Those instances, for the hold time or until a new instance appears. If one of them returns, the others have the rest of the window.</td></tr> <tr><td>The last instance of a service has left gracefully or lost its tags.</td> <td>Serf was restarted on all nodes at once, or has reloaded its configuration, which erases tags that were set at run time.</td> <td>Each instance that disappeared in this way, for 10 s. If the local Serf agent then forgets their nodes, the first case applies.</td></tr> <tr><td>Some nodes have failed, and either other nodes run the same services or the service had only one instance.</td> <td>A host has crashed.</td><td>Nothing.</td></tr> <tr><td>The node of a crashed host returns without its tags.</td> <td>The machine has rebooted, and its services are still starting.</td><td>Nothing.</td></tr> <tr><td>An instance has left or lost its tags, and either other instances remain or the tags show that it was removed.</td> <td>The instance was stopped on purpose.</td><td>Nothing.</td></tr> <tr><td>An instance was {@code down} when it disappeared.</td> <td>It was drained or unhealthy.</td><td>Nothing, but it counts as an instance of its service.</td></tr>
+ *   <caption>What is retained, and for how long</caption>
+ *   <tr><th>Observation <th>Probable cause <th>Retained
+ *   <tr><td>Most nodes, and at least two, have failed; or the local Serf agent has forgotten most
+ *     nodes or knows only itself. <td>This node is partitioned from the network, or its Serf agent
+ *     was restarted. <td>All instances of those nodes, for the hold time (10 min). If most nodes
+ *     return, the others have one window (30 s) to follow.
+ *   <tr><td>The local Serf agent has forgotten a node that was alive at the last pass. <td>It was
+ *     restarted and has not yet found all nodes. <td>All instances of that node, for one window.
+ *   <tr><td>All instances of a service, and at least two, have failed, but most nodes are alive.
+ *     <td>A rack is partitioned or has lost power. <td>Those instances, for the hold time or until
+ *     a new instance appears. If one of them returns, the others have the rest of the window.
+ *   <tr><td>The last instance of a service has left gracefully or lost its tags. <td>Serf was
+ *     restarted on all nodes at once, or has reloaded its configuration, which erases tags that
+ *     were set at run time. <td>Each instance that disappeared in this way, for 10 s. If the local
+ *     Serf agent then forgets their nodes, the first case applies.
+ *   <tr><td>Some nodes have failed, and either other nodes run the same services or the service had
+ *     only one instance. <td>A host has crashed. <td>Nothing.
+ *   <tr><td>The node of a crashed host returns without its tags. <td>The machine has rebooted, and
+ *     its services are still starting. <td>Nothing.
+ *   <tr><td>An instance has left or lost its tags, and either other instances remain or the tags
+ *     show that it was removed. <td>The instance was stopped on purpose. <td>Nothing.
+ *   <tr><td>An instance was {@code down} when it disappeared. <td>It was drained or unhealthy.
+ *     <td>Nothing, but it counts as an instance of its service.
  * </table>
  *
  * <p><b>Grouping of losses.</b> Losses anywhere in the cluster form one {@link GuardState.Wave} as

@@ -25,7 +25,16 @@ import org.jspecify.annotations.Nullable;
  * Runs a program with its {@link Values} and restarts it when they change. Confined to one thread.
  *
  * <table>
- *  <caption>Events and reactions</caption> <tr><td>A key is missing at startup.</td><td>The supervisor waits for the key.</td></tr> <tr><td>Values change.</td><td>The program is restarted; see {@link RestartPlan}. During a rolling update, it does not wait for a time slot.</td></tr> <tr><td>A service of this node changes.</td><td>Nothing happens unless the service was named explicitly, because it may be the program itself.</td></tr> <tr><td>New values cannot be used, or a key is deleted.</td><td>The program keeps running with the old values.</td></tr> <tr><td>The program exits.</td><td>The supervisor exits with the same status. Restarting is left to systemd or Docker.</td></tr> <tr><td>The program fails with a staged version.</td><td>The supervisor waits for the rollback and then starts the program again.</td></tr>
+ *   <caption>Events and reactions</caption>
+ *   <tr><td>A key is missing at startup. <td>The supervisor waits for the key.
+ *   <tr><td>Values change. <td>The program is restarted; see {@link RestartPlan}. During a rolling
+ *     update, it does not wait for a time slot.
+ *   <tr><td>A service of this node changes. <td>Nothing happens unless the service was named
+ *     explicitly, because it may be the program itself.
+ *   <tr><td>New values cannot be used, or a key is deleted. <td>The program keeps its old values.
+ *   <tr><td>The program exits. <td>The supervisor exits with the same status. Restarting is left to
+ *     systemd or Docker.
+ *   <tr><td>The program fails with a staged version. <td>It is started again after the rollback.
  * </table>
  */
 public final class Supervisor {

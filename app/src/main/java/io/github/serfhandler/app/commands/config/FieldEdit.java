@@ -31,7 +31,13 @@ import org.jspecify.annotations.Nullable;
  * An edit of one JSON field of a configuration, as typed for {@code config set}. Immutable.
  *
  * <table>
- *  <caption>Syntax</caption> <tr><td>{@code port=5433}<td>a value of the field's current type, see {@link #typed} <tr><td>{@code port:=null}<td>any JSON value, possibly of another type <tr><td>{@code password@FILE}<td>the text of a file, which keeps the value out of process listings <tr><td>{@code hosts+=db3}<td>appends an element to an array <tr><td>{@code pool.max=10}, {@code hosts.0=db1}<td>a nested field, an array element <tr><td>{@code "a.b"=1}<td>a new field name that contains dots
+ *   <caption>Syntax</caption>
+ *   <tr><td>{@code port=5433} <td>a value of the field's current type, see {@link #typed}
+ *   <tr><td>{@code port:=null} <td>any JSON value, possibly of another type
+ *   <tr><td>{@code password@FILE} <td>the text of a file, which stays out of process listings
+ *   <tr><td>{@code hosts+=db3} <td>appends an element to an array
+ *   <tr><td>{@code pool.max=10}, {@code hosts.0=db1} <td>a nested field, an array element
+ *   <tr><td>{@code "a.b"=1} <td>a new field name that contains dots
  * </table>
  *
  * <p>A value is never interpreted as a file reference, so a script can pass on untrusted input.

@@ -37,7 +37,21 @@ import java.util.function.Function;
  * undrain --wait} exits as follows:
  *
  * <table>
- *  <caption>Exit status</caption> <tr><td>the service is back in rotation on all nodes <td>0 <tr><td>it is healthy but out of rotation: the Serf agent is unavailable, the whole node is drained, the service has been flapping, or a node has not applied the change <td>0 and a warning <tr><td>it is a standby of an active/standby service <td>0 and a note <tr><td>its checks have had no result since it started <td>0 and a warning <tr><td>no daemon is running that could announce it <td>0 and a warning, after five seconds <tr><td>the application has exited, which systemd reports itself <td>0 immediately <tr><td>its check still fails at the timeout, so a deployment must stop <td>1 and the reason <tr><td>no consumer can reach it by the timeout, so the next node would fail too <td>1 and the reason <tr><td>no consumer can reach it, but the command runs in a unit and the service does not listen on loopback only: it may still be starting, and reports from other nodes must not stop it <td>0 and a warning <tr><td>systemd started the application automatically, at boot or after a crash: nobody is waiting for the result, which could only stop the application again <td>0 immediately
+ *   <caption>Exit status</caption>
+ *   <tr><td>the service is back in rotation on all nodes <td>0
+ *   <tr><td>it is healthy but out of rotation: the Serf agent is unavailable, the whole node is
+ *     drained, the service is flapping, or a node has not applied the change <td>0 and a warning
+ *   <tr><td>it is a standby of an active/standby service <td>0 and a note
+ *   <tr><td>its checks have had no result since it started <td>0 and a warning
+ *   <tr><td>no daemon is running that could announce it <td>0 and a warning, after five seconds
+ *   <tr><td>the application has exited, which systemd reports itself <td>0 immediately
+ *   <tr><td>its check still fails at the timeout, so a deployment must stop <td>1 and the reason
+ *   <tr><td>no consumer can reach it in time, so the next node would fail too <td>1 and the reason
+ *   <tr><td>no consumer can reach it, but the command runs in a unit and the service does not
+ *     listen on loopback only: it may still be starting, and reports from other nodes must not stop
+ *     it <td>0 and a warning
+ *   <tr><td>systemd started the application automatically, at boot or after a crash: nobody is
+ *     waiting for the result, which could only stop the application again <td>0 immediately
  * </table>
  *
  * <p>{@code drain --wait} fails if a node still has the service in rotation. In a unit, this and

@@ -22,7 +22,11 @@ import javax.net.ssl.SSLContext;
  * {@code agent --check}, startup, a reload and {@code doctor} all report the same findings:
  *
  * <table>
- *  <caption>Consequences</caption> <tr><th></th><th>{@code --check}, reload</th><th>startup</th></tr> <tr><td>a file would be lost</td><td>rejected</td><td>rejected</td></tr> <tr><td>a component cannot run</td><td>rejected</td><td>a warning, because discovery must continue</td></tr> <tr><td>anything else</td><td>a warning</td><td>a warning</td></tr>
+ *   <caption>Consequences</caption>
+ *   <tr><th> <th>{@code --check}, reload <th>startup
+ *   <tr><td>a file would be lost <td>rejected <td>rejected
+ *   <tr><td>a component cannot run <td>rejected <td>a warning, because discovery must continue
+ *   <tr><td>anything else <td>a warning <td>a warning
  * </table>
  *
  * @param faults the findings that would destroy a file
