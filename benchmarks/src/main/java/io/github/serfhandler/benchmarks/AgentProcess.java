@@ -27,15 +27,15 @@ final class AgentProcess {
 
   void idle() throws IOException {
     for (int size : report.isQuick() ? new int[] {100} : new int[] {100, 1_000, 10_000}) {
-      try (FakeAgent fake = LocalFleet.agent(size);
+      try (FakeAgent fake = LocalCluster.agent(size);
           MeasuredProcess agent = follow(fake.rpcAddr(), folder.resolve("idle" + size))) {
         // Wait for the JIT compiler to finish compiling the hot code.
-        EtcdFleet.pause(Duration.ofSeconds(report.rounds(3, size == 100 ? 300 : 10)));
+        EtcdCluster.pause(Duration.ofSeconds(report.rounds(3, size == 100 ? 300 : 10)));
         double before = agent.cpuSeconds();
         int seconds = report.rounds(8, 30);
         List<Double> memory = new ArrayList<>();
         for (int second = 0; second < seconds; second++) {
-          EtcdFleet.pause(Duration.ofSeconds(1));
+          EtcdCluster.pause(Duration.ofSeconds(1));
           agent.check();
           memory.add(agent.residentMiB());
         }
@@ -70,14 +70,14 @@ final class AgentProcess {
                 ? MeasuredProcess.java(folder, ReaderProgram.class, churn.rpcAddr())
                 : follow(churn.rpcAddr(), conf(size))) {
       churn.begin(CHANGES_A_SECOND);
-      EtcdFleet.pause(Duration.ofSeconds(report.rounds(3, 8)));
+      EtcdCluster.pause(Duration.ofSeconds(report.rounds(3, 8)));
       double before = program.cpuSeconds();
       int changes = churn.changes();
       int reads = churn.reads();
       int seconds = report.rounds(5, 20);
       List<Double> memory = new ArrayList<>();
       for (int second = 0; second < seconds; second++) {
-        EtcdFleet.pause(Duration.ofSeconds(1));
+        EtcdCluster.pause(Duration.ofSeconds(1));
         program.check();
         memory.add(program.residentMiB());
       }
@@ -128,7 +128,7 @@ final class AgentProcess {
             "--conf-dir",
             conf.toString(),
             "--products",
-            LocalFleet.PRODUCTS);
+            LocalCluster.PRODUCTS);
     Watched.await(agent, conf.resolve("fakedhosts.txt"), "svc-product9-");
     return agent;
   }

@@ -122,19 +122,19 @@ final class AnswerRate {
       }
       double compiled = server.cpuSeconds() + report.rounds(4, 6);
       while (server.cpuSeconds() < compiled) {
-        EtcdFleet.pause(Duration.ofMillis(100));
+        EtcdCluster.pause(Duration.ofMillis(100));
         server.check();
       }
       double[] rates = new double[report.rounds(3, 7)];
       for (int i = 0; i < rates.length; i++) {
         double cpu = server.cpuSeconds();
         int before = answers.get();
-        EtcdFleet.pause(Duration.ofSeconds(1));
+        EtcdCluster.pause(Duration.ofSeconds(1));
         rates[i] = (answers.get() - before) / (server.cpuSeconds() - cpu);
       }
       ended.set(true);
       for (Future<?> each : clients) {
-        EtcdFleet.done(each);
+        EtcdCluster.done(each);
       }
       report.add(what, "/s", new Figures(rates), goal);
     } finally {

@@ -45,7 +45,7 @@ final class ApiClient {
           throw e;
         }
       }
-      EtcdFleet.pause(Duration.ofMillis(50));
+      EtcdCluster.pause(Duration.ofMillis(50));
     }
   }
 
@@ -76,7 +76,7 @@ final class ApiClient {
       if (System.nanoTime() - begin > TIMEOUT.toNanos()) {
         throw new IOException("there are not " + requests + " waiting requests");
       }
-      EtcdFleet.pause(Duration.ofMillis(100));
+      EtcdCluster.pause(Duration.ofMillis(100));
     }
   }
 }

@@ -67,14 +67,14 @@ final class ApiDelay {
         CompletableFuture<Long> answered =
             http.startWaiting("web", http.index("web")).thenApply(answer -> System.nanoTime());
         http.awaitWaiting(1);
-        EtcdFleet.pause(Duration.ofNanos(random.nextInt(100_000_000)));
+        EtcdCluster.pause(Duration.ofNanos(random.nextInt(100_000_000)));
         long begin = System.nanoTime();
         Future<?> set =
             setter.submit(() -> serf.setTags(TagChange.none().set("svc", "shop/web:" + port)));
         files[i] = Watched.await(List.of(agent), List.of(file), port, begin)[0];
         answers[i] = (answered.join() - begin) / 1e6;
         later[i] = answers[i] - files[i];
-        EtcdFleet.done(set);
+        EtcdCluster.done(set);
       }
       report.add("tag change -> renamed file, with the API on", "ms", new Figures(files));
       report.add("tag change -> answer of a waiting request", "ms", new Figures(answers));

@@ -47,10 +47,10 @@ final class ApiFigures {
         IntStream.range(0, INSTANCES)
             .mapToObj(
                 i ->
-                    LocalFleet.member(i)
+                    LocalCluster.member(i)
                         .withTags(Map.of("products", "shop", "svc", "shop/" + service(i) + ":80")))
             .toList();
-    try (FakeAgent fake = LocalFleet.agent(members);
+    try (FakeAgent fake = LocalCluster.agent(members);
         MeasuredProcess off = agent(fake, "off");
         MeasuredProcess on =
             agent(
@@ -95,7 +95,7 @@ final class ApiFigures {
   }
 
   private void idle(MeasuredProcess off, MeasuredProcess on) throws IOException {
-    EtcdFleet.pause(
+    EtcdCluster.pause(
         Duration.ofSeconds(
             report.rounds(10, 20))); // Java compiles frequently used code during the warm-up.
     Load load = new Load(report).of(OFF, off.pid()).of(ON, on.pid());
@@ -113,14 +113,14 @@ final class ApiFigures {
     for (int i = 0; i < WAITING; i++) { // Load the classes first.
       long unused = client.index("web");
     }
-    EtcdFleet.pause(Duration.ofSeconds(report.rounds(2, 10)));
+    EtcdCluster.pause(Duration.ofSeconds(report.rounds(2, 10)));
     double before = agent.residentMiB();
     long index = client.index("web");
     for (int i = 0; i < WAITING; i++) {
       var unused = client.startWaiting("web", index);
     }
     client.awaitWaiting(WAITING);
-    EtcdFleet.pause(Duration.ofSeconds(report.rounds(2, 10)));
+    EtcdCluster.pause(Duration.ofSeconds(report.rounds(2, 10)));
     report.add(
         "memory for 500 requests that wait", "MiB", new Figures(agent.residentMiB() - before), 10);
   }

@@ -44,7 +44,7 @@ public final class Benchmarks {
         "fleet",
         (folder, report) -> {
           int nodes = report.rounds(5, 20);
-          new Fleetwide(folder, report, nodes, nodes).run();
+          new Propagation(folder, report, nodes, nodes).run();
         });
     all.put(
         "changes",
@@ -64,7 +64,7 @@ public final class Benchmarks {
       all.put("api", (folder, report) -> new ApiFigures(folder, report).run());
       all.put("register", (folder, report) -> new RegistrationCost(folder, report).run());
       all.put("containers", (folder, report) -> new ContainerFigures(folder, report).run());
-      all.put("scale", (folder, report) -> new Fleetwide(folder, report, 50, 5).run());
+      all.put("scale", (folder, report) -> new Propagation(folder, report, 50, 5).run());
       all.put("nodes", RealNodes::run);
       all.put("sites", RealNodes::sites);
       all.put("instances", (folder, report) -> new LargeCluster(folder, report).run());

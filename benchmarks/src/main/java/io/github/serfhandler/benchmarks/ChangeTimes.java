@@ -81,7 +81,7 @@ final class ChangeTimes {
   private CompletableFuture<?> query = new CompletableFuture<>();
 
   /** An observation point: reads a value that a change replaces. */
-  private interface Place {
+  private interface Observer {
     Object read() throws IOException, InterruptedException;
   }
 
@@ -142,11 +142,11 @@ final class ChangeTimes {
     }
     try (HaproxyProcess haproxy = HaproxyProcess.start(config, folder)) {
       Files.writeString(folder.resolve("pid"), String.valueOf(haproxy.pid()));
-      Map<String, Place> places = new LinkedHashMap<>();
-      places.put(
+      Map<String, Observer> observers = new LinkedHashMap<>();
+      observers.put(
           "the last node's services.json",
           () -> Files.readString(conf(last).resolve("services.json")));
-      Map<String, Place> balancers = new LinkedHashMap<>(places);
+      Map<String, Observer> balancers = new LinkedHashMap<>(observers);
       balancers.put(HAPROXY, this::servers);
       balancers.put("the last node's haproxy.cfg", () -> Files.readString(config));
       balancers.put(
@@ -154,12 +154,12 @@ final class ChangeTimes {
           () -> Files.readString(folder.resolve("upstreams.conf")));
       failures(balancers);
       drains(balancers, first);
-      registrations(places, first, new ApiClient(lastApi), dns);
+      registrations(observers, first, new ApiClient(lastApi), dns);
     }
   }
 
-  private void failures(Map<String, Place> places) throws IOException, InterruptedException {
-    Times times = new Times("a check fails", places);
+  private void failures(Map<String, Observer> observers) throws IOException, InterruptedException {
+    Times times = new Times("a check fails", observers);
     for (Application each : applications.subList(1, applications.size())) {
       times.before();
       times.after(each.fail());
@@ -167,9 +167,9 @@ final class ChangeTimes {
     times.report();
   }
 
-  private void drains(Map<String, Place> places, ApiClient first)
+  private void drains(Map<String, Observer> observers, ApiClient first)
       throws IOException, InterruptedException {
-    Times times = new Times("drain", places);
+    Times times = new Times("drain", observers);
     String drained = "/v1/agent/service/maintenance/web" + applications.get(0).port();
     for (int i = 0; i < rounds; i++) {
       times.before();
@@ -183,12 +183,12 @@ final class ChangeTimes {
   }
 
   private void registrations(
-      Map<String, Place> common, ApiClient first, ApiClient last, InetSocketAddress dns)
+      Map<String, Observer> common, ApiClient first, ApiClient last, InetSocketAddress dns)
       throws IOException, InterruptedException {
-    Map<String, Place> places = new LinkedHashMap<>(common);
-    places.put("a query that waits at the last node", () -> query.isDone());
-    places.put(DNS, () -> hasAddress(dns));
-    Times times = new Times("registration", places);
+    Map<String, Observer> observers = new LinkedHashMap<>(common);
+    observers.put("a query that waits at the last node", () -> query.isDone());
+    observers.put(DNS, () -> hasAddress(dns));
+    Times times = new Times("registration", observers);
     for (int i = 0; i < rounds; i++) {
       query = last.startWaiting("new", last.index("new"));
       last.awaitWaiting(1);
@@ -301,28 +301,28 @@ final class ChangeTimes {
   /** Records, over several rounds, how long a change takes to appear at each observation point. */
   private final class Times {
     private final String change;
-    private final Map<String, Place> places;
+    private final Map<String, Observer> observers;
     private final Map<String, List<Double>> millis = new LinkedHashMap<>();
     private final Map<String, Object> old = new HashMap<>();
 
-    Times(String change, Map<String, Place> places) {
+    Times(String change, Map<String, Observer> observers) {
       this.change = change;
-      this.places = places;
+      this.observers = observers;
     }
 
     void before() throws IOException, InterruptedException {
       // The delay is random because some components poll at intervals.
-      EtcdFleet.pause(PAUSE.plusMillis(random.nextInt(250)));
-      for (Map.Entry<String, Place> each : places.entrySet()) {
+      EtcdCluster.pause(PAUSE.plusMillis(random.nextInt(250)));
+      for (Map.Entry<String, Observer> each : observers.entrySet()) {
         old.put(each.getKey(), each.getValue().read());
       }
     }
 
     /** Waits until all observation points show the change that started at {@code begin}. */
     void after(long begin) throws IOException, InterruptedException {
-      Map<String, Place> left = new LinkedHashMap<>(places);
+      Map<String, Observer> left = new LinkedHashMap<>(observers);
       while (!left.isEmpty()) {
-        for (Map.Entry<String, Place> each : List.copyOf(left.entrySet())) {
+        for (Map.Entry<String, Observer> each : List.copyOf(left.entrySet())) {
           String name = each.getKey();
           if (!each.getValue().read().equals(old.get(name))) {
             left.remove(name);
@@ -340,13 +340,13 @@ final class ChangeTimes {
 
     /** Waits until an observation point shows its value from before the change again. */
     void awaitReturn(String name) throws IOException, InterruptedException {
-      Place place = Objects.requireNonNull(places.get(name));
+      Observer observer = Objects.requireNonNull(observers.get(name));
       long begin = System.nanoTime();
-      while (!place.read().equals(old.get(name))) {
+      while (!observer.read().equals(old.get(name))) {
         if (System.nanoTime() - begin > TIMEOUT_NANOS) {
           throw new IOException(
               "the end of %s is not visible: %s is %s and was %s"
-                  .formatted(change, name, place.read(), old.get(name)));
+                  .formatted(change, name, observer.read(), old.get(name)));
         }
         LockSupport.parkNanos(5_000_000);
       }
@@ -354,9 +354,9 @@ final class ChangeTimes {
 
     void report() {
       millis.forEach(
-          (place, values) ->
+          (name, values) ->
               report.add(
-                  "%s -> %s, %d nodes".formatted(change, place, nodes), "ms", Figures.of(values)));
+                  "%s -> %s, %d nodes".formatted(change, name, nodes), "ms", Figures.of(values)));
     }
   }
 }

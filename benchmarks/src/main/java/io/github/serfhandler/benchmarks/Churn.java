@@ -24,14 +24,14 @@ final class Churn implements AutoCloseable {
   private final AtomicInteger reads = new AtomicInteger();
   private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
 
-  /** Creates the members of a {@link LocalFleet}; none of them changes yet. */
+  /** Creates the members of a {@link LocalCluster}; none of them changes yet. */
   Churn(int size) {
-    fake = LocalFleet.agent(size);
+    fake = LocalCluster.agent(size);
     members = new byte[size][];
     for (int i = 0; i < size; i++) {
-      members[i] = MsgpackValues.encode(LocalFleet.member(i).toMap());
+      members[i] = MsgpackValues.encode(LocalCluster.member(i).toMap());
     }
-    fake.on("stats", x -> x.reply(LocalFleet.stats(size, changes.get())));
+    fake.on("stats", x -> x.reply(LocalCluster.stats(size, changes.get())));
     fake.on("members", x -> x.raw(answer(x.encode(MsgpackValues.header(x.request().seq(), "")))));
   }
 
@@ -74,9 +74,9 @@ final class Churn implements AutoCloseable {
   private void change() {
     int change = changes.incrementAndGet();
     int which = (int) (change * 7919L % members.length);
-    Map<String, String> tags = new HashMap<>(LocalFleet.tags(which));
+    Map<String, String> tags = new HashMap<>(LocalCluster.tags(which));
     tags.put("svc", "product" + which % 10 + "/public:" + port(change));
-    FakeMember now = LocalFleet.member(which).withTags(tags);
+    FakeMember now = LocalCluster.member(which).withTags(tags);
     synchronized (members) {
       members[which] = MsgpackValues.encode(now.toMap());
     }

@@ -94,7 +94,7 @@ final class ConsulNode implements AutoCloseable {
       if (System.nanoTime() - begin > TIMEOUT_NANOS) {
         throw new IOException("Consul at " + address() + " has no leader after a minute");
       }
-      EtcdFleet.pause(Duration.ofMillis(50));
+      EtcdCluster.pause(Duration.ofMillis(50));
     }
   }
 

@@ -148,7 +148,7 @@ final class ContainerFigures {
 
   /** Lets the previous change settle. The length is random, so that no timer is always in phase. */
   private void pause() {
-    EtcdFleet.pause(Duration.ofMillis(1000 + random.nextInt(1000)));
+    EtcdCluster.pause(Duration.ofMillis(1000 + random.nextInt(1000)));
   }
 
   private double await(String what, Predicate<String> condition, long begin) throws IOException {

@@ -25,25 +25,25 @@ final class EtcdFigures {
   }
 
   void run() throws IOException, InterruptedException {
-    try (EtcdFleet fleet = new EtcdFleet(folder.resolve("etcd-lan"))) {
-      fleet.start("lan", NODES, 2);
-      EtcdFleet.Watcher watcher = fleet.watch("etcd", fleet.endpoints());
-      changes(fleet, "lan");
+    try (EtcdCluster cluster = new EtcdCluster(folder.resolve("etcd-lan"))) {
+      cluster.start("lan", NODES, 2);
+      EtcdCluster.Watcher watcher = cluster.watch("etcd", cluster.endpoints());
+      changes(cluster, "lan");
       watcher.program().close();
-      new EtcdMemory(fleet, report).run();
+      new EtcdMemory(cluster, report).run();
     }
-    try (EtcdFleet fleet = new EtcdFleet(folder.resolve("etcd-local"))) {
-      fleet.start("local", NODES, 1);
-      EtcdFleet.Watcher unused = fleet.watch("etcd", fleet.endpoints());
-      changes(fleet, "local");
+    try (EtcdCluster cluster = new EtcdCluster(folder.resolve("etcd-local"))) {
+      cluster.start("local", NODES, 1);
+      EtcdCluster.Watcher unused = cluster.watch("etcd", cluster.endpoints());
+      changes(cluster, "local");
     }
     new EtcdIdle(folder.resolve("etcd-idle"), report).run();
     new EtcdShared(folder, report).run();
   }
 
-  private void changes(EtcdFleet fleet, String profile) throws IOException {
-    put(fleet, 0, "first");
-    if (!fleet.arrives("key0", "\"first\"")) {
+  private void changes(EtcdCluster cluster, String profile) throws IOException {
+    put(cluster, 0, "first");
+    if (!cluster.arrives("key0", "\"first\"")) {
       throw new IOException("no value reached the nodes");
     }
     String to = " of etcdctl put -> file on " + NODES + " nodes, " + profile;
@@ -53,11 +53,11 @@ final class EtcdFigures {
     int arrived = 0;
     for (int i = 0; i < CHANGES; i++) {
       // A random delay, because gossip runs in intervals.
-      EtcdFleet.pause(Duration.ofMillis(random.nextInt(200)));
+      EtcdCluster.pause(Duration.ofMillis(random.nextInt(200)));
       long begin = System.nanoTime();
-      put(fleet, i % KEYS, "row" + i);
+      put(cluster, i % KEYS, "row" + i);
       long end = System.nanoTime();
-      arrived += fleet.arrives("key" + i % KEYS, "\"row" + i + "\"") ? 1 : 0;
+      arrived += cluster.arrives("key" + i % KEYS, "\"row" + i + "\"") ? 1 : 0;
       long now = System.nanoTime();
       fromStart[i] = (now - begin) / 1e6;
       fromEnd[i] = (now - end) / 1e6;
@@ -65,18 +65,18 @@ final class EtcdFigures {
     report.add("start" + to, "ms", new Figures(fromStart), 500);
     report.add("end" + to, "ms", new Figures(fromEnd), 500);
     lost("lost of " + CHANGES + " changes, one after the other, " + profile, CHANGES - arrived);
-    atOnce(fleet, profile);
+    atOnce(cluster, profile);
   }
 
-  private void atOnce(EtcdFleet fleet, String profile) throws IOException {
-    EtcdFleet.pause(Duration.ofSeconds(2)); // The pause refills the rate limiter's burst allowance.
+  private void atOnce(EtcdCluster cluster, String profile) throws IOException {
+    EtcdCluster.pause(Duration.ofSeconds(2)); // The pause refills the burst allowance.
     for (int i = 0; i < CHANGES; i++) {
-      put(fleet, i % KEYS, "burst" + i);
+      put(cluster, i % KEYS, "burst" + i);
     }
     long end = System.nanoTime();
     int arrived = 0;
     for (int i = CHANGES - KEYS; i < CHANGES; i++) {
-      arrived += fleet.arrives("key" + i % KEYS, "\"burst" + i + "\"") ? 1 : 0;
+      arrived += cluster.arrives("key" + i % KEYS, "\"burst" + i + "\"") ? 1 : 0;
     }
     double seconds = (System.nanoTime() - end) / 1e9;
     lost(
@@ -84,8 +84,8 @@ final class EtcdFigures {
     report.add("the last of them after the last put, " + profile, "s", new Figures(seconds));
   }
 
-  private static void put(EtcdFleet fleet, int key, String change) {
-    fleet.etcd().put("/p/key" + key, value(key, change));
+  private static void put(EtcdCluster cluster, int key, String change) {
+    cluster.etcd().put("/p/key" + key, value(key, change));
   }
 
   /** Returns a value of about 100 bytes. */

@@ -31,9 +31,9 @@ final class EtcdIdle {
   }
 
   void run() throws IOException, InterruptedException {
-    try (EtcdFleet fleet = new EtcdFleet(folder)) {
-      fleet.start("lan", 1, 3);
-      EtcdWrites puts = new EtcdWrites(fleet.etcd().endpoint());
+    try (EtcdCluster cluster = new EtcdCluster(folder)) {
+      cluster.start("lan", 1, 3);
+      EtcdWrites puts = new EtcdWrites(cluster.etcd().endpoint());
       fill(puts, "/few/p/key", FEW);
       fill(puts, "/many/q/key", MANY);
       Path tree = folder.resolve("files");
@@ -45,17 +45,17 @@ final class EtcdIdle {
       idle.add(
           idle(
               "watch etcd, 5 keys",
-              fleet.watch("etcd", fleet.endpoints(), "--keys=/few/PRODUCT/KEY")));
+              cluster.watch("etcd", cluster.endpoints(), "--keys=/few/PRODUCT/KEY")));
       idle.add(
           idle(
               "watch etcd, 5,000 keys",
-              fleet.watch("etcd", fleet.endpoints(), "--keys=/many/PRODUCT/KEY")));
-      idle.add(idle("watch dir, 5 keys", fleet.watch("dir", tree.toString())));
-      if (!fleet.arrives("key0", "\"first\"")) {
+              cluster.watch("etcd", cluster.endpoints(), "--keys=/many/PRODUCT/KEY")));
+      idle.add(idle("watch dir, 5 keys", cluster.watch("dir", tree.toString())));
+      if (!cluster.arrives("key0", "\"first\"")) {
         throw new IOException("no value reached the node");
       }
-      idle.add(new Idle("agent, 5 keys", fleet.agent()));
-      EtcdFleet.pause(SETTLING);
+      idle.add(new Idle("agent, 5 keys", cluster.agent()));
+      EtcdCluster.pause(SETTLING);
       measure(idle);
     }
   }
@@ -84,7 +84,7 @@ final class EtcdIdle {
     }
   }
 
-  private static Idle idle(String what, EtcdFleet.Watcher watcher) {
+  private static Idle idle(String what, EtcdCluster.Watcher watcher) {
     return new Idle(what, watcher.program());
   }
 
@@ -95,7 +95,7 @@ final class EtcdIdle {
     }
     long begin = System.nanoTime();
     for (int second = 0; second < SECONDS; second++) {
-      EtcdFleet.pause(Duration.ofSeconds(1));
+      EtcdCluster.pause(Duration.ofSeconds(1));
       for (Idle one : idle) {
         one.program.check();
         one.memory[second] = one.program.residentMiB();

@@ -27,24 +27,24 @@ final class EtcdMemory {
   private static final double TIMEOUT_SECONDS = 90;
   private static final double FLAT = 1.1;
 
-  private final EtcdFleet fleet;
+  private final EtcdCluster cluster;
   private final Report report;
 
-  EtcdMemory(EtcdFleet fleet, Report report) {
-    this.fleet = fleet;
+  EtcdMemory(EtcdCluster cluster, Report report) {
+    this.cluster = cluster;
     this.report = report;
   }
 
   void run() throws IOException, InterruptedException {
-    EtcdFleet.Watcher watcher = fleet.watch("etcd", fleet.endpoints());
-    EtcdWrites puts = new EtcdWrites(fleet.etcd().endpoint());
-    EtcdFleet.pause(Duration.ofSeconds(5));
+    EtcdCluster.Watcher watcher = cluster.watch("etcd", cluster.endpoints());
+    EtcdWrites puts = new EtcdWrites(cluster.etcd().endpoint());
+    EtcdCluster.pause(Duration.ofSeconds(5));
     report.add("start of watch etcd", "MiB", new Figures(watcher.program().residentMiB()));
     double[] greatest = new double[ROUNDS];
     for (int round = 0; round < ROUNDS; round++) {
       greatest[round] = round(watcher, puts, round * CHANGES);
     }
-    EtcdFleet.pause(QUIET);
+    EtcdCluster.pause(QUIET);
     double quiet = watcher.program().residentMiB();
     report.add("quiet for 30 s", "MiB", new Figures(quiet));
     double last = Math.max(quiet, greatest[ROUNDS - 1]);
@@ -60,14 +60,14 @@ final class EtcdMemory {
             "100,000 changes: %d published, %d unchanged, %d events",
             watcher.counter("published"),
             watcher.counter("unchanged"),
-            fleet.events()));
+            cluster.events()));
   }
 
   /** Runs one round and returns the watcher's peak resident memory. */
-  private double round(EtcdFleet.Watcher watcher, EtcdWrites puts, int first)
+  private double round(EtcdCluster.Watcher watcher, EtcdWrites puts, int first)
       throws IOException, InterruptedException {
     List<Double> memory = new ArrayList<>();
-    long events = fleet.events();
+    long events = cluster.events();
     long begin = System.nanoTime();
     int change = first;
     while (change < first + CHANGES) {
@@ -79,16 +79,16 @@ final class EtcdMemory {
       }
     }
     double put = seconds(begin);
-    long meanwhile = fleet.events() - events;
+    long meanwhile = cluster.events() - events;
     int arrived = 0;
     for (int key = 0; key < KEYS; key++) {
-      arrived += fleet.arrives("bulk" + key, text(change - KEYS)) ? 1 : 0;
+      arrived += cluster.arrives("bulk" + key, text(change - KEYS)) ? 1 : 0;
     }
     double everywhere = seconds(begin);
-    long revision = fleet.etcd().revision();
+    long revision = cluster.etcd().revision();
     while (watcher.revision() < revision && seconds(begin) < TIMEOUT_SECONDS) {
       watcher.program().check();
-      EtcdFleet.pause(Duration.ofMillis(500));
+      EtcdCluster.pause(Duration.ofMillis(500));
     }
     double taken = seconds(begin);
     memory.add(watcher.program().residentMiB());

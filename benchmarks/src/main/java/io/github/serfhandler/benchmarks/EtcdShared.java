@@ -36,14 +36,14 @@ final class EtcdShared {
   }
 
   private Figures slowest(String name, boolean isWatched) throws IOException, InterruptedException {
-    try (EtcdFleet fleet = new EtcdFleet(folder.resolve("etcd-shared-" + name))) {
-      fleet.start("local", 1, 1);
-      fleet.etcd().put("/config/p/key0", EtcdFigures.value(0, "first"));
+    try (EtcdCluster cluster = new EtcdCluster(folder.resolve("etcd-shared-" + name))) {
+      cluster.start("local", 1, 1);
+      cluster.etcd().put("/config/p/key0", EtcdFigures.value(0, "first"));
       if (isWatched) {
-        EtcdFleet.Watcher unused =
-            fleet.watch("etcd", fleet.endpoints(), "--keys=/config/PRODUCT/KEY");
+        EtcdCluster.Watcher unused =
+            cluster.watch("etcd", cluster.endpoints(), "--keys=/config/PRODUCT/KEY");
       }
-      EtcdWrites puts = new EtcdWrites(fleet.etcd().endpoint());
+      EtcdWrites puts = new EtcdWrites(cluster.etcd().endpoint());
       for (int i = 0; i < WRITES; i += EtcdWrites.AT_ONCE) {
         Map<String, String> values = new LinkedHashMap<>();
         for (int key = i; key < i + EtcdWrites.AT_ONCE; key++) {
@@ -57,7 +57,7 @@ final class EtcdShared {
         puts.put(Map.of("/other/one", EtcdFigures.value(0, "one")));
         longest[0] = Math.max(longest[0], (System.nanoTime() - begin) / 1e6);
         Arrays.sort(longest);
-        EtcdFleet.pause(Duration.ofMillis(5));
+        EtcdCluster.pause(Duration.ofMillis(5));
       }
       return new Figures(longest);
     }

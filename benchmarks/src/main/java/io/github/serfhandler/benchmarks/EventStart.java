@@ -44,8 +44,8 @@ final class EventStart {
               .rpcAddr();
       measure("3 members", address, "node1", "product1");
     }
-    try (FakeAgent fake = LocalFleet.agent(1000)) {
-      measure("1000 members", fake.rpcAddr(), "node0", LocalFleet.PRODUCTS);
+    try (FakeAgent fake = LocalCluster.agent(1000)) {
+      measure("1000 members", fake.rpcAddr(), "node0", LocalCluster.PRODUCTS);
     }
   }
 
@@ -118,8 +118,8 @@ final class EventStart {
     double[][] millis = new double[calls.size()][runs];
     for (int i = -WARM_UP; i < runs; i++) {
       before.run();
-      for (int turn = 0; turn < calls.size(); turn++) {
-        int which = Math.floorMod(i + turn, calls.size());
+      for (int step = 0; step < calls.size(); step++) {
+        int which = Math.floorMod(i + step, calls.size());
         double took = MeasuredProcess.run(folder, calls.get(which));
         if (i >= 0) {
           millis[which][i] = took;

@@ -207,10 +207,10 @@ final class Failover {
   private void crashAndRestart(int service, String host) throws IOException {
     InetSocketAddress address = new InetSocketAddress(host, ports[service]);
     // Both moments are random, because Consul's result depends on the time until its next check.
-    EtcdFleet.pause(Duration.ofMillis(random.nextInt(CHECK_MILLIS)));
+    EtcdCluster.pause(Duration.ofMillis(random.nextInt(CHECK_MILLIS)));
     Optional.ofNullable(applications.remove(address)).ifPresent(server -> server.stop(0));
     await(service, host, /* isReturned= */ false).forEach((side, millis) -> side.out.add(millis));
-    EtcdFleet.pause(Duration.ofMillis(random.nextInt(CHECK_MILLIS)));
+    EtcdCluster.pause(Duration.ofMillis(random.nextInt(CHECK_MILLIS)));
     listen(address);
     await(service, host, /* isReturned= */ true).forEach((side, millis) -> side.in.add(millis));
   }
@@ -240,7 +240,7 @@ final class Failover {
         }
         throw new IOException("DNS has not followed web" + service + " within " + TIMEOUT);
       }
-      EtcdFleet.pause(POLL);
+      EtcdCluster.pause(POLL);
     }
     if (!isReturned) {
       sides.forEach(side -> side.failed.add((double) failures.getOrDefault(side, 0)));

@@ -73,15 +73,15 @@ final class LargeCluster {
       conf = Files.createTempDirectory(folder, "conf");
       int serfPort = FreePort.find();
       List<FakeMember> members = new ArrayList<>();
-      members.add(LocalFleet.member(0).withPort(serfPort));
+      members.add(LocalCluster.member(0).withPort(serfPort));
       for (int i = 1; i <= size; i++) {
         SimulatedNode node = new SimulatedNode(i, product);
         node.save(conf);
         nodes.add(node);
-        FakeMember member = FakeMember.named(node.name()).withAddr(LocalFleet.member(i).addr());
+        FakeMember member = FakeMember.named(node.name()).withAddr(LocalCluster.member(i).addr());
         members.add(member.withPort(serfPort).withTags(node.tags()));
       }
-      serf = LocalFleet.agent(members);
+      serf = LocalCluster.agent(members);
       int port = FreePort.find();
       api = new ApiClient(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       daemon =
@@ -102,7 +102,7 @@ final class LargeCluster {
       Watched.await(daemon, conf.resolve("haproxy.cfg"), "serf-handler");
       Watched.await(daemon, conf.resolve(".serf-handler/guard"), "end");
       long unused = api.index("orders-api-0");
-      EtcdFleet.pause(Duration.ofSeconds(2));
+      EtcdCluster.pause(Duration.ofSeconds(2));
       String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
       Process process =
           new ProcessBuilder(jcmd, String.valueOf(daemon.pid()), "GC.class_histogram")
@@ -127,13 +127,13 @@ final class LargeCluster {
       double before = daemon.cpuSeconds();
       for (int round = 0; round < rounds; round++) {
         Change change = new Change(round);
-        EtcdFleet.pause(Duration.ofSeconds(1));
+        EtcdCluster.pause(Duration.ofSeconds(1));
         memory.add(daemon.residentMiB());
         FileFingerprint written = FileFingerprint.of(guard);
         millis.add(change.send());
         while (written.equals(FileFingerprint.of(guard))) {
           daemon.check();
-          EtcdFleet.pause(Duration.ofMillis(50));
+          EtcdCluster.pause(Duration.ofMillis(50));
         }
       }
       double each = (daemon.cpuSeconds() - before) * 1000 / rounds;
@@ -144,7 +144,7 @@ final class LargeCluster {
       for (int round = rounds; round < rounds + report.rounds(6, 20); round += 2) {
         Change first = new Change(round);
         Change second = new Change(round + 1);
-        EtcdFleet.pause(Duration.ofSeconds(5));
+        EtcdCluster.pause(Duration.ofSeconds(5));
         double unused = first.send();
         delayed.add(second.send());
       }

@@ -25,7 +25,7 @@ import java.util.concurrent.Future;
 
 /**
  * Measures two latencies on one node: from a tag change over RPC to the renamed file, and from
- * storing published configuration to the file generated from it. {@link Fleetwide} measures the
+ * storing published configuration to the file generated from it. {@link Propagation} measures the
  * other nodes. Confined to one thread.
  */
 final class Latency {
@@ -58,7 +58,7 @@ final class Latency {
         double[] millis = new double[report.rounds(20, 100)];
         for (int i = 0; i < millis.length; i++) {
           // A random delay, because the agent is polled in intervals.
-          EtcdFleet.pause(Duration.ofNanos(random.nextInt(100_000_000)));
+          EtcdCluster.pause(Duration.ofNanos(random.nextInt(100_000_000)));
           String port = String.valueOf(20_000 + i);
           long begin = System.nanoTime();
           Future<?> set =
@@ -66,7 +66,7 @@ final class Latency {
                   () -> client.setTags(TagChange.none().set("svc", "product1/web:" + port)));
           Watched.await(agent, file, port);
           millis[i] = (System.nanoTime() - begin) / 1e6;
-          EtcdFleet.done(set);
+          EtcdCluster.done(set);
         }
         report.add("tag change on the local agent -> renamed file", "ms", new Figures(millis), 300);
       } finally {
@@ -96,7 +96,7 @@ final class Latency {
       // Retry, because the daemon subscribes to events slightly later.
       while (!Files.exists(published)) {
         publish(client, 0);
-        EtcdFleet.pause(Duration.ofMillis(200));
+        EtcdCluster.pause(Duration.ofMillis(200));
       }
       double[] millis = new double[report.rounds(20, 100)];
       for (int i = 0; i < millis.length; i++) {

@@ -27,7 +27,7 @@ final class Load {
 
   /** Measures all processes at the same time and reports the results. */
   void idle() throws IOException {
-    EtcdFleet.pause(Duration.ofSeconds(report.rounds(2, 10)));
+    EtcdCluster.pause(Duration.ofSeconds(report.rounds(2, 10)));
     int seconds = report.rounds(6, 30);
     Map<String, double[]> resident = new LinkedHashMap<>();
     Map<String, Double> before = new LinkedHashMap<>();
@@ -37,7 +37,7 @@ final class Load {
     }
     long begin = System.nanoTime();
     for (int second = 0; second < seconds; second++) {
-      EtcdFleet.pause(Duration.ofSeconds(1));
+      EtcdCluster.pause(Duration.ofSeconds(1));
       for (Map.Entry<String, Long> process : processes.entrySet()) {
         Objects.requireNonNull(resident.get(process.getKey()))[second] =
             MeasuredProcess.residentMiB(process.getValue());

@@ -97,7 +97,7 @@ final class PeerConfig {
           puts.put(Map.of(THEIRS + key, value(key, "row" + number)));
           return Watched.await(programs, List.of(theirs(key)), "\"row" + number + "\"", begin)[0];
         };
-    double[][] millis = Peers.inTurn(report.rounds(20, 100), List.of(ours, theirs));
+    double[][] millis = Peers.rotate(report.rounds(20, 100), List.of(ours, theirs));
     report.note(
         "ten keys of 100 bytes, a file each, put by etcd's JSON gateway, etcd alone; confd with"
             + " -watch, one resource a key; watch etcd with --keys, both serf-handler's with"

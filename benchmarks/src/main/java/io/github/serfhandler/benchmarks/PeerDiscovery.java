@@ -83,7 +83,7 @@ final class PeerDiscovery {
                       });
               return await(peer, theirs, number, set, begin);
             };
-        double[][] millis = Peers.inTurn(report.rounds(20, 100), List.of(tags, registration));
+        double[][] millis = Peers.rotate(report.rounds(20, 100), List.of(tags, registration));
         latency(new Figures(millis[0]), new Figures(millis[1]));
         load(new Load(report), serf, agent, node, peer);
       }
@@ -97,7 +97,7 @@ final class PeerDiscovery {
       throws IOException, InterruptedException {
     double millis =
         Watched.await(List.of(program), List.of(file), ":" + (CHANGED_PORT + number), begin)[0];
-    EtcdFleet.done(set);
+    EtcdCluster.done(set);
     return millis;
   }
 

@@ -79,15 +79,15 @@ final class Peers {
   }
 
   /** Alternates changes of both sides after random delays. Returns the times of each, in order. */
-  static double[][] inTurn(int rounds, List<Side> sides) throws IOException, InterruptedException {
+  static double[][] rotate(int rounds, List<Side> sides) throws IOException, InterruptedException {
     double[][] millis = new double[sides.size()][rounds];
     Random random = new Random(1);
     for (int i = 0; i < rounds; i++) {
       for (int side = 0; side < sides.size(); side++) {
-        EtcdFleet.pause(Duration.ofNanos(random.nextInt(300_000_000)));
+        EtcdCluster.pause(Duration.ofNanos(random.nextInt(300_000_000)));
         // The first side alternates, so that neither always comes second.
-        int turn = (side + i) % sides.size();
-        millis[turn][i] = sides.get(turn).change(i);
+        int index = (side + i) % sides.size();
+        millis[index][i] = sides.get(index).change(i);
       }
     }
     return millis;

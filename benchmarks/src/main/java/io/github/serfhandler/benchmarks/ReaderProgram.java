@@ -21,7 +21,7 @@ public final class ReaderProgram {
       while (true) {
         Object unused = client.stats();
         unused = client.members();
-        EtcdFleet.pause(Duration.ofMillis(75));
+        EtcdCluster.pause(Duration.ofMillis(75));
       }
     }
   }

@@ -67,14 +67,14 @@ final class RegistrationCost {
               "--api-listen=127.0.0.1:" + address.getPort())) {
         ApiClient http = new ApiClient(address);
         long unused = http.index("orders");
-        EtcdFleet.pause(SETTLE);
+        EtcdCluster.pause(SETTLE);
         double cpu = agent.cpuSeconds();
         double written = writtenMiB(agent);
         for (int i = 1; i <= count; i++) {
           http.put("/v1/agent/service/register", BODY.formatted(FIRST_PORT + i));
         }
         Watched.await(agent, conf.resolve("services.json"), "orders-" + (FIRST_PORT + count));
-        EtcdFleet.pause(SETTLE);
+        EtcdCluster.pause(SETTLE);
         return new Cost(
             new Figures(agent.cpuSeconds() - cpu), new Figures(writtenMiB(agent) - written));
       }

@@ -51,7 +51,7 @@ final class Starts {
    */
   void members() throws IOException, InterruptedException {
     for (int size : new int[] {3, 100, 10_000}) {
-      try (FakeAgent fake = LocalFleet.agent(size)) {
+      try (FakeAgent fake = LocalCluster.agent(size)) {
         double[] first = new double[runs];
         double[] again = new double[runs];
         for (int i = 0; i < runs; i++) {
@@ -63,7 +63,7 @@ final class Starts {
             "--conf-dir",
             conf,
             "--products",
-            LocalFleet.PRODUCTS
+            LocalCluster.PRODUCTS
           };
           first[i] = MeasuredProcess.run(folder, args);
           again[i] = MeasuredProcess.run(folder, args);

@@ -170,12 +170,12 @@ public record InstanceMetadata(
     if (!taggedAddresses.isEmpty()) {
       JsonObject.Builder addresses = JsonObject.builder();
       taggedAddresses.forEach(
-          (name, place) ->
+          (name, tagged) ->
               addresses.put(
                   name,
                   JsonObject.builder()
-                      .put("address", place.address())
-                      .put("port", place.port())
+                      .put("address", tagged.address())
+                      .put("port", tagged.port())
                       .build()));
       content.put("addresses", addresses.build());
     }
@@ -198,12 +198,12 @@ public record InstanceMetadata(
     for (Map.Entry<String, JsonValue> entry : object(content, "addresses").members().entrySet()) {
       if (addresses.size() < MAX_ADDRESSES
           && isShort(entry.getKey())
-          && entry.getValue() instanceof JsonObject place
-          && place.member("address").orElse(null) instanceof JsonText address
+          && entry.getValue() instanceof JsonObject tagged
+          && tagged.member("address").orElse(null) instanceof JsonText address
           && isShort(address.asText())) {
         addresses.put(
             entry.getKey(),
-            new TaggedAddress(address.asText(), number(place, "port", Addresses.MAX_PORT, 0)));
+            new TaggedAddress(address.asText(), number(tagged, "port", Addresses.MAX_PORT, 0)));
       }
     }
     JsonObject weights = object(content, "weights");

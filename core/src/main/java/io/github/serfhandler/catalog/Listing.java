@@ -227,12 +227,12 @@ public record Listing(List<Entry> entries, boolean isInMaintenance) {
       unused.put("EnableTagOverride", true);
     }
     put(unused, "SocketPath", text(sent, "SocketPath"));
-    if (sent.member("Locality").orElse(null) instanceof JsonObject place) {
+    if (sent.member("Locality").orElse(null) instanceof JsonObject locality) {
       unused.put(
           "Locality",
           JsonObject.builder()
-              .put("Region", text(place, "Region"))
-              .put("Zone", text(place, "Zone"))
+              .put("Region", text(locality, "Region"))
+              .put("Zone", text(locality, "Zone"))
               .build());
     }
     return unused.build();

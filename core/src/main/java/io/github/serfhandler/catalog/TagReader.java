@@ -258,20 +258,20 @@ public final class TagReader {
     } else if (colon < 0) {
       return new ServiceRegistration(product, service, 0);
     }
-    String place = entry.substring(colon + 1).strip();
-    if (place.endsWith("/tcp") || place.endsWith("/udp")) {
-      place = place.substring(0, place.length() - "/tcp".length());
+    String endpoint = entry.substring(colon + 1).strip();
+    if (endpoint.endsWith("/tcp") || endpoint.endsWith("/udp")) {
+      endpoint = endpoint.substring(0, endpoint.length() - "/tcp".length());
     }
-    int end = place.lastIndexOf(':');
-    if (place.endsWith("]") || (end < 0 && place.indexOf('.') >= 0)) {
-      end = place.length(); // An address without a port.
+    int end = endpoint.lastIndexOf(':');
+    if (endpoint.endsWith("]") || (end < 0 && endpoint.indexOf('.') >= 0)) {
+      end = endpoint.length(); // An address without a port.
     }
-    InetAddress addr = end < 0 ? null : address(place.substring(0, end));
-    int port = end == place.length() ? 0 : Addresses.port(place.substring(end + 1));
+    InetAddress addr = end < 0 ? null : address(endpoint.substring(0, end));
+    int port = end == endpoint.length() ? 0 : Addresses.port(endpoint.substring(end + 1));
     if (end >= 0 && addr == null) {
       report(tag, entry, ADDRESS_RULE);
       return null;
-    } else if (port == 0 && end < place.length()) {
+    } else if (port == 0 && end < endpoint.length()) {
       report(tag, entry, Addresses.PORT_RULE);
       return null;
     }

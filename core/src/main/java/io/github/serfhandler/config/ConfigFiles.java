@@ -117,7 +117,7 @@ class ConfigFiles {
     return beside(key, ".edited");
   }
 
-  private Path lent(Key key) {
+  private Path stagingFile(Key key) {
     return beside(key, STAGED);
   }
 
@@ -271,7 +271,7 @@ class ConfigFiles {
    * published.
    */
   Optional<StagingFile> readStaged(Key key, Optional<KeyHistoryFile> record) {
-    return StagingFile.read(store, lent(key))
+    return StagingFile.read(store, stagingFile(key))
         .filter(
             file ->
                 record.isEmpty()
@@ -309,18 +309,18 @@ class ConfigFiles {
     boolean unused = batch.remove(beside(key, OFFERED));
   }
 
-  void writeLent(Key key, StagingFile file) {
-    batch.writePrivate(lent(key), ByteBuffer.wrap(file.bytes()));
+  void writeStaged(Key key, StagingFile file) {
+    batch.writePrivate(stagingFile(key), ByteBuffer.wrap(file.bytes()));
   }
 
   void removeStaged(Key key) {
-    boolean unused = batch.remove(lent(key));
+    boolean unused = batch.remove(stagingFile(key));
   }
 
   /** Records that a message from the publisher of a staged version has just arrived. */
   void touchStaged(Key key, long millis) {
     try {
-      Files.setLastModifiedTime(lent(key), FileTime.fromMillis(millis));
+      Files.setLastModifiedTime(stagingFile(key), FileTime.fromMillis(millis));
     } catch (IOException e) {
       // The only consequence is that the version is rolled back slightly earlier after a restart.
     }
@@ -328,7 +328,7 @@ class ConfigFiles {
 
   /** Returns the time of the last {@link #touchStaged}, in epoch milliseconds. */
   long stagedMillis(Key key) {
-    return FileFingerprint.of(lent(key)).timeNanos() / 1_000_000;
+    return FileFingerprint.of(stagingFile(key)).timeNanos() / 1_000_000;
   }
 
   TombstoneArchive archive() {

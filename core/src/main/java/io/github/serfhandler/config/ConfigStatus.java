@@ -22,7 +22,7 @@ import java.util.function.Function;
  * @param more whether further products did not fit into the response
  * @param key the status of the key, if the query was about a key that the node knows; the key may
  *     be deleted
- * @param fleet the {@link FleetIdentity} for signatures; empty if the node accepts any
+ * @param cluster the {@link ClusterIdentity} for signatures; empty if the node accepts any
  * @param isRolling whether the node requires rolling updates for the key; also set if the node does
  *     not know the key
  * @param isEarlier whether the node runs a release that supports neither {@link Authorship} nor
@@ -32,7 +32,7 @@ public record ConfigStatus(
     List<ProductStatus> products,
     boolean more,
     Optional<KeyStatus> key,
-    Optional<String> fleet,
+    Optional<String> cluster,
     boolean isRolling,
     boolean isEarlier) {
   /**
@@ -61,9 +61,9 @@ public record ConfigStatus(
       List<ProductStatus> products,
       boolean more,
       Optional<KeyStatus> key,
-      Optional<String> fleet,
+      Optional<String> cluster,
       boolean isRolling) {
-    this(products, more, key, fleet, isRolling, false);
+    this(products, more, key, cluster, isRolling, false);
   }
 
   /**
@@ -214,7 +214,7 @@ public record ConfigStatus(
    */
   public ConfigStatus knowing(Version known) {
     return new ConfigStatus(
-        products, more, key.map(status -> status.knowing(known)), fleet, isRolling, isEarlier);
+        products, more, key.map(status -> status.knowing(known)), cluster, isRolling, isEarlier);
   }
 
   /** Returns the payload of the response. Products that do not fit are omitted. */
@@ -251,8 +251,8 @@ public record ConfigStatus(
     if (key.isPresent()) {
       object.put("key", keyFormat.apply(key.get()));
     }
-    if (fleet.isPresent()) {
-      object.put("f", fleet.get());
+    if (cluster.isPresent()) {
+      object.put("f", cluster.get());
     }
     if (isRolling) {
       object.put("r", true);
@@ -326,7 +326,7 @@ public record ConfigStatus(
           products,
           object.member("more").isPresent(),
           object.member("key").map(value -> key(value.asObject())),
-          text("f", object).filter(FleetIdentity::isValid),
+          text("f", object).filter(ClusterIdentity::isValid),
           object.member("r").isPresent(),
           products.isEmpty() && object.member("n").isEmpty());
     } catch (JsonException | ArithmeticException e) {

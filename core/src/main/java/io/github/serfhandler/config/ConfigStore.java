@@ -77,7 +77,7 @@ public final class ConfigStore {
     BEHIND,
     /** The current user has no permission to read the file or its history file. */
     UNREADABLE,
-    /** The file contains a staged version that is not published yet; see {@link #lend}. */
+    /** The file contains a staged version that is not published yet; see {@link #stage}. */
     TRYING
   }
 
@@ -86,9 +86,9 @@ public final class ConfigStore {
    *
    * @param newest the newest version; empty if there is no history file
    * @param drift how the value file differs from that version; empty if it does not differ
-   * @param lent the staged version that the value file contains; empty if there is none
+   * @param staged the staged version that the value file contains; empty if there is none
    */
-  public record KeyState(Optional<Entry> newest, Optional<Drift> drift, Optional<Version> lent) {
+  public record KeyState(Optional<Entry> newest, Optional<Drift> drift, Optional<Version> staged) {
     /** Creates the state of a key without a staged version. */
     public KeyState(Optional<Entry> newest, Optional<Drift> drift) {
       this(newest, drift, Optional.empty());
@@ -99,7 +99,7 @@ public final class ConfigStore {
      * if there is neither.
      */
     public Optional<Version> shown() {
-      return lent.isPresent() ? lent : version();
+      return staged.isPresent() ? staged : version();
     }
 
     /** Returns the newest published version; empty if there is no history file. */
@@ -112,9 +112,10 @@ public final class ConfigStore {
    * A snapshot of a key's history file and value file. Immutable.
    *
    * @param record the history file; empty if no update has arrived yet
-   * @param lent a staged or rolled-back version
+   * @param staging a staged or rolled-back version
    */
-  record StoredKey(Optional<KeyHistoryFile> record, VisibleFile file, Optional<StagingFile> lent) {
+  record StoredKey(
+      Optional<KeyHistoryFile> record, VisibleFile file, Optional<StagingFile> staging) {
     /**
      * Returns the version that an update must exceed; null if neither the history file nor the
      * value file provides one.
@@ -123,7 +124,7 @@ public final class ConfigStore {
       if (record.isPresent()) {
         return record.get().newest().version();
       }
-      return lent.isEmpty() && file.update().isPresent() ? file.update().get().version() : null;
+      return staging.isEmpty() && file.update().isPresent() ? file.update().get().version() : null;
     }
 
     /** Returns the mode and owner for a missing file; empty for the default. */
@@ -137,12 +138,12 @@ public final class ConfigStore {
       return new KeyState(
           record.isPresent() ? Optional.of(record.get().newest()) : Optional.empty(),
           Optional.ofNullable(drift),
-          drift == Drift.TRYING ? lent.map(file -> file.staged().version()) : Optional.empty());
+          drift == Drift.TRYING ? staging.map(file -> file.staged().version()) : Optional.empty());
     }
 
     /** Returns whether the value file should contain a staged version. */
     boolean isStaged() {
-      return lent.isPresent() && !lent.get().staged().isReturned();
+      return staging.isPresent() && !staging.get().staged().isReturned();
     }
 
     /**
@@ -150,14 +151,14 @@ public final class ConfigStore {
      */
     @Nullable Version shown() {
       return isStaged()
-          ? lent.orElseThrow().staged().version()
+          ? staging.orElseThrow().staged().version()
           : record.isPresent() ? record.get().newest().version() : null;
     }
 
     private @Nullable Drift drift() {
-      if (lent.isPresent()) {
+      if (staging.isPresent()) {
         Version version = file.update().map(Update::version).orElse(null);
-        boolean isShown = lent.get().staged().version().equals(version);
+        boolean isShown = staging.get().staged().version().equals(version);
         if (isShown || (isStaged() && isPublished(version))) {
           return isShown && isStaged() ? Drift.TRYING : Drift.BEHIND;
         } else if (isStaged()) {
@@ -335,13 +336,13 @@ public final class ConfigStore {
    * unchanged, and the version is not replicated to other nodes. The next newer published version
    * replaces it.
    *
-   * @param lent the publisher of the staged version, and the batch in which this node stages it
+   * @param staged the publisher of the staged version, and the batch in which this node stages it
    * @throws RejectedException also if a newer version has been published in the meantime
    */
-  public void lend(Update update, LentVersion lent) throws InterruptedException {
+  public void stage(Update update, LentVersion staged) throws InterruptedException {
     lock.acquire();
     try {
-      new Staging(this, files).stage(update, lent).ifPresent(notices);
+      new Staging(this, files).stage(update, staged).ifPresent(notices);
     } finally {
       lock.release();
     }
@@ -355,11 +356,11 @@ public final class ConfigStore {
   public boolean giveBack(Key key, String fault) throws InterruptedException {
     lock.acquire();
     try {
-      boolean wasLent = new Staging(this, files).rollBack(key, fault);
-      if (wasLent) {
+      boolean wasStaged = new Staging(this, files).rollBack(key, fault);
+      if (wasStaged) {
         files.touchStaged(key, clock.millis());
       }
-      return wasLent;
+      return wasStaged;
     } finally {
       lock.release();
     }
@@ -400,15 +401,15 @@ public final class ConfigStore {
    * Returns the staged versions, and the rolled-back versions that have not been superseded, by
    * key. Also writes any staged version that a crash kept from reaching its value file.
    */
-  public Map<Key, LentVersion> lent() throws InterruptedException {
+  public Map<Key, LentVersion> staged() throws InterruptedException {
     Map<Key, LentVersion> found = new TreeMap<>();
     for (Key key : files.stagedKeys()) {
-      Optional<LentVersion> lent = lent(key);
-      if (lent.isPresent()) {
-        if (!lent.get().isReturned()) {
+      Optional<LentVersion> staged = lent(key);
+      if (staged.isPresent()) {
+        if (!staged.get().isReturned()) {
           KeyState unused = repair(key);
         }
-        found.put(key, lent.get());
+        found.put(key, staged.get());
       }
     }
     return found;
@@ -427,19 +428,19 @@ public final class ConfigStore {
   Optional<LentVersion> recentlyRolledBack(Key key) {
     return lent(key)
         .filter(LentVersion::isReturned)
-        .filter(any -> Math.abs(clock.millis() - lentHeardMillis(key)) < ROLLED_BACK_MILLIS);
+        .filter(any -> Math.abs(clock.millis() - stagedTouchMillis(key)) < ROLLED_BACK_MILLIS);
   }
 
   /**
    * Records, for a later process, that a message from the publisher of a staged version has just
    * arrived.
    */
-  public void heardOfLent(Key key) {
+  public void touchStaged(Key key) {
     files.touchStaged(key, clock.millis());
   }
 
-  /** Returns when {@link #heardOfLent} was last called, in epoch milliseconds. */
-  public long lentHeardMillis(Key key) {
+  /** Returns when {@link #touchStaged} was last called, in epoch milliseconds. */
+  public long stagedTouchMillis(Key key) {
     return files.stagedMillis(key);
   }
 
@@ -721,7 +722,7 @@ public final class ConfigStore {
       KeyState state = shown(key, files.readRecord(key)).state();
       // Any other state may be an update in progress, and is examined under the lock.
       boolean isManaged = state.newest().isPresent() || state.drift().equals(BEHIND);
-      if ((state.lent().isPresent() || isManaged)
+      if ((state.staged().isPresent() || isManaged)
           ? state.drift().isEmpty()
           : files.readRecord(key).isEmpty() && files.readSetAside(key).isEmpty()) {
         reported.remove(key);
@@ -866,7 +867,7 @@ public final class ConfigStore {
             + ", probably after a crash; "
             + (isRemoved ? "removed" : "rewritten as " + version)
             + " according to its history file");
-    return new StoredKey(stored.record(), files.readFile(key), stored.lent()).state();
+    return new StoredKey(stored.record(), files.readFile(key), stored.staging()).state();
   }
 
   /**
@@ -881,7 +882,7 @@ public final class ConfigStore {
       } else {
         Optional<JsonObject> content =
             stored.isStaged()
-                ? stored.lent().orElseThrow().content()
+                ? stored.staging().orElseThrow().content()
                 : content(stored.record(), version);
         files.writeFile(
             key, Update.of(key, version.number(), content).fileBytes(), stored.access());

@@ -6,8 +6,8 @@ import java.util.Set;
  * A staged version: an unpublished version of a key that this node uses during a rolling update, or
  * has rolled back. Immutable.
  *
- * @param turn the batch in which the node staged the version, starting at 1; 0 if it has rolled the
- *     version back
+ * @param batch the batch in which the node staged the version, starting at 1; 0 if it has rolled
+ *     the version back
  * @param position the node's position in the update order
  * @param from the publishing node
  * @param fault why this content must not be retried automatically; empty if it may be retried
@@ -15,7 +15,7 @@ import java.util.Set;
  */
 public record LentVersion(
     Version version,
-    int turn,
+    int batch,
     String position,
     String from,
     String fault,
@@ -25,18 +25,18 @@ public record LentVersion(
   }
 
   /** Creates a staged version with no fault and no pre-existing failures. */
-  public LentVersion(Version version, int turn, String position, String from) {
-    this(version, turn, position, from, "", Set.of());
+  public LentVersion(Version version, int batch, String position, String from) {
+    this(version, batch, position, from, "", Set.of());
   }
 
   /** Returns a copy with the failures that existed before the version was staged. */
   public LentVersion after(Set<String> broken) {
-    return new LentVersion(version, turn, position, from, fault, broken);
+    return new LentVersion(version, batch, position, from, fault, broken);
   }
 
   /** Returns whether the node has rolled the version back and will never stage it again. */
   public boolean isReturned() {
-    return turn == 0;
+    return batch == 0;
   }
 
   /** Returns a copy that is marked as rolled back, with the given fault. */

@@ -13,7 +13,7 @@ import io.github.serfhandler.json.JsonValue;
  *     commands and programs
  */
 public record Preview(String rejection, String effects) {
-  /** The text that is signed together with the version; see {@link Trust#checkTurn}. */
+  /** The text that is signed together with the version; see {@link Trust#checkBatch}. */
   public static final String SIGNED_TEXT = "preview";
 
   private static final int MAX_TEXT = 280;

@@ -155,7 +155,7 @@ public final class Replica {
    * published.
    */
   @FunctionalInterface
-  public interface Turns {
+  public interface Rollouts {
     /**
      * Processes a rolling update message.
      *
@@ -180,7 +180,7 @@ public final class Replica {
   private volatile @Nullable ConfigIndex index;
   private volatile Collection<Announcement> fetches = List.of();
   private volatile Effects effects = (key, timeout) -> "";
-  private volatile Turns turns = (payload, self) -> new byte[0];
+  private volatile Rollouts rollouts = (payload, self) -> new byte[0];
 
   /**
    * The newest version of each key that the validator rejected or that this process cannot fetch.
@@ -223,18 +223,18 @@ public final class Replica {
    * Sets the handler for rolling update messages. Without one, this node does not take part in
    * rolling updates.
    */
-  public void turns(Turns member) {
-    turns = member;
+  public void rollouts(Rollouts member) {
+    rollouts = member;
   }
 
-  /** Returns the response to a rolling update message; see {@link Turns#answer}. */
-  public byte[] turn(byte[] payload, String self) throws InterruptedException {
-    return turns.answer(payload, self);
+  /** Returns the response to a rolling update message; see {@link Rollouts#answer}. */
+  public byte[] answerBatch(byte[] payload, String self) throws InterruptedException {
+    return rollouts.answer(payload, self);
   }
 
-  /** Returns the rolling updates in progress; see {@link Turns#progress}. */
+  /** Returns the rolling updates in progress; see {@link Rollouts#progress}. */
   public List<RolloutProgress> progress() {
-    return turns.progress();
+    return rollouts.progress();
   }
 
   /**
@@ -500,14 +500,14 @@ public final class Replica {
     }
   }
 
-  /** Verifies the signature of a rolling update message; see {@link Trust#checkTurn}. */
-  public void checkTurn(Key key, Version version, String turn, Optional<String> signature) {
-    trust.checkTurn(key, version, turn, signature);
+  /** Verifies the signature of a rolling update message; see {@link Trust#checkBatch}. */
+  public void checkBatch(Key key, Version version, String batchScope, Optional<String> signature) {
+    trust.checkBatch(key, version, batchScope, signature);
   }
 
   /** Returns whether changes of a key should use a rolling update; see {@link UpdateValidator}. */
-  public boolean requiresTurns(Key key) {
-    return validator.requiresTurns(key);
+  public boolean requiresRollout(Key key) {
+    return validator.requiresRollout(key);
   }
 
   /**
@@ -528,7 +528,7 @@ public final class Replica {
       Key key, Version version, Optional<String> signature, Optional<Update> update)
       throws InterruptedException {
     try {
-      checkTurn(key, version, Preview.SIGNED_TEXT, signature);
+      checkBatch(key, version, Preview.SIGNED_TEXT, signature);
     } catch (RejectedException e) {
       return new Preview(e.reason(), "");
     }
@@ -540,15 +540,15 @@ public final class Replica {
 
   /**
    * Stages a version before it is published and notifies the listeners; see {@link
-   * ConfigStore#lend}.
+   * ConfigStore#stage}.
    */
-  public void lend(Update received, LentVersion lent) throws InterruptedException {
+  public void stage(Update received, LentVersion staged) throws InterruptedException {
     Key key = received.key();
     // The signature does not cover the field order.
     Update update = trust.requiresSignature() ? received.sorted() : received;
     Optional<Version> before = store.state(key).shown();
     String order = store.file(key).order();
-    store.lend(update, lent);
+    store.stage(update, staged);
     if (before.isPresent()
         && before.get().hasContentOf(update.version())
         && order.equals(update.order())) {
@@ -571,10 +571,10 @@ public final class Replica {
     Optional<LentVersion> returned = store.lent(key);
     // If it is absent, a newer version has been published in the meantime.
     if (returned.isPresent()) {
-      Version lent = returned.get().version();
-      Version now = store.state(key).version().orElse(Version.ofDeletion(lent.number()));
+      Version staged = returned.get().version();
+      Version now = store.state(key).version().orElse(Version.ofDeletion(staged.number()));
       String orderNow = store.file(key).order();
-      if (now.hasContentOf(lent) && order.equals(orderNow)) {
+      if (now.hasContentOf(staged) && order.equals(orderNow)) {
         renewed(key, now);
       } else {
         changed(key, now, orderNow);
@@ -725,11 +725,11 @@ public final class Replica {
     } else if (subject.contains("/") && products.contains(Key.parse(subject).product())) {
       Key key = Key.parse(subject);
       status = status(key);
-      isRolling = requiresTurns(key);
+      isRolling = requiresRollout(key);
     } else {
       return Optional.empty();
     }
-    return Optional.of(new ConfigStatus(rows, false, status, trust.fleet(), isRolling));
+    return Optional.of(new ConfigStatus(rows, false, status, trust.cluster(), isRolling));
   }
 
   private Optional<KeyStatus> status(Key key) throws InterruptedException {
@@ -764,7 +764,7 @@ public final class Replica {
     return Optional.of(
         new KeyStatus(
             version,
-            isMissing ? ConfigStatus.MISSING : ConfigStatus.word(state.drift(), state.lent()),
+            isMissing ? ConfigStatus.MISSING : ConfigStatus.word(state.drift(), state.staged()),
             rejection == null || !rejection.isFinal
                 ? Optional.empty()
                 : Optional.of(rejection.number),

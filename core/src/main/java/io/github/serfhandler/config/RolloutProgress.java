@@ -17,19 +17,19 @@ import java.util.TreeMap;
  * @param nodes the number of participating nodes
  * @param from the publishing node
  * @param isReturn whether the nodes are rolling back
- * @param place the position and state of the node that relays this report
+ * @param own the position and state of the node that relays this report
  */
 public record RolloutProgress(
-    Key key, long version, long having, long nodes, String from, boolean isReturn, Place place) {
+    Key key, long version, long having, long nodes, String from, boolean isReturn, NodeState own) {
   /**
    * One node's position and state in a rolling update. Immutable.
    *
    * @param position the string by which nodes are sorted into update order; empty if the node does
    *     not report it, as with older releases
-   * @param turn the batch in which the node staged the version, starting at 1; otherwise {@link
+   * @param batch the batch in which the node staged the version, starting at 1; otherwise {@link
    *     #WAITS} or {@link #RETURNED}
    */
-  public record Place(String position, long turn) {
+  public record NodeState(String position, long batch) {
     /** The batch value of a node that has not staged the version. */
     public static final long WAITS = 0;
 
@@ -37,7 +37,7 @@ public record RolloutProgress(
     public static final long RETURNED = -1;
 
     /** The value for a node that does not report its position. */
-    public static final Place UNKNOWN = new Place("", WAITS);
+    public static final NodeState UNKNOWN = new NodeState("", WAITS);
   }
 
   private static final Comparator<RolloutProgress> OLDEST_FIRST =
@@ -48,12 +48,12 @@ public record RolloutProgress(
   /** Creates a progress report without a node's position. */
   public RolloutProgress(
       Key key, long version, long having, long nodes, String from, boolean isReturn) {
-    this(key, version, having, nodes, from, isReturn, Place.UNKNOWN);
+    this(key, version, having, nodes, from, isReturn, NodeState.UNKNOWN);
   }
 
   /** Returns a copy with the reporting node's position and state. */
-  public RolloutProgress at(Place own) {
-    return new RolloutProgress(key, version, having, nodes, from, isReturn, own);
+  public RolloutProgress at(NodeState state) {
+    return new RolloutProgress(key, version, having, nodes, from, isReturn, state);
   }
 
   /**
@@ -77,8 +77,8 @@ public record RolloutProgress(
         JsonValue.of(nodes),
         JsonValue.of(from),
         JsonValue.of(isReturn),
-        JsonValue.of(place.position),
-        JsonValue.of(place.turn));
+        JsonValue.of(own.position),
+        JsonValue.of(own.batch));
   }
 
   /**
@@ -100,8 +100,8 @@ public record RolloutProgress(
         SafeText.replace(values.get(4).asText(), ' '),
         values.get(5).asBoolean(),
         values.size() < 8
-            ? Place.UNKNOWN
-            : new Place(values.get(6).asText(), values.get(7).asLong()));
+            ? NodeState.UNKNOWN
+            : new NodeState(values.get(6).asText(), values.get(7).asLong()));
   }
 
   /** Returns a sentence for users, without a final period. */

@@ -4,20 +4,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * The text format of a signature: the {@link FleetIdentity} followed by an Ed25519 signature (RFC
+ * The text format of a signature: the {@link ClusterIdentity} followed by an Ed25519 signature (RFC
  * 8032) in base64url without padding. Stateless.
  *
- * <p>Signatures in the legacy format have no identity, which is represented by {@link #NO_FLEET}.
- * {@link FleetIdentity} describes where they are accepted.
+ * <p>Signatures in the legacy format have no identity, which is represented by {@link #NO_CLUSTER}.
+ * {@link ClusterIdentity} describes where they are accepted.
  */
 public final class SignatureFormat {
   /** The identity of a signature in the legacy format, which names no cluster. */
-  public static final String NO_FLEET = "";
+  public static final String NO_CLUSTER = "";
 
   private static final int LEGACY_LENGTH = 86;
 
   /** Length of a signature in characters. */
-  static final int LENGTH = FleetIdentity.LENGTH + LEGACY_LENGTH;
+  static final int LENGTH = ClusterIdentity.LENGTH + LEGACY_LENGTH;
 
   private static final String LEGACY_PURPOSE = "serf-handler config 1";
   private static final String PURPOSE = "serf-handler config 2";
@@ -47,12 +47,12 @@ public final class SignatureFormat {
     return true;
   }
 
-  public static String format(String fleet, byte[] signature) {
-    return fleet + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
+  public static String format(String cluster, byte[] signature) {
+    return cluster + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
   }
 
-  /** Returns the {@link FleetIdentity} part of a well-formed signature. */
-  static String fleet(String text) {
+  /** Returns the {@link ClusterIdentity} part of a well-formed signature. */
+  static String cluster(String text) {
     return text.substring(0, text.length() - LEGACY_LENGTH);
   }
 
@@ -70,10 +70,10 @@ public final class SignatureFormat {
    *
    * @param batchScope the nodes that may stage the version; empty for a publication
    */
-  public static byte[] signedBytes(String fleet, Key key, Version version, String batchScope) {
+  public static byte[] signedBytes(String cluster, Key key, Version version, String batchScope) {
     String state = version.deleted() ? "deleted" : version.sha256();
     String number = Long.toString(version.number());
-    String purpose = fleet.equals(NO_FLEET) ? LEGACY_PURPOSE : PURPOSE + "\n" + fleet;
+    String purpose = cluster.equals(NO_CLUSTER) ? LEGACY_PURPOSE : PURPOSE + "\n" + cluster;
     String text = String.join("\n", purpose, key.product(), key.name(), number, state);
     return (batchScope.isEmpty() ? text : text + "\nturn " + batchScope)
         .getBytes(StandardCharsets.US_ASCII);

@@ -35,7 +35,7 @@ final class Staging {
     if (published != null && published.number() >= staged.version().number()) {
       throw new RejectedException("the node already has " + published);
     }
-    if (stored.record().isEmpty() && stored.lent().isEmpty() && stored.file().isPresent()) {
+    if (stored.record().isEmpty() && stored.staging().isEmpty() && stored.file().isPresent()) {
       throw new RejectedException(
           files.name(files.file(key))
               + " was not written by serf-handler; publish the key once without --rolling");
@@ -43,7 +43,7 @@ final class Staging {
     byte[] bytes = update.fileBytes();
     files.prepareFile(key);
     Optional<String> notice = store.restoreEdited(key, stored, staged.version());
-    files.writeLent(key, new StagingFile(staged, update.content()));
+    files.writeStaged(key, new StagingFile(staged, update.content()));
     files.sync();
     try {
       files.writeFile(key, bytes, stored.access());
@@ -71,8 +71,8 @@ final class Staging {
     if (stored.isEdited()) {
       files.keepEdited(key, stored.file().start());
     }
-    StagingFile returned = stored.lent().orElseThrow().rolledBack(fault);
-    files.writeLent(key, returned);
+    StagingFile returned = stored.staging().orElseThrow().rolledBack(fault);
+    files.writeStaged(key, returned);
     files.sync();
     StoredKey next = new StoredKey(stored.record(), stored.file(), Optional.of(returned));
     boolean unused = store.writeFile(key, next);

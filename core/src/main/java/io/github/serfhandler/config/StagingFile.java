@@ -75,7 +75,7 @@ record StagingFile(LentVersion staged, Optional<JsonObject> content) {
             .put("format", FORMAT)
             .put("version", staged.version().number())
             .put("sha256", staged.version().sha256())
-            .put("turn", staged.turn())
+            .put("turn", staged.batch())
             .put("position", staged.position())
             .put("from", staged.from());
     if (!staged.fault().isEmpty()) {

@@ -18,11 +18,11 @@ public final class Trust {
   public static final Trust EVERYONE = new Trust(List.of(), null);
 
   private final List<PublicKey> keys;
-  private final @Nullable FleetIdentity fleet;
+  private final @Nullable ClusterIdentity cluster;
 
-  private Trust(List<PublicKey> keys, @Nullable FleetIdentity fleet) {
+  private Trust(List<PublicKey> keys, @Nullable ClusterIdentity cluster) {
     this.keys = List.copyOf(keys);
-    this.fleet = fleet;
+    this.cluster = cluster;
   }
 
   /**
@@ -37,16 +37,16 @@ public final class Trust {
    * Accepts updates that one of the keys has signed for the given cluster, or all updates if there
    * are no keys.
    */
-  public static Trust of(List<PublicKey> keys, FleetIdentity fleet) {
-    return keys.isEmpty() ? EVERYONE : new Trust(keys, fleet);
+  public static Trust of(List<PublicKey> keys, ClusterIdentity cluster) {
+    return keys.isEmpty() ? EVERYONE : new Trust(keys, cluster);
   }
 
   /**
    * Returns the cluster identity that updates must be signed for; empty if there are no keys or the
    * identity is unknown.
    */
-  public Optional<String> fleet() {
-    return fleet == null ? Optional.empty() : fleet.known();
+  public Optional<String> cluster() {
+    return cluster == null ? Optional.empty() : cluster.known();
   }
 
   /** Returns whether only signed updates are accepted. */
@@ -66,17 +66,17 @@ public final class Trust {
   /**
    * Verifies the signature of a staged, unpublished version.
    *
-   * @param turn one line that says which nodes may stage the version; it is signed, so that no
+   * @param scope one line that says which nodes may stage the version; it is signed, so that no
    *     other member can change it
    * @throws RejectedException if no trusted key has signed exactly this version and line for this
    *     cluster
    */
-  public void checkTurn(Key key, Version version, String turn, Optional<String> signature) {
-    Optional<String> unused = check(key, version, turn, signature);
+  public void checkBatch(Key key, Version version, String scope, Optional<String> signature) {
+    Optional<String> unused = check(key, version, scope, signature);
   }
 
   private Optional<String> check(
-      Key key, Version version, String turn, Optional<String> signature) {
+      Key key, Version version, String scope, Optional<String> signature) {
     if (keys.isEmpty()) {
       return Optional.empty();
     }
@@ -84,14 +84,14 @@ public final class Trust {
       throw new RejectedException(
           "not signed, and this node accepts only configuration signed by a trusted key");
     }
-    Optional<String> signer = signer(key, version, turn, signature);
+    Optional<String> signer = signer(key, version, scope, signature);
     if (signer.isEmpty()) {
       throw new RejectedException("not signed by a key that this node trusts");
     }
-    String named = SignatureFormat.fleet(signature.get());
-    if (fleet != null && !fleet.accepts(named)) {
+    String named = SignatureFormat.cluster(signature.get());
+    if (cluster != null && !cluster.accepts(named)) {
       throw new RejectedException(
-          named.equals(SignatureFormat.NO_FLEET)
+          named.equals(SignatureFormat.NO_CLUSTER)
               ? "signed without a cluster name, as by older releases, but this node sets config.fleet; publish it again with this release and the same config.fleet"
               : "signed for another cluster; publish it through a Serf agent of this cluster, with the same config.fleet");
     }
@@ -104,12 +104,12 @@ public final class Trust {
   }
 
   private Optional<String> signer(
-      Key key, Version version, String turn, Optional<String> signature) {
+      Key key, Version version, String scope, Optional<String> signature) {
     if (signature.isEmpty() || !SignatureFormat.isValid(signature.get())) {
       return Optional.empty();
     }
     String text = signature.get();
-    byte[] signed = SignatureFormat.signedBytes(SignatureFormat.fleet(text), key, version, turn);
+    byte[] signed = SignatureFormat.signedBytes(SignatureFormat.cluster(text), key, version, scope);
     for (PublicKey trusted : keys) {
       if (verifies(trusted, signed, SignatureFormat.signature(text))) {
         return Optional.of(trusted.name());

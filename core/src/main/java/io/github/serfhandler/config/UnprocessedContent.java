@@ -28,18 +28,18 @@ public final class UnprocessedContent {
     return value;
   }
 
-  private static void reject(JsonValue value, String place) {
+  private static void reject(JsonValue value, String path) {
     if (value instanceof JsonText text) {
       SuspectText.unprocessed(text.text())
           .ifPresent(
               found -> {
                 throw new RejectedException(
-                    (place.isEmpty() ? "the string" : place) + " has " + found);
+                    (path.isEmpty() ? "the string" : path) + " has " + found);
               });
     } else if (value instanceof JsonArray array) {
       List<JsonValue> elements = array.elements();
       for (int i = 0; i < elements.size(); i++) {
-        reject(elements.get(i), place + "/" + i);
+        reject(elements.get(i), path + "/" + i);
       }
     } else if (value instanceof JsonObject object) {
       if (object.member("kind").filter(new JsonText("SealedSecret")::equals).isPresent()) {
@@ -47,7 +47,7 @@ public final class UnprocessedContent {
             "the content is a SealedSecret, which only its Kubernetes controller can decrypt; publish the decrypted values");
       }
       for (Map.Entry<String, JsonValue> member : object.members().entrySet()) {
-        reject(member.getValue(), place + "/" + member.getKey());
+        reject(member.getValue(), path + "/" + member.getKey());
       }
     }
   }

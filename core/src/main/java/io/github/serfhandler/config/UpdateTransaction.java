@@ -121,13 +121,13 @@ final class UpdateTransaction {
     KeyHistoryFile next;
     if (record.isPresent()) {
       next = record.get().with(entry, content, history);
-    } else if (file.update().isPresent() && stored.lent().isEmpty()) {
+    } else if (file.update().isPresent() && stored.staging().isEmpty()) {
       next = recordOf(file.update().get()).with(entry, content, history);
     } else {
       next = KeyHistoryFile.of(entry, content);
     }
     next = next.withAccess(FileStore.access(files.file(key)));
-    pending.add(new Write(results.size(), update, bytes, next, stored.lent().isPresent()));
+    pending.add(new Write(results.size(), update, bytes, next, stored.staging().isPresent()));
     pendingKeys.add(key);
     pendingBytes += bytes.length + next.contentBytes();
     Version shown = stored.shown();

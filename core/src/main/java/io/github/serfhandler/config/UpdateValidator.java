@@ -21,7 +21,7 @@ public interface UpdateValidator {
    * publishers, which ask before they publish. A published version is accepted regardless, so that
    * all nodes stay consistent.
    */
-  default boolean requiresTurns(Key key) {
+  default boolean requiresRollout(Key key) {
     return false;
   }
 }

@@ -42,23 +42,23 @@ public final class StoreException extends RuntimeException {
   }
 
   private static String explain(boolean isRead, Path path, IOException e) {
-    String place = e instanceof FileSystemException at && at.getFile() != null ? at.getFile() : "";
+    String file = e instanceof FileSystemException at && at.getFile() != null ? at.getFile() : "";
     if (e instanceof ClosedByInterruptException) {
       return "interrupted";
     } else if (e instanceof AccessDeniedException) {
       return "permission denied"
-          + (place.isEmpty() || place.equals(path.toString()) ? "" : " at " + place)
+          + (file.isEmpty() || file.equals(path.toString()) ? "" : " at " + file)
           + (isRead
               ? "; use sudo, or make it readable for this user"
               : "; give this user write permission on "
                   + path.toAbsolutePath().getParent()
                   + ", or choose another directory");
     } else if (e instanceof FileAlreadyExistsException || e instanceof NotDirectoryException) {
-      return "not a directory at " + place + remedy("not a directory");
+      return "not a directory at " + file + remedy("not a directory");
     }
     String reason = e instanceof FileSystemException known ? known.getReason() : e.getMessage();
     if (reason == null || reason.isEmpty()) {
-      reason = place.isEmpty() ? "input or output error" : place;
+      reason = file.isEmpty() ? "input or output error" : file;
     }
     return reason + remedy(reason.toLowerCase(Locale.ROOT));
   }

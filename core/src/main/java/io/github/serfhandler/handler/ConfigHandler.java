@@ -117,7 +117,7 @@ public class ConfigHandler extends SerfHandler {
       }
       return switch (kind) {
         case STATUS -> status(payload);
-        case BATCH -> turn(payload);
+        case BATCH -> answerBatch(payload);
         case PREVIEW -> preview(ConfigMessage.parse(payload.bytes()));
         default -> update(kind, ConfigMessage.parse(payload.bytes()), origin);
       };
@@ -154,11 +154,11 @@ public class ConfigHandler extends SerfHandler {
    * Handles a rolling update query about a staged version, which some nodes receive before it is
    * published.
    */
-  private @Nullable Payload turn(Payload payload) throws InterruptedException {
+  private @Nullable Payload answerBatch(Payload payload) throws InterruptedException {
     if (!isInterested(ConfigMessage.parse(payload.bytes()))) {
       return null;
     }
-    byte[] answer = node().replica().turn(payload.bytes(), node().self().name());
+    byte[] answer = node().replica().answerBatch(payload.bytes(), node().self().name());
     return answer.length == 0 ? null : Payload.of(answer);
   }
 
@@ -220,7 +220,7 @@ public class ConfigHandler extends SerfHandler {
     }
     if (applied.changed()) {
       boolean isSudden =
-          applied.result() == UpdateResult.Result.APPLIED && node().replica().requiresTurns(key);
+          applied.result() == UpdateResult.Result.APPLIED && node().replica().requiresRollout(key);
       log(update + (isSudden ? " applied immediately, without a rolling update" : " applied"));
     } else {
       node()

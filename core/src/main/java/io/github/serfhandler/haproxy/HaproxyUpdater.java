@@ -321,8 +321,8 @@ public final class HaproxyUpdater implements LiveUpdate {
     Map<String, String> checks = RuntimeResponses.checks(socket.send("show stat -1 4 -1"));
     Map<Instance, Problem> unused = new HashMap<>();
     for (Instance instance : instances) {
-      String place = Addresses.text(instance.addr()) + ' ' + instance.port();
-      unusedBecause(servers.get(place), backend, checks)
+      String endpoint = Addresses.text(instance.addr()) + ' ' + instance.port();
+      unusedBecause(servers.get(endpoint), backend, checks)
           .ifPresent(problem -> unused.put(instance, problem));
     }
     return unused;

@@ -352,8 +352,8 @@ class MassLossGuardCasesTest {
 
   private static Member member(String text) {
     String name = text.substring(0, 1);
-    String place = text.length() > 2 && text.charAt(1) == '@' ? text.substring(2, 3) : name;
-    String addr = "10.0.0." + (int) place.charAt(0);
+    String host = text.length() > 2 && text.charAt(1) == '@' ? text.substring(2, 3) : name;
+    String addr = "10.0.0." + (int) host.charAt(0);
     return switch (text.charAt(text.length() - 1)) {
       case '!' -> Fixtures.member(name, addr, MemberStatus.FAILED, "svc=p/web:80");
       case '-' -> Fixtures.member(name, addr, MemberStatus.LEFT, "svc=p/web:80");

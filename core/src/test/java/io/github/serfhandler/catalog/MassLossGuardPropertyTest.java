@@ -36,29 +36,30 @@ class MassLossGuardPropertyTest {
   record Step(int seconds, List<Member> members) {}
 
   /** A product, a service and an instance. */
-  record Place(String product, String service, Instance instance) {}
+  record Endpoint(String product, String service, Instance instance) {}
 
-  private static Set<Place> places(View view) {
-    Set<Place> places = new HashSet<>();
+  private static Set<Endpoint> endpoints(View view) {
+    Set<Endpoint> endpoints = new HashSet<>();
     view.products()
         .forEach(
             (product, services) ->
                 services.forEach(
                     (service, instances) ->
                         instances.forEach(
-                            instance -> places.add(new Place(product, service, instance)))));
-    return places;
+                            instance -> endpoints.add(new Endpoint(product, service, instance)))));
+    return endpoints;
   }
 
-  private static Set<Place> held(View view) {
-    Set<Place> places = new HashSet<>();
+  private static Set<Endpoint> held(View view) {
+    Set<Endpoint> endpoints = new HashSet<>();
     view.retained()
-        .forEach(held -> places.add(new Place(held.product(), held.service(), held.instance())));
-    return places;
+        .forEach(
+            held -> endpoints.add(new Endpoint(held.product(), held.service(), held.instance())));
+    return endpoints;
   }
 
   /** Returns the view with only the members of one status. */
-  private static Set<Place> ofStatus(List<Member> members, MemberStatus status) {
+  private static Set<Endpoint> ofStatus(List<Member> members, MemberStatus status) {
     List<Member> chosen = new ArrayList<>();
     for (Member member : members) {
       if (member.status() == status) {
@@ -67,36 +68,36 @@ class MassLossGuardPropertyTest {
                 member.name(), member.addr(), member.port(), member.tags(), MemberStatus.ALIVE));
       }
     }
-    return places(Catalog.of(chosen).view(SUBSCRIPTION));
+    return endpoints(Catalog.of(chosen).view(SUBSCRIPTION));
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
   @Tag("slow")
   void showsAliveInstancesAndForALimitedTimeOthers(@ForAll("histories") List<Step> history) {
     MassLossGuard guard = new MassLossGuard(GuardSettings.DEFAULT, GuardState.EMPTY);
-    Map<Place, Instant> missingSince = new HashMap<>();
-    Set<Place> before = new HashSet<>();
+    Map<Endpoint, Instant> missingSince = new HashMap<>();
+    Set<Endpoint> before = new HashSet<>();
     Instant now = START;
     for (Step step : history) {
       now = now.plusSeconds(step.seconds());
       final Instant time = now;
       View view = guard.pass(Catalog.of(step.members()), SUBSCRIPTION, now);
-      Set<Place> alive = ofStatus(step.members(), MemberStatus.ALIVE);
-      before.forEach(place -> missingSince.put(place, time));
+      Set<Endpoint> alive = ofStatus(step.members(), MemberStatus.ALIVE);
+      before.forEach(endpoint -> missingSince.put(endpoint, time));
       missingSince.keySet().removeAll(alive);
       before = alive;
 
-      Set<Place> shown = places(view);
-      Set<Place> held = held(view);
+      Set<Endpoint> shown = endpoints(view);
+      Set<Endpoint> held = held(view);
       assertThat(shown).containsAll(alive).containsAll(held);
       assertThat(shown).hasSize(alive.size() + held.size());
       // A node that returns without its tags is held a few seconds longer.
       Instant oldest = now.minus(HOLD).minus(MassLossGuard.RESTART_GRACE);
       assertThat(held)
           .allSatisfy(
-              place -> {
-                assertThat(missingSince).containsKey(place);
-                assertThat(missingSince.getOrDefault(place, Instant.MIN)).isAfter(oldest);
+              endpoint -> {
+                assertThat(missingSince).containsKey(endpoint);
+                assertThat(missingSince.getOrDefault(endpoint, Instant.MIN)).isAfter(oldest);
               });
       assertThat(view.retained()).allMatch(one -> one.until().isAfter(time));
     }
@@ -173,7 +174,7 @@ class MassLossGuardPropertyTest {
     lost.replaceAll(member -> member.status() == MemberStatus.ALIVE ? failed(member) : member);
     now = now.plusSeconds(8);
     View after = guard.pass(Catalog.of(isRestarted ? List.of(self) : lost), SUBSCRIPTION, now);
-    assertThat(places(after)).isEqualTo(places(before));
+    assertThat(endpoints(after)).isEqualTo(endpoints(before));
   }
 
   private static Member failed(Member member) {

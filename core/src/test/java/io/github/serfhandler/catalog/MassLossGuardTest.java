@@ -528,8 +528,8 @@ class MassLossGuardTest {
     assertThat(web()).containsExactly("a", "c", "x");
   }
 
-  private static Member at(String name, MemberStatus status, String place) {
-    String addr = "10.0.0." + (int) place.charAt(0);
+  private static Member at(String name, MemberStatus status, String host) {
+    String addr = "10.0.0." + (int) host.charAt(0);
     return Fixtures.member(name, addr, status, "svc=p/web:80");
   }
 

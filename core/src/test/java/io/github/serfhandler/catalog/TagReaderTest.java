@@ -251,10 +251,10 @@ class TagReaderTest {
         "10.0.0.1:http",
         ""
       })
-  void skipsAnInstanceWithABadAddress(String place) {
-    Node node = read("svc=p/db:" + place + ",p/web:1");
+  void skipsAnInstanceWithABadAddress(String endpoint) {
+    Node node = read("svc=p/db:" + endpoint + ",p/web:1");
     assertThat(services(node)).containsExactly("p/web:1");
-    assertThat(node.problems()).extracting(TagProblem::value).containsExactly("p/db:" + place);
+    assertThat(node.problems()).extracting(TagProblem::value).containsExactly("p/db:" + endpoint);
   }
 
   @Test

@@ -27,7 +27,7 @@ class ClusterQueryTest {
   private final FakeAgent agent = FakeAgent.start();
   private final SerfClient client =
       SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
-  private final ClusterQuery fleet = new ClusterQuery(client, MEMBERS);
+  private final ClusterQuery cluster = new ClusterQuery(client, MEMBERS);
 
   @AfterEach
   void close() {
@@ -56,7 +56,7 @@ class ClusterQueryTest {
   void distinguishesNoFromNotYetAndFromNoResponse() {
     answer(Map.of("web1", "0.5", "web2", "error: busy: a script runs", "db1", "7"));
     answer(Map.of("web2", "error: busy: a script runs"));
-    Answers found = fleet.all(question(), List.of("web1", "web2", "web3"));
+    Answers found = cluster.all(question(), List.of("web1", "web2", "web3"));
     assertThat(found.answers())
         .isEqualTo(Map.of("web1", Payload.ofText("0.5"), "db1", Payload.ofText("7")));
     assertThat(found.busy()).isEqualTo(Map.of("web2", "a script runs"));
@@ -67,7 +67,7 @@ class ClusterQueryTest {
   void queriesBusyAndSilentNodesAgain() {
     answer(Map.of("web1", "1", "web2", "error: busy"));
     answer(Map.of("web2", "2", "web3", "3"));
-    Answers found = fleet.all(question(), List.of("web1", "web2", "web3"));
+    Answers found = cluster.all(question(), List.of("web1", "web2", "web3"));
     assertThat(found.answers()).containsOnlyKeys("web1", "web2", "web3");
     assertComplete(found);
     assertThat(agent.requests("query")).hasSize(2);
@@ -81,17 +81,17 @@ class ClusterQueryTest {
   void lastsAsLongAsSerfWaitsUnlessSomebodySaysOtherwise() {
     answer(Map.of());
     answer(Map.of());
-    Answers unused = fleet.all(question(), List.of("web1"));
+    Answers unused = cluster.all(question(), List.of("web1"));
     assertThat(agent.requests("query"))
         .allSatisfy(query -> assertThat(query.field("Timeout")).isEqualTo(0L));
     answer(Map.of("web1", "1"));
-    unused = fleet.all(question().timeout(Duration.ofSeconds(40)), List.of("web1"));
+    unused = cluster.all(question().timeout(Duration.ofSeconds(40)), List.of("web1"));
     assertThat(agent.requests("query").get(2).field("Timeout")).isEqualTo(40_000_000_000L);
   }
 
   @Test
   void doesNotWaitForASerfOnlyNodeButAcceptsItsResponse() {
-    ClusterQuery mixed = fleet.notWaitingFor(Set.of("web2", "web3"));
+    ClusterQuery mixed = cluster.notWaitingFor(Set.of("web2", "web3"));
     agent.once(
         "query",
         exchange -> { // The agent never ends this query.
@@ -112,7 +112,7 @@ class ClusterQueryTest {
   void ignoresResponsesInOtherNames() {
     answer(Map.of("web1", "1", "forged", "1", "web3", "x".repeat(1025)));
     answer(Map.of("forged", "1"));
-    Answers found = fleet.all(question(), List.of("web1", "web3"));
+    Answers found = cluster.all(question(), List.of("web1", "web3"));
     assertThat(found.answers()).containsOnlyKeys("web1");
     assertThat(found.silent()).containsExactly("web3");
   }
@@ -120,7 +120,7 @@ class ClusterQueryTest {
   @Test
   void asksOnlySomeIfTheirNamesHaveRoom() {
     answer(Map.of("web1", "1"));
-    assertComplete(fleet.only(question(), List.of("web1")));
+    assertComplete(cluster.only(question(), List.of("web1")));
     assertThat(agent.requests("query").get(0).field("FilterNodes")).isEqualTo(List.of("web1"));
     List<String> many = IntStream.range(0, 200).mapToObj(i -> "web" + i).toList();
     answer(Map.of("web1", "1", "db1", "1"));
@@ -132,12 +132,12 @@ class ClusterQueryTest {
 
   @Test
   void waitsForNobodyUnlessUntilTheEnd() {
-    assertComplete(fleet.only(question(), List.of()));
+    assertComplete(cluster.only(question(), List.of()));
     assertThat(agent.requests("query")).isEmpty();
     answer(Map.of("web1", "1"));
-    assertThat(fleet.all(question(), List.of()).answers()).isEmpty();
+    assertThat(cluster.all(question(), List.of()).answers()).isEmpty();
     answer(Map.of("web1", "1"));
-    assertThat(fleet.all(question().end(QueryEnd.TIMEOUT), List.of()).answers())
+    assertThat(cluster.all(question().end(QueryEnd.TIMEOUT), List.of()).answers())
         .containsOnlyKeys("web1");
   }
 

@@ -141,17 +141,17 @@ final class ConfigProbe {
                 "-XX:+UseSerialGC",
                 "-Xmx64m",
                 "-cp",
-                place(FileStore.class)
+                location(FileStore.class)
                     + ":"
-                    + place(Payload.class)
+                    + location(Payload.class)
                     + ":"
-                    + place(ConfigProbe.class),
+                    + location(ConfigProbe.class),
                 ConfigProbe.class.getName()));
     command.addAll(List.of(args));
     return command;
   }
 
-  private static String place(Class<?> type) {
+  private static String location(Class<?> type) {
     return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()))
         .toString();
   }

@@ -172,12 +172,12 @@ class OtherVersionsTest {
   @Test
   void keepsLegacySignaturesButAcceptsNoNewOnesOnceTheClusterHasAName() throws Exception {
     SigningKey.Pair pair = SigningKey.generate("ops");
-    SigningKey first = SigningKey.parse(pair.text()).withoutFleet();
+    SigningKey first = SigningKey.parse(pair.text()).withoutCluster();
     List<PublicKey> keys = List.of(pair.publicKey());
-    Replica unnamed = replica(Trust.of(keys, FleetIdentity.remembered(folder, Updates.files())));
+    Replica unnamed = replica(Trust.of(keys, ClusterIdentity.remembered(folder, Updates.files())));
     assertThat(unnamed.apply(first.sign(version(4, "a")), "event").changed()).isTrue();
 
-    Replica named = replica(Trust.of(keys, FleetIdentity.of("production")));
+    Replica named = replica(Trust.of(keys, ClusterIdentity.of("production")));
     assertThat(store().states("shop").get("db").drift()).isEmpty();
     assertThat(named.newest(KEY).orElseThrow().signature()).isPresent();
     for (Update replayed : List.of(version(5, "staging"), update("shop", "new", 1, "staging"))) {

@@ -66,7 +66,7 @@ public class ReplicaTest implements Replica.Listener {
         }
 
         @Override
-        public boolean requiresTurns(Key key) {
+        public boolean requiresRollout(Key key) {
           return key.name().equals("db");
         }
       };

@@ -42,12 +42,12 @@ class StagingTest {
     file = SECURITY.file(folder);
   }
 
-  private static LentVersion lent(Update update) {
+  private static LentVersion staged(Update update) {
     return new LentVersion(update.version(), 3, "0abc", "web1");
   }
 
-  private void lend(Update update) throws InterruptedException {
-    store.lend(update, lent(update));
+  private void stage(Update update) throws InterruptedException {
+    store.stage(update, staged(update));
   }
 
   private void assertShows(Update update) throws InterruptedException {
@@ -58,13 +58,13 @@ class StagingTest {
   @Test
   void programsSeeItAndOtherNodesDoNot() throws Exception {
     store.apply(update(1, "a"), "event");
-    lend(update(2, "b"));
+    stage(update(2, "b"));
     assertShows(update(2, "b"));
     assertThat(store.state(SECURITY).version()).contains(update(1, "a").version());
     assertThat(store.state(SECURITY).drift()).contains(Drift.TRYING);
     assertThat(store.content(SECURITY, update(2, "b").version())).isPresent();
     assertThat(store.newest(SECURITY)).contains(update(1, "a").version());
-    assertThat(store.lent()).containsEntry(SECURITY, lent(update(2, "b")));
+    assertThat(store.staged()).containsEntry(SECURITY, staged(update(2, "b")));
     Replica replica = new Replica(store, Trust.EVERYONE, UpdateValidator.ACCEPT_ALL);
     assertThat(replica.status("product1/security", Set.of("product1")))
         .get()
@@ -81,7 +81,7 @@ class StagingTest {
   void renderedFilesHaveItsOrder() throws Exception {
     store.apply(update(1, "a"), "event");
     JsonObject content = JsonValue.parse("{\"b\":1,\"a\":2}").asObject();
-    lend(Update.of(SECURITY, 2, content));
+    stage(Update.of(SECURITY, 2, content));
     PublishedConfig rendered =
         new PublishedConfig(List.of(folder), new FileStore(Clock.systemUTC(), notice -> {}));
     assertThat(rendered.read(SECURITY.product(), SECURITY.name()).orElseThrow().compact())
@@ -92,11 +92,11 @@ class StagingTest {
   @Test
   void itsPublicationChangesNothingHere() throws Exception {
     store.apply(update(1, "a"), "event");
-    lend(update(2, "b"));
+    stage(update(2, "b"));
     assertThat(store.apply(update(2, "b"), "event").result()).isEqualTo(Result.RENEWED);
     assertShows(update(2, "b"));
     assertThat(store.state(SECURITY).drift()).isEmpty();
-    assertThat(store.lent()).isEmpty();
+    assertThat(store.staged()).isEmpty();
     assertThat(store.history(SECURITY)).hasSize(2);
     assertThat(notices).isEmpty();
   }
@@ -104,22 +104,22 @@ class StagingTest {
   @Test
   void anotherPublicationReplacesIt() throws Exception {
     store.apply(update(1, "a"), "event");
-    lend(update(2, "b"));
+    stage(update(2, "b"));
     assertThat(store.apply(update(2, "c"), "event").result()).isEqualTo(Result.APPLIED);
     assertShows(update(2, "c"));
-    lend(update(3, "d"));
+    stage(update(3, "d"));
     // This content equals that in the history file, but differs from the staged file.
     assertThat(store.apply(update(4, "c"), "event").result()).isEqualTo(Result.APPLIED);
     assertShows(update(4, "c"));
     assertThat(notices).isEmpty();
-    assertThatThrownBy(() -> lend(update(4, "e")))
+    assertThatThrownBy(() -> stage(update(4, "e")))
         .hasMessageContaining("the node already has version 4");
   }
 
   @Test
   void isRolledBackOnce() throws Exception {
     store.apply(update(1, "a"), "event");
-    lend(update(2, "b"));
+    stage(update(2, "b"));
     assertThat(store.giveBack(SECURITY, "")).isTrue();
     assertShows(update(1, "a"));
     assertThat(store.state(SECURITY).drift()).isEmpty();
@@ -136,7 +136,7 @@ class StagingTest {
   @Test
   void theNodeReportsTheRollbackForSomeMinutes() throws Exception {
     store.apply(update(1, "a"), "event");
-    lend(update(2, "b"));
+    stage(update(2, "b"));
     assertThat(takenBack(store)).isEmpty();
     store.giveBack(SECURITY, "it failed");
     assertThat(takenBack(store)).contains(2L);
@@ -158,7 +158,7 @@ class StagingTest {
 
   @Test
   void aNewOrDeletedKeyIsGoneAfterwards() throws Exception {
-    lend(update(1, "a"));
+    stage(update(1, "a"));
     assertShows(update(1, "a"));
     assertThat(store.newest(SECURITY)).isEmpty();
     store.giveBack(SECURITY, "");
@@ -166,7 +166,7 @@ class StagingTest {
 
     store.apply(update(2, "a"), "event");
     store.apply(deletion(3), "event");
-    lend(update(4, "b"));
+    stage(update(4, "b"));
     assertShows(update(4, "b"));
     store.giveBack(SECURITY, "");
     assertThat(file).doesNotExist();
@@ -177,7 +177,7 @@ class StagingTest {
 
   @Test
   void aFirstVersionCanBePublishedAfterwards() throws Exception {
-    lend(update(1, "a"));
+    stage(update(1, "a"));
     assertThat(store.apply(update(1, "a"), "event").result()).isEqualTo(Result.RENEWED);
     assertThat(store.history(SECURITY)).hasSize(1);
     assertThat(store.state(SECURITY).drift()).isEmpty();
@@ -186,7 +186,7 @@ class StagingTest {
   @Test
   void editsAreKept() throws Exception {
     store.apply(update(1, "a"), "event");
-    lend(update(2, "b"));
+    stage(update(2, "b"));
     Files.writeString(file, "{\"mine\": 1}");
     assertThat(store.state(SECURITY).drift()).contains(Drift.BROKEN);
     store.giveBack(SECURITY, "");
@@ -199,16 +199,16 @@ class StagingTest {
   void aFileOfAnotherProgramIsNotTouched() throws Exception {
     Files.createDirectories(file.getParent());
     Files.writeString(file, "{\"mine\": 1}");
-    assertThatThrownBy(() -> lend(update(1, "a"))).hasMessageContaining("without --rolling");
+    assertThatThrownBy(() -> stage(update(1, "a"))).hasMessageContaining("without --rolling");
     assertThat(file).hasContent("{\"mine\": 1}");
   }
 
   @Test
   void theTimeOfThePublisherSurvives() throws Exception {
     store.apply(update(1, "a"), "event");
-    lend(update(2, "b"));
-    store.heardOfLent(SECURITY);
-    assertThat(store.lentHeardMillis(SECURITY)).isEqualTo(Updates.CLOCK.millis());
+    stage(update(2, "b"));
+    store.touchStaged(SECURITY);
+    assertThat(store.stagedTouchMillis(SECURITY)).isEqualTo(Updates.CLOCK.millis());
   }
 
   @Test
@@ -226,9 +226,9 @@ class StagingTest {
           public void renewed(Key key, Version version) {}
         });
     replica.apply(update(1, "a"), "event");
-    replica.lend(update(2, "b"), lent(update(2, "b")));
+    replica.stage(update(2, "b"), staged(update(2, "b")));
     replica.giveBack(SECURITY, "");
-    replica.lend(update(3, "b"), lent(update(3, "b")));
+    replica.stage(update(3, "b"), staged(update(3, "b")));
     replica.apply(update(3, "b"), "event");
     assertThat(changes).containsExactly(1L, 2L, 1L, 3L);
   }
@@ -265,13 +265,13 @@ class StagingTest {
         });
     replica.apply(update(1, "a"), "event");
     disk.isFull = true;
-    assertThatThrownBy(() -> replica.lend(update(2, "b"), lent(update(2, "b"))))
+    assertThatThrownBy(() -> replica.stage(update(2, "b"), staged(update(2, "b"))))
         .isInstanceOf(StoreException.class);
     disk.isFull = false;
-    assertThat(store.lent()).isEmpty();
+    assertThat(store.staged()).isEmpty();
     assertShows(update(1, "a"));
 
-    replica.lend(update(2, "b"), lent(update(2, "b")));
+    replica.stage(update(2, "b"), staged(update(2, "b")));
     disk.isFull = true;
     assertThatThrownBy(() -> replica.giveBack(SECURITY, "")).isInstanceOf(StoreException.class);
     assertThatThrownBy(() -> replica.giveBack(SECURITY, "")).isInstanceOf(StoreException.class);
@@ -301,9 +301,9 @@ class StagingTest {
     }
 
     @Override
-    void writeLent(Key key, StagingFile lent) {
+    void writeStaged(Key key, StagingFile staged) {
       step();
-      super.writeLent(key, lent);
+      super.writeStaged(key, staged);
     }
 
     @Override
@@ -321,15 +321,15 @@ class StagingTest {
    * Simulates a crash before each write of {@code work}, and returns the version that the next
    * process finds in each case.
    */
-  private List<Optional<Version>> crash(boolean isLent, Work work)
+  private List<Optional<Version>> crash(boolean isStaged, Work work)
       throws IOException, InterruptedException {
     List<Optional<Version>> shown = new ArrayList<>();
     for (int steps = 0; steps < 2; steps++) {
-      Path directory = folder.resolve("crash" + isLent + steps);
+      Path directory = folder.resolve("crash" + isStaged + steps);
       ConfigStore before = store(directory);
       before.apply(update(1, "a"), "event");
-      if (isLent) {
-        before.lend(update(2, "b"), lent(update(2, "b")));
+      if (isStaged) {
+        before.stage(update(2, "b"), staged(update(2, "b")));
       }
       Limited files = new Limited(directory, steps);
       ConfigStore store =
@@ -338,7 +338,7 @@ class StagingTest {
         work.in(store);
       } catch (Crash e) {
         ConfigStore next = store(directory, notices::add);
-        assertThat(next.lent()).isNotNull(); // The daemon makes the same call at startup.
+        assertThat(next.staged()).isNotNull(); // The daemon makes the same call at startup.
         shown.add(next.state(SECURITY).shown());
         Version version = shown.get(steps).orElseThrow();
         assertThat(SECURITY.file(directory))
@@ -353,7 +353,7 @@ class StagingTest {
   void theNextProcessCompletesWhatACrashInterrupted() throws Exception {
     Optional<Version> old = Optional.of(update(1, "a").version());
     Optional<Version> next = Optional.of(update(2, "b").version());
-    assertThat(crash(false, store -> store.lend(update(2, "b"), lent(update(2, "b")))))
+    assertThat(crash(false, store -> store.stage(update(2, "b"), staged(update(2, "b")))))
         .containsExactly(old, next);
     assertThat(crash(true, store -> assertThat(store.giveBack(SECURITY, "")).isTrue()))
         .containsExactly(next, old);
@@ -362,8 +362,8 @@ class StagingTest {
   @Test
   void aDamagedFileIsIntactOrReported() throws Exception {
     store.apply(update(1, "a"), "event");
-    lend(update(2, "b"));
+    stage(update(2, "b"));
     Damage.assertIntactOrReported(
-        folder, "config/product1/security.turn", () -> store(folder, notices::add).lent());
+        folder, "config/product1/security.turn", () -> store(folder, notices::add).staged());
   }
 }

@@ -93,25 +93,25 @@ class TrustTest {
   void rejectsAnUpdateSignedForAnotherCluster(@TempDir Path folder) {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
     SigningKey key = SigningKey.parse(ALICE.text());
-    SigningKey production = key.forFleet(FleetIdentity.of("production").known().orElseThrow());
+    SigningKey production = key.forCluster(ClusterIdentity.of("production").known().orElseThrow());
     Update first = production.sign(update(1, "x"));
     Update staging =
-        key.forFleet(FleetIdentity.of("staging").known().orElseThrow()).sign(update(2, "y"));
+        key.forCluster(ClusterIdentity.of("staging").known().orElseThrow()).sign(update(2, "y"));
     List<PublicKey> keys = List.of(ALICE.publicKey());
-    Trust named = Trust.of(keys, FleetIdentity.of("production"));
-    Trust remembering = Trust.of(keys, FleetIdentity.remembered(folder, store));
+    Trust named = Trust.of(keys, ClusterIdentity.of("production"));
+    Trust remembering = Trust.of(keys, ClusterIdentity.remembered(folder, store));
     // A new instance has the same state as after a restart.
-    Trust restarted = Trust.of(keys, FleetIdentity.remembered(folder, store));
+    Trust restarted = Trust.of(keys, ClusterIdentity.remembered(folder, store));
     for (Trust trust : List.of(named, remembering, restarted)) {
       assertThat(check(trust, first)).contains("alice");
       assertThatThrownBy(() -> check(trust, staging))
           .isInstanceOf(RejectedException.class)
           .hasMessageContaining("signed for another cluster");
-      assertThat(trust.fleet()).isEqualTo(FleetIdentity.of("production").known());
+      assertThat(trust.cluster()).isEqualTo(ClusterIdentity.of("production").known());
     }
     // The signature also covers the cluster ID.
     String signature = staging.signature().orElseThrow();
-    String forged = FleetIdentity.of("production").known().orElseThrow() + signature.substring(8);
+    String forged = ClusterIdentity.of("production").known().orElseThrow() + signature.substring(8);
     assertThatThrownBy(() -> check(named, staging.withSignature(forged)))
         .hasMessageContaining("not signed by a key");
   }
@@ -133,15 +133,16 @@ class TrustTest {
         Update.ofDeletion(key, 4)
             .withSignature(
                 "-yR9QVflw1tJ5_Cdw9nfeepio90A4njyoORjNaPSQCnccKNhLxTW2uXQ2-DQkq2WbMF4UdfnfiD-LvEhtyvoCQ");
-    FleetIdentity remembered = FleetIdentity.remembered(folder, Updates.files());
-    FleetIdentity knowsItsFleet = FleetIdentity.remembered(folder.resolve("2"), Updates.files());
-    assertThat(knowsItsFleet.accepts(FleetIdentity.random())).isTrue();
+    ClusterIdentity remembered = ClusterIdentity.remembered(folder, Updates.files());
+    ClusterIdentity knowsItsCluster =
+        ClusterIdentity.remembered(folder.resolve("2"), Updates.files());
+    assertThat(knowsItsCluster.accepts(ClusterIdentity.random())).isTrue();
     for (Update update : List.of(content, deletion)) {
       assertThat(check(Trust.of(ops), update)).contains("ops");
       assertThat(check(Trust.of(ops, remembered), update)).contains("ops");
-      assertThat(check(Trust.of(ops, knowsItsFleet), update)).contains("ops");
+      assertThat(check(Trust.of(ops, knowsItsCluster), update)).contains("ops");
       // The update could come from any cluster that trusts the key.
-      assertThatThrownBy(() -> check(Trust.of(ops, FleetIdentity.of("production")), update))
+      assertThatThrownBy(() -> check(Trust.of(ops, ClusterIdentity.of("production")), update))
           .isInstanceOf(RejectedException.class)
           .hasMessageContaining("signed without a cluster name");
     }
@@ -153,13 +154,13 @@ class TrustTest {
 
   @Test
   void signsInTheFirstFormat() {
-    Update update = SigningKey.parse(ALICE.text()).withoutFleet().sign(update(1, "x"));
+    Update update = SigningKey.parse(ALICE.text()).withoutCluster().sign(update(1, "x"));
     assertThat(update.signature().orElseThrow()).hasSize(86);
     assertThat(check(TRUST, update)).contains("alice");
     // A cluster ID can neither be added to a signature of the first format nor removed from a
     // signature that has one.
-    String fleet = FleetIdentity.of("production").known().orElseThrow();
-    Update named = update.withSignature(fleet + update.signature().orElseThrow());
+    String cluster = ClusterIdentity.of("production").known().orElseThrow();
+    Update named = update.withSignature(cluster + update.signature().orElseThrow());
     assertThatThrownBy(() -> check(TRUST, named)).hasMessageContaining("not signed by a key");
     Update signed = signed(ALICE, update(1, "x"));
     Update shortened = signed.withSignature(signed.signature().orElseThrow().substring(8));

@@ -79,7 +79,7 @@ final class StoreProbe {
 
   /** Returns the command line that runs this class in another JVM. */
   static List<String> command(String... args) {
-    return commandOf(place(FileStore.class) + ":" + place(StoreProbe.class), args);
+    return commandOf(location(FileStore.class) + ":" + location(StoreProbe.class), args);
   }
 
   /**
@@ -91,15 +91,15 @@ final class StoreProbe {
   static List<String> commandFrom(Path classes, String... args) throws IOException {
     Path jar = classes.resolve("main.jar");
     for (Class<?> type : List.of(FileStore.class, FileFingerprint.class, StoreProbe.class)) {
-      Path place = Path.of(place(type));
+      Path location = Path.of(location(type));
       String inside = type.getPackageName().replace('.', '/');
       Path copies = Files.createDirectories(classes.resolve(inside));
-      if (Files.isRegularFile(place)) {
-        Files.copy(place, jar, StandardCopyOption.REPLACE_EXISTING);
+      if (Files.isRegularFile(location)) {
+        Files.copy(location, jar, StandardCopyOption.REPLACE_EXISTING);
         continue;
       }
       try (DirectoryStream<Path> originals =
-          Files.newDirectoryStream(place.resolve(inside), "*.class")) {
+          Files.newDirectoryStream(location.resolve(inside), "*.class")) {
         for (Path original : originals) {
           Files.copy(
               original,
@@ -127,7 +127,7 @@ final class StoreProbe {
     return command;
   }
 
-  private static String place(Class<?> type) {
+  private static String location(Class<?> type) {
     return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()))
         .toString();
   }

@@ -49,13 +49,16 @@ final class ScriptProbe {
     command.add("-cp");
     command.add(
         String.join(
-            ":", place(ScriptProbe.class), place(ScriptHandler.class), place(SerfEvent.class)));
+            ":",
+            location(ScriptProbe.class),
+            location(ScriptHandler.class),
+            location(SerfEvent.class)));
     command.add(ScriptProbe.class.getName());
     command.addAll(List.of(args));
     return command;
   }
 
-  private static String place(Class<?> type) {
+  private static String location(Class<?> type) {
     try {
       return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()).toString();
     } catch (URISyntaxException e) {

@@ -27,9 +27,9 @@ class UpdatePlanPropertyTest {
     Predicate<RunningServer> mayFinish = mayFinish(random.nextInt(4), random.nextInt(4));
     Set<String> operators = operators(haproxy, wanted);
 
-    Set<String> places = places(wanted);
+    Set<String> endpoints = endpoints(wanted);
     Set<String> before = new HashSet<>();
-    haproxy.inUse().forEach(server -> before.add(place(server)));
+    haproxy.inUse().forEach(server -> before.add(endpoint(server)));
     UpdatePlan plan;
     boolean complete;
     do {
@@ -39,25 +39,27 @@ class UpdatePlanPropertyTest {
       for (String step : steps.subList(0, end)) {
         haproxy.take(step);
         for (RunningServer server : haproxy.inUse()) {
-          assertThat(places.contains(place(server)) || before.contains(place(server))).isTrue();
+          assertThat(endpoints.contains(endpoint(server)) || before.contains(endpoint(server)))
+              .isTrue();
         }
       }
       complete = end == steps.size() && plan.addresses.isEmpty();
     } while (!complete);
 
     Set<String> used = new HashSet<>();
-    haproxy.inUse().forEach(server -> used.add(place(server)));
-    assertThat(places).containsAll(used);
+    haproxy.inUse().forEach(server -> used.add(endpoint(server)));
+    assertThat(endpoints).containsAll(used);
     int missing = 0;
     for (Backend.Server server : wanted.servers()) {
-      String place = server.endpoint();
-      boolean there = used.contains(place) || server.weight() == 0 || operators.contains(place);
+      String endpoint = server.endpoint();
+      boolean there =
+          used.contains(endpoint) || server.weight() == 0 || operators.contains(endpoint);
       missing += there ? 0 : 1;
     }
     assertThat(missing == 0 || plan.needsReload()).isTrue();
     for (RunningServer server : haproxy.inUse()) {
       for (Backend.Server one : wanted.servers()) {
-        if (place(server).equals(one.endpoint())) {
+        if (endpoint(server).equals(one.endpoint())) {
           assertThat(server.weight()).isEqualTo(one.weight());
           assertThat(server.stopped() && !one.checked()).isFalse();
         }
@@ -97,7 +99,9 @@ class UpdatePlanPropertyTest {
       } while (!plan.addresses.isEmpty());
 
       assertThat(haproxy.inUse()).extracting(RunningServer::addr).containsExactly("10.0.0." + used);
-      assertThat(haproxy.servers()).map(RunningServer::endpoint).hasSameElementsAs(places(wanted));
+      assertThat(haproxy.servers())
+          .map(RunningServer::endpoint)
+          .hasSameElementsAs(endpoints(wanted));
     }
   }
 
@@ -106,20 +110,20 @@ class UpdatePlanPropertyTest {
     Set<String> out = new HashSet<>();
     for (RunningServer server : haproxy.servers()) {
       if ((server.isMaint() || server.isDrain()) && server.weight() > 0) {
-        out.add(place(server));
+        out.add(endpoint(server));
       }
     }
-    out.retainAll(places(wanted));
+    out.retainAll(endpoints(wanted));
     return out;
   }
 
-  private static Set<String> places(Backend backend) {
-    Set<String> places = new HashSet<>();
-    backend.servers().forEach(server -> places.add(server.endpoint()));
-    return places;
+  private static Set<String> endpoints(Backend backend) {
+    Set<String> endpoints = new HashSet<>();
+    backend.servers().forEach(server -> endpoints.add(server.endpoint()));
+    return endpoints;
   }
 
-  private static String place(RunningServer server) {
+  private static String endpoint(RunningServer server) {
     return server.endpoint();
   }
 

@@ -45,18 +45,18 @@ public final class InMemorySource implements ConfigSource {
   }
 
   public SourceEntry put(String name, ValueFormat format, String text) {
-    Key place = Key.parse(name);
+    Key configKey = Key.parse(name);
     byte[] value = text.getBytes(StandardCharsets.UTF_8);
-    SourceEntry entry = SourceEntry.of(place, next(), format, value);
+    SourceEntry entry = SourceEntry.of(configKey, next(), format, value);
     entries.put(name, entry);
     log.add(entry);
     return entry;
   }
 
   public SourceEntry delete(String name) {
-    Key place = Key.parse(name);
+    Key configKey = Key.parse(name);
     entries.remove(name);
-    SourceEntry entry = SourceEntry.deleted(place, next());
+    SourceEntry entry = SourceEntry.deleted(configKey, next());
     log.add(entry);
     return entry;
   }

@@ -128,10 +128,10 @@ class KeyLayoutTest {
           layout.head() + middle + layout.between() + "a"
         }) {
       try {
-        Key place = layout.key(storeKey);
-        assertThat(NameRules.isLegal(place.product())).isTrue();
-        assertThat(NameRules.isLegal(place.name())).isTrue();
-        assertThat(layout.storeKey(place)).isEqualTo(storeKey);
+        Key configKey = layout.key(storeKey);
+        assertThat(NameRules.isLegal(configKey.product())).isTrue();
+        assertThat(NameRules.isLegal(configKey.name())).isTrue();
+        assertThat(layout.storeKey(configKey)).isEqualTo(storeKey);
       } catch (RejectedException e) {
         assertThat(e.reason()).doesNotContain("\n");
       }

@@ -25,7 +25,7 @@ final class Snapshots {
 
   private Snapshots() {}
 
-  static Snapshot fleet() {
+  static Snapshot cluster() {
     Catalog catalog =
         Catalog.of(
             List.of(

@@ -30,7 +30,7 @@ class TemplateErrorsTest {
   }
 
   private void fails(TemplateRenderer renderer, String message) {
-    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .isInstanceOf(RenderException.class)
         .hasMessage("cannot render " + folder.resolve("x.peb") + ": " + message);
   }
@@ -53,7 +53,7 @@ class TemplateErrorsTest {
       })
   void recognisesAFileForAnotherTool(String template, String advice) throws IOException {
     TemplateRenderer renderer = renderer(template);
-    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .isInstanceOf(RenderException.class)
         .hasMessageContaining(advice);
   }
@@ -62,7 +62,7 @@ class TemplateErrorsTest {
   @ValueSource(strings = {"<%= @port %>", "[[ key \"a\" ]]", "a: ENC[AES256_GCM,data:eA==]"})
   void copiesForeignTagsWithAWarning(String template) throws IOException {
     TemplateRenderer renderer = renderer(template);
-    assertThat(Snapshots.text(renderer, Snapshots.fleet())).isEqualTo(template);
+    assertThat(Snapshots.text(renderer, Snapshots.cluster())).isEqualTo(template);
     assertThat(renderer.inputWarnings()).singleElement().asString().contains("x.peb looks like");
   }
 
@@ -70,7 +70,7 @@ class TemplateErrorsTest {
   void acceptsForeignTagsThatAreMeantAsOutput() throws IOException {
     String output = "{{ .Name }} <%= name %>";
     TemplateRenderer renderer = renderer("{% verbatim %}" + output + "{% endverbatim %}");
-    assertThat(Snapshots.text(renderer, Snapshots.fleet())).isEqualTo(output);
+    assertThat(Snapshots.text(renderer, Snapshots.cluster())).isEqualTo(output);
     assertThat(renderer.inputWarnings()).isEmpty();
     fails(
         renderer("{% verbatim %}" + output + "{% endverbatim %}{{ 1 / 0 }}"),
@@ -139,14 +139,14 @@ class TemplateErrorsTest {
     for (String tag : new String[] {"include \"%s\"", "import \"%s\" as a", "extends \"%s\""}) {
       Path file = inner.resolve("x.peb");
       Files.writeString(file, "\n{% " + tag.replace("%s", name) + " %}");
-      assertThatThrownBy(() -> Snapshots.text(new TemplateRenderer(file), Snapshots.fleet()))
+      assertThatThrownBy(() -> Snapshots.text(new TemplateRenderer(file), Snapshots.cluster()))
           .hasMessageStartingWith("cannot render " + file + ": ");
     }
   }
 
   @Test
   void saysWhichSignIsMissing() {
-    assertThatThrownBy(() -> Snapshots.text(renderer("{{ services()"), Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer("{{ services()"), Snapshots.cluster()))
         .hasMessageEndingWith(
             "line 1: found the end of the file where }} is expected; correct the template");
   }
@@ -157,7 +157,8 @@ class TemplateErrorsTest {
     Path part = folder.resolve("parts/bad.peb");
     Files.writeString(part, "one\n\n{% if %}\n");
     assertThatThrownBy(
-            () -> Snapshots.text(renderer("{% include \"./parts//bad.peb\" %}"), Snapshots.fleet()))
+            () ->
+                Snapshots.text(renderer("{% include \"./parts//bad.peb\" %}"), Snapshots.cluster()))
         .hasMessageStartingWith(
             "cannot render " + part + ": line 3: found %} where a value is expected;");
   }
@@ -171,11 +172,11 @@ class TemplateErrorsTest {
                 + " %}{% endfor %}{% endfor %}{% endfor %}");
     TemplateRenderer renderer =
         new TemplateRenderer(file, PublishedConfig.none(), Duration.ofMillis(200));
-    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .hasMessageStartingWith("cannot render " + file)
         .hasMessageContaining("rendering takes longer than 0 s; look for nested loops");
     Files.writeString(file, "{% for a in range(1, 999999999) %}{% endfor %}");
-    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .hasMessageContaining("line 1: range has more than a million numbers");
   }
 
@@ -196,7 +197,7 @@ class TemplateErrorsTest {
           new Thread(
               () -> {
                 try {
-                  errors.add(Snapshots.text(renderer, Snapshots.fleet()));
+                  errors.add(Snapshots.text(renderer, Snapshots.cluster()));
                 } catch (RenderException e) {
                   errors.add(String.valueOf(e.getMessage()));
                 }
@@ -223,7 +224,7 @@ class TemplateErrorsTest {
       })
   @Tag("slow")
   void limitsComputedValues(String template) {
-    assertThatThrownBy(() -> Snapshots.text(renderer(template), Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer(template), Snapshots.cluster()))
         .isInstanceOf(RenderException.class)
         .hasMessageEndingWith("; use smaller values");
   }

@@ -25,7 +25,7 @@ class TemplateFilesTest {
   }
 
   private String text() {
-    return Snapshots.text(renderer, Snapshots.fleet());
+    return Snapshots.text(renderer, Snapshots.cluster());
   }
 
   private void assertFails(String message) {
@@ -151,7 +151,7 @@ class TemplateFilesTest {
         Files.writeString(
             other.resolve("a.peb"), "{% include \"part\" %} {% include \"sub/part\" %}");
     Path link = Files.createSymbolicLink(folder.resolve("a.peb"), template);
-    assertThat(Snapshots.text(new TemplateRenderer(link), Snapshots.fleet()))
+    assertThat(Snapshots.text(new TemplateRenderer(link), Snapshots.cluster()))
         .isEqualTo("elsewhere elsewhere");
   }
 }

@@ -42,9 +42,9 @@ class TemplateRendererTest {
       Files.writeString(folder.resolve(name), resource(name));
     }
     TemplateRenderer renderer = new TemplateRenderer(folder.resolve("all.peb"));
-    String rendered = Snapshots.text(renderer, Snapshots.fleet());
+    String rendered = Snapshots.text(renderer, Snapshots.cluster());
     assertThat(rendered).isEqualTo(resource("all.golden"));
-    assertThat(Snapshots.text(renderer, Snapshots.fleet())).isEqualTo(rendered);
+    assertThat(Snapshots.text(renderer, Snapshots.cluster())).isEqualTo(rendered);
   }
 
   @Test
@@ -61,20 +61,20 @@ class TemplateRendererTest {
         new PublishedConfig(
             List.of(folder.resolve("conf")), new FileStore(Clock.systemUTC(), notice -> {}));
     TemplateRenderer renderer = new TemplateRenderer(template, config);
-    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .hasMessageContaining(
             "line 1: this node has no configuration \"shop/db\", or any other configuration");
     Path file = folder.resolve("conf/shop/db.json");
     Files.createDirectories(file.getParent());
     Files.writeString(file, "{\"_version\": 1, \"pool\": {\"max\": 4}, \"hosts\": [\"a\", \"b\"]}");
     assertThat(renderer.isStale()).isTrue();
-    assertThat(Snapshots.text(renderer, Snapshots.fleet())).isEqualTo("5 a,b\n-\n4\n");
+    assertThat(Snapshots.text(renderer, Snapshots.cluster())).isEqualTo("5 a,b\n-\n4\n");
     assertThat(renderer.isStale()).isFalse();
     Files.writeString(template, "{{ config('shop', 'bd') }}");
-    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .hasMessageContaining("this node has no configuration \"shop/bd\", only: shop/db;");
     Files.writeString(template, "{{ config('shop', 'db').pol }}");
-    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .hasMessageContaining("Attribute [pol]");
   }
 
@@ -104,7 +104,7 @@ class TemplateRendererTest {
         new PublishedConfig(
             List.of(folder.resolve("conf")), new FileStore(Clock.systemUTC(), notice -> {}));
     TemplateRenderer renderer = new TemplateRenderer(template, config);
-    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.fleet()))
+    assertThatThrownBy(() -> Snapshots.text(renderer, Snapshots.cluster()))
         .hasMessageContaining(message)
         .satisfies(
             error ->
@@ -124,7 +124,7 @@ class TemplateRendererTest {
             """
             {% for i in range(1, 2) %}{% include "part.peb" %}{% endfor %}
             {%- for i in range(3, 4) %}{% from "lib.peb" import hi %}{{ hi(i) }}{% endfor %}""");
-    assertThat(Snapshots.text(new TemplateRenderer(template), Snapshots.fleet()))
+    assertThat(Snapshots.text(new TemplateRenderer(template), Snapshots.cluster()))
         .isEqualTo("hi 1.hi 2.hi 3.hi 4.");
   }
 
@@ -197,7 +197,7 @@ class TemplateRendererTest {
         new TemplateRenderer(
             template,
             new PublishedConfig(List.of(folder), new FileStore(Clock.systemUTC(), line -> {})));
-    assertThat(Snapshots.text(renderer, Snapshots.fleet()))
+    assertThat(Snapshots.text(renderer, Snapshots.cluster()))
         .startsWith("app 0\n{\"pool\":{\"max\":5,\"min\":1}}\n");
     assertThat(renderer.configuration()).contains("shop/*");
     assertThat(renderer.isStale()).isFalse();
@@ -205,7 +205,7 @@ class TemplateRendererTest {
     Files.writeString(shop.resolve("other.json"), "{\"_version\":1}");
     assertThat(renderer.isStale()).isTrue();
     Files.writeString(shop.resolve("app.none.json"), "{\"_version\":1,\"pool\":{\"max\":50}}");
-    assertThat(Snapshots.text(renderer, Snapshots.fleet()))
+    assertThat(Snapshots.text(renderer, Snapshots.cluster()))
         .isEqualTo(
             """
             app,app.none,other 0
@@ -228,7 +228,7 @@ class TemplateRendererTest {
         new TemplateRenderer(
             template,
             new PublishedConfig(List.of(folder), new FileStore(Clock.systemUTC(), line -> {})));
-    assertThat(Snapshots.text(renderer, Snapshots.fleet()))
+    assertThat(Snapshots.text(renderer, Snapshots.cluster()))
         .isEqualTo("off 0.10 true 12345678901234567890");
   }
 
@@ -242,7 +242,7 @@ class TemplateRendererTest {
             folder.resolve("a.peb"), "{% set c = config('shop/db') %}{{ c.a }} {{ c.b }}");
     PublishedConfig config =
         new PublishedConfig(List.of(folder), new FileStore(Clock.systemUTC(), notice -> {}));
-    assertThat(Snapshots.text(new TemplateRenderer(template, config), Snapshots.fleet()))
+    assertThat(Snapshots.text(new TemplateRenderer(template, config), Snapshots.cluster()))
         .isEqualTo("1e999999999 1000");
   }
 
@@ -251,7 +251,7 @@ class TemplateRendererTest {
     Path template =
         Files.writeString(
             folder.resolve("a.peb"), "{{ ['aa', 'ba'] | join('-') | replace({'a': 'xy'}) }}");
-    assertThat(Snapshots.text(new TemplateRenderer(template), Snapshots.fleet()))
+    assertThat(Snapshots.text(new TemplateRenderer(template), Snapshots.cluster()))
         .isEqualTo("xyxy-bxy");
   }
 }

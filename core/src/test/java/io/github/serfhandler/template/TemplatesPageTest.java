@@ -31,7 +31,7 @@ class TemplatesPageTest {
     Matcher example = EXAMPLE.matcher(Files.readString(PAGE));
     int examples = 0;
     while (example.find()) {
-      assertThat(Snapshots.text(renderer(example.group(1)), Snapshots.fleet()))
+      assertThat(Snapshots.text(renderer(example.group(1)), Snapshots.cluster()))
           .isEqualTo(example.group(2));
       examples++;
     }

@@ -28,7 +28,7 @@ import java.util.Optional;
  * handlers, so that a debugger works as usual.
  *
  * <pre>{@code
- * TestNode node = TestNode.named("web1").role("web").confDir(temp).running(new FleetHandlers());
+ * TestNode node = TestNode.named("web1").role("web").confDir(temp).running(new MyHandlers());
  *
  * assertThat(node.userEvent("deploy", "1.4.2").handledBy()).containsExactly("WebHandler");
  * assertThat(node.query("version", "").answerText()).isEqualTo("1.4.2");

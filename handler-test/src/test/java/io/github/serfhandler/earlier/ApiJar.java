@@ -52,24 +52,24 @@ final class ApiJar {
   /** Reads the package of a class, from a folder or a jar. */
   private static void read(Class<?> of, Map<String, ClassFile> classes) throws IOException {
     String folder = of.getPackageName().replace('.', '/');
-    Path place;
+    Path location;
     try {
-      place = Path.of(of.getProtectionDomain().getCodeSource().getLocation().toURI());
+      location = Path.of(of.getProtectionDomain().getCodeSource().getLocation().toURI());
     } catch (URISyntaxException e) {
       throw new IOException(e);
     }
-    if (Files.isDirectory(place)) {
-      read(place.resolve(folder), folder, classes);
+    if (Files.isDirectory(location)) {
+      read(location.resolve(folder), folder, classes);
     } else {
-      try (FileSystem jar = FileSystems.newFileSystem(place)) {
+      try (FileSystem jar = FileSystems.newFileSystem(location)) {
         read(jar.getPath(folder), folder, classes);
       }
     }
   }
 
-  private static void read(Path place, String folder, Map<String, ClassFile> classes)
+  private static void read(Path location, String folder, Map<String, ClassFile> classes)
       throws IOException {
-    try (Stream<Path> files = Files.list(place)) {
+    try (Stream<Path> files = Files.list(location)) {
       for (Path file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
         try (InputStream in = Files.newInputStream(file)) {
           ClassFile type = new ClassFile(new DataInputStream(in));

@@ -58,13 +58,13 @@ class EarlierProgramsTest {
   @TempDir Path temp;
 
   /** Returns the class path entry for a jar or a source directory. Sources are compiled first. */
-  private static Path classes(String place) throws IOException {
-    return place.endsWith("src") ? compile(place) : PROGRAMS.resolve(place);
+  private static Path classes(String release) throws IOException {
+    return release.endsWith("src") ? compile(release) : PROGRAMS.resolve(release);
   }
 
-  private static synchronized Path compile(String place) throws IOException {
-    Path sources = PROGRAMS.resolve(place);
-    Path classes = compiled.resolve(place);
+  private static synchronized Path compile(String release) throws IOException {
+    Path sources = PROGRAMS.resolve(release);
+    Path classes = compiled.resolve(release);
     if (Files.exists(classes)) {
       return classes;
     }
@@ -102,14 +102,14 @@ class EarlierProgramsTest {
     return classes;
   }
 
-  private static URLClassLoader loader(String place) throws IOException {
-    return new URLClassLoader(new URL[] {classes(place).toUri().toURL()});
+  private static URLClassLoader loader(String release) throws IOException {
+    return new URLClassLoader(new URL[] {classes(release).toUri().toURL()});
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"first/programs.jar", "first/src", "second/programs.jar", "second/src"})
-  void runsTheHandlersOfTheExample(String place) throws Exception {
-    try (URLClassLoader loader = loader(place)) {
+  void runsTheHandlersOfTheExample(String release) throws Exception {
+    try (URLClassLoader loader = loader(release)) {
       HandlerProvider provider =
           ServiceLoader.load(HandlerProvider.class, loader).findFirst().orElseThrow();
       TestNode node =
@@ -133,8 +133,8 @@ class EarlierProgramsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"first/programs.jar", "first/src", "second/programs.jar", "second/src"})
-  void runsTheHandlersOfTheDocuments(String place) throws Exception {
-    try (URLClassLoader loader = loader(place)) {
+  void runsTheHandlersOfTheDocuments(String release) throws Exception {
+    try (URLClassLoader loader = loader(release)) {
       HandlerProvider provider =
           (HandlerProvider)
               loader
@@ -161,10 +161,10 @@ class EarlierProgramsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"first/src", "second/src"})
-  void passesTheTestsOfTheExample(String place) throws Exception {
+  void passesTheTestsOfTheExample(String release) throws Exception {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
-    try (URLClassLoader loader = loader(place)) {
+    try (URLClassLoader loader = loader(release)) {
       // FleetHandlersTest loads its service provider through the context class loader.
       thread.setContextClassLoader(loader);
       SummaryGeneratingListener results = new SummaryGeneratingListener();
@@ -187,7 +187,7 @@ class EarlierProgramsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"first/programs.jar", "first/src", "second/programs.jar", "second/src"})
-  void runsAClientProgram(String place) throws Exception {
+  void runsAClientProgram(String release) throws Exception {
     try (FakeAgent agent = FakeAgent.start()) {
       agent.members(FakeMember.named("n1"));
       agent.serfStat("event_queue", "3");
@@ -218,7 +218,7 @@ class EarlierProgramsTest {
           new ProcessBuilder(
                   program,
                   "-cp",
-                  classes(place) + ":" + client,
+                  classes(release) + ":" + client,
                   "com.example.docs.ClientTour",
                   agent.address().getHostString(),
                   "" + agent.address().getPort())
@@ -226,7 +226,7 @@ class EarlierProgramsTest {
               .start();
       process.getOutputStream().close();
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      Path expected = PROGRAMS.resolve(place).resolveSibling("client-tour.txt");
+      Path expected = PROGRAMS.resolve(release).resolveSibling("client-tour.txt");
       assertThat(output).isEqualTo(Files.readString(expected));
       assertThat(process.waitFor()).isZero();
     }
@@ -234,7 +234,7 @@ class EarlierProgramsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"first/programs.jar", "first/src", "second/programs.jar", "second/src"})
-  void watchesACustomSource(String place) throws Exception {
+  void watchesACustomSource(String release) throws Exception {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     byte[] body = "{\"/shop/db\": {\"port\": 3306}}".getBytes(StandardCharsets.US_ASCII);
@@ -247,8 +247,8 @@ class EarlierProgramsTest {
         });
     server.start();
     String url = "http://127.0.0.1:" + server.getAddress().getPort() + "/config.json";
-    try (URLClassLoader loader = loader(place);
-        ConfigSource source = place.endsWith("src") ? open(loader, url) : open(place, url)) {
+    try (URLClassLoader loader = loader(release);
+        ConfigSource source = release.endsWith("src") ? open(loader, url) : open(release, url)) {
       List<SourceEntry> found = new ArrayList<>();
       assertThat(source.list(found::addAll).complete()).isTrue();
       assertThat(source.list(found::addAll).complete()).isTrue();

@@ -189,7 +189,7 @@ public final class Daemon {
                   ", ", settings.formerNames().stream().map(FormerName::toString).toList()));
     }
     if (settings.get(SettingsTable.SIGNING_KEY_FILE).isPresent()
-        && Factories.fleet(settings).known().isEmpty()) {
+        && Factories.cluster(settings).known().isEmpty()) {
       LOG.log(
           Level.WARNING,
           "config.fleet is not set, so other clusters that trust the same key also accept updates signed by this node; set the same cluster name on all nodes and publishing machines, then publish each value again");

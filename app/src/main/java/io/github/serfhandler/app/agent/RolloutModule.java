@@ -47,7 +47,7 @@ final class RolloutModule implements AgentModule, SnapshotListener {
     registry.metrics.add(rollouts::collect);
     rollouts.onChange(
         (key, text) -> context.state().history().add(Change.Kind.ROLLOUT, key.toString(), text));
-    replica.turns(rollouts); // The replica receives the messages about staged versions.
+    replica.rollouts(rollouts); // The replica receives the messages about staged versions.
   }
 
   @Override

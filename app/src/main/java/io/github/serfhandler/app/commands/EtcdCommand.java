@@ -119,15 +119,15 @@ final class EtcdCommand implements Command.Work {
   private static void publish(EtcdChange change, Update update, Invocation invocation)
       throws InterruptedException {
     try (SerfClient client = Factories.client(invocation.settings())) {
-      ProductNodes fleet = new ProductNodes(client, invocation);
+      ProductNodes cluster = new ProductNodes(client, invocation);
       ProductNodes.Answers answers =
-          ask(update.key(), fleet, invocation).knowing(Optional.of(update.version()));
+          ask(update.key(), cluster, invocation).knowing(Optional.of(update.version()));
       Optional<Version> newest =
           answers.newest(update.key(), Factories.trust(invocation.settings()));
       LastChange locked = change.isV3() ? null : remember(update, invocation);
       try {
         Update numbered = withAcceptableVersion(update, newest);
-        send(sign(numbered, answers, fleet, invocation.settings()), fleet);
+        send(sign(numbered, answers, cluster, invocation.settings()), cluster);
         if (!numbered.version().equals(update.version())) {
           invocation.report(
               "%s was published as %s, because the nodes had a newer version; was etcd rebuilt?"
@@ -160,14 +160,14 @@ final class EtcdCommand implements Command.Work {
 
   /** Signs an update. Fails if the settings would make the nodes reject every change. */
   private static Update sign(
-      Update update, ProductNodes.Answers answers, ProductNodes fleet, Settings settings) {
+      Update update, ProductNodes.Answers answers, ProductNodes cluster, Settings settings) {
     try {
-      Update signed = fleet.sign(update, answers);
+      Update signed = cluster.sign(update, answers);
       // If the cluster has no identity, sign without one; otherwise each run would generate a
       // different identity.
       return Factories.signingKey(settings)
-          .filter(key -> fleet.identity(answers).isEmpty())
-          .map(key -> key.withoutFleet().sign(update))
+          .filter(key -> cluster.identity(answers).isEmpty())
+          .map(key -> key.withoutCluster().sign(update))
           .orElse(signed);
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
@@ -175,17 +175,17 @@ final class EtcdCommand implements Command.Work {
   }
 
   /** Sends an update; throws a {@link RejectedException} if that can never succeed. */
-  private static void send(Update update, ProductNodes fleet) throws InterruptedException {
+  private static void send(Update update, ProductNodes cluster) throws InterruptedException {
     try {
-      Publisher.Message unused = fleet.send(update);
+      Publisher.Message unused = cluster.send(update);
     } catch (TooLongException | FailedException e) {
       throw new RejectedException(String.valueOf(e.getMessage()));
     }
   }
 
   /** Asks some nodes of the product for their version of a key. */
-  private static ProductNodes.Answers ask(Key key, ProductNodes fleet, Invocation invocation) {
-    List<String> nodes = new ArrayList<>(fleet.of(key.product()));
+  private static ProductNodes.Answers ask(Key key, ProductNodes cluster, Invocation invocation) {
+    List<String> nodes = new ArrayList<>(cluster.of(key.product()));
     if (nodes.isEmpty()) {
       invocation.warn("no alive node has " + key.product() + " in its products tag");
     }
@@ -194,7 +194,7 @@ final class EtcdCommand implements Command.Work {
     do {
       Collections.shuffle(nodes);
       answers =
-          fleet.ask(
+          cluster.ask(
               key, nodes.subList(0, Math.min(MAX_QUERIED_NODES, nodes.size())), Duration.ZERO);
       queries++;
     } while (answers.statuses().isEmpty() && queries < MAX_QUERIES);

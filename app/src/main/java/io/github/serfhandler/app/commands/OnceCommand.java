@@ -118,27 +118,27 @@ final class OnceCommand {
   /** Returns this node's name and Serf port if it is chosen to run the job. */
   private static Optional<String> nodeIfChosen(Invocation invocation, Key job) {
     try (SerfClient client = Factories.client(invocation.settings())) {
-      ProductNodes fleet = new ProductNodes(client, invocation);
-      SortedSet<String> nodes = fleet.of(job.product());
+      ProductNodes cluster = new ProductNodes(client, invocation);
+      SortedSet<String> nodes = cluster.of(job.product());
       boolean isDry = invocation.value(DRY_RUN);
-      if (isDry ? nodes.isEmpty() : !nodes.contains(fleet.self())) {
+      if (isDry ? nodes.isEmpty() : !nodes.contains(cluster.self())) {
         throw new FailedException(
             "%s does not run here: %s is not an alive node with %s in its products tag; see: serf-handler nodes"
-                .formatted(job, fleet.self(), job.product()));
+                .formatted(job, cluster.self(), job.product()));
       }
-      if (fleet.alive().size() == 1 && !invocation.value(ALONE)) {
-        requireNotPartitioned(invocation, job, fleet.self(), client.members());
+      if (cluster.alive().size() == 1 && !invocation.value(ALONE)) {
+        requireNotPartitioned(invocation, job, cluster.self(), client.members());
       }
       String chosen = Collections.max(nodes, Comparator.comparing(node -> rank(job, node)));
       if (isDry) {
         invocation.print(
             "%s would run on %s (candidates: %s)".formatted(job, chosen, NodeReasons.names(nodes)));
-        warnOfUnavailableNodes(invocation, fleet.ask(job, nodes, Duration.ZERO));
-      } else if (!chosen.equals(fleet.self()) && StandardStreams.errIsTerminal()) {
+        warnOfUnavailableNodes(invocation, cluster.ask(job, nodes, Duration.ZERO));
+      } else if (!chosen.equals(cluster.self()) && StandardStreams.errIsTerminal()) {
         // Only on a terminal, because cron would mail the note.
         invocation.note(job + " runs on " + chosen);
       }
-      if (isDry || !chosen.equals(fleet.self())) {
+      if (isDry || !chosen.equals(cluster.self())) {
         return Optional.empty();
       }
       // Add the port: Serf agents of two clusters on one machine have the same name by default.

@@ -98,10 +98,10 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
     for (FileSpec file : files) {
       List<String> ofInput = file.renderer().inputWarnings();
       if (!ofInput.isEmpty()) {
-        String place = SafeText.escape(file.path().toString());
+        String origin = SafeText.escape(file.path().toString());
         found.add(
             Problem.warning(
-                    ProblemCode.TEMPLATE_UNRENDERED, place + " may be an unrendered template")
+                    ProblemCode.TEMPLATE_UNRENDERED, origin + " may be an unrendered template")
                 .because(SafeText.escape(Names.of(ofInput, "; ", 1))));
       }
     }
@@ -245,13 +245,13 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   /** Returns whether any node belongs or has belonged to a product, and warns if not. */
-  private boolean isKnown(Object place, String product) {
+  private boolean isKnown(Object origin, String product) {
     if (product.equals(ProductSubscription.ALL) || products.contains(product)) {
       return true;
     }
     warn(
         "%s: no node belongs to the product %s%s",
-        place, SafeText.escape(product), remedy(product, List.copyOf(products)));
+        origin, SafeText.escape(product), remedy(product, List.copyOf(products)));
     return false;
   }
 
@@ -324,40 +324,40 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
 
   private void checkFiles(Snapshot snapshot) {
     for (FileSetting file : settings.value(SettingsTable.FILES_RENDER)) {
-      String place =
+      String origin =
           settings.origin(SettingsTable.FILES_RENDER) + ": " + SafeText.escape(file.toString());
-      file.product().ifPresent(product -> sees(place, product, snapshot));
+      file.product().ifPresent(product -> sees(origin, product, snapshot));
       file.config()
-          .filter(key -> sees(place, key.product(), snapshot))
-          .ifPresent(key -> checkKey(place, key.toString()));
+          .filter(key -> sees(origin, key.product(), snapshot))
+          .ifPresent(key -> checkKey(origin, key.toString()));
       for (ServiceName name : file.services()) {
-        checkService(place, name.product(), name.service(), false, snapshot);
+        checkService(origin, name.product(), name.service(), false, snapshot);
       }
     }
     for (ServiceName name : settings.get(SettingsTable.USES).orElse(List.of())) {
-      String place = String.valueOf(settings.origin(SettingsTable.USES));
-      checkService(place, name.product(), name.service(), true, snapshot);
+      String origin = String.valueOf(settings.origin(SettingsTable.USES));
+      checkService(origin, name.product(), name.service(), true, snapshot);
     }
     List<Problem> omitted = new ArrayList<>();
     for (FileSpec file : files) {
-      String place = SafeText.escape(file.path().toString());
+      String origin = SafeText.escape(file.path().toString());
       List<String> ofFile = file.renderer().warnings(snapshot);
-      ofFile.forEach(warning -> warn("%s: %s", place, warning));
+      ofFile.forEach(warning -> warn("%s: %s", origin, warning));
       file.renderer().inputWarnings().forEach(text -> warn("%s", SafeText.escape(text)));
       if (!ofFile.isEmpty()) {
         omitted.add(
             Problem.of(
                     Problem.Severity.NOTE,
                     ProblemCode.SERVICES_OMITTED,
-                    place + " may omit services")
+                    origin + " may omit services")
                 .because(Names.of(ofFile, "; ", 1)));
       }
       for (String name : new TreeSet<>(file.renderer().requested())) {
         String[] parts = name.split("/", 2);
         if (parts.length == 2) {
-          checkService(place, parts[0], parts[1], true, snapshot);
+          checkService(origin, parts[0], parts[1], true, snapshot);
         } else {
-          boolean unused = sees(place, name, snapshot);
+          boolean unused = sees(origin, name, snapshot);
         }
       }
     }
@@ -365,7 +365,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
   }
 
   /** Warns about a key that looks misspelt. Any other missing key may be published later. */
-  private void checkKey(String place, String name) {
+  private void checkKey(String origin, String name) {
     List<String> keys = keys();
     if (!keys.contains(name)) {
       NameSuggestions.to(name, keys)
@@ -373,20 +373,20 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
               near ->
                   warn(
                       "%s: there is no configuration key %s%s",
-                      place, name, NameSuggestions.suggestion(near)));
+                      origin, name, NameSuggestions.suggestion(near)));
     }
   }
 
   /** Returns whether this node sees a product, and warns if not. */
-  private boolean sees(String place, String product, Snapshot snapshot) {
+  private boolean sees(String origin, String product, Snapshot snapshot) {
     if (snapshot.subscription().sees(product)) {
       return true;
     }
-    if (isKnown(place, product)) {
+    if (isKnown(origin, product)) {
       warn(
           "%s: this node does not subscribe to the product %s; add it to this node's"
               + " Serf tag products, or to --products",
-          place, product);
+          origin, product);
     }
     return false;
   }
@@ -397,15 +397,15 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
    * @param optional whether to warn about a missing service only if its name looks misspelt
    */
   private void checkService(
-      String place, String product, String service, boolean optional, Snapshot snapshot) {
+      String origin, String product, String service, boolean optional, Snapshot snapshot) {
     String name = SafeText.escape(product + "/" + service);
-    if (!sees(place, product, snapshot)) {
+    if (!sees(origin, product, snapshot)) {
       return;
     }
     if (!snapshot.subscription().sees(product, service)) {
       warn(
           "%s: this node only observes %s and does not see %s; add the product to --products",
-          place, product, name);
+          origin, product, name);
     } else if (!snapshot.view().instances(product, service).isEmpty()
         || !snapshot.view().down(product, service).isEmpty()) {
       seen.add(name);
@@ -415,7 +415,7 @@ public final class SnapshotWarnings implements Function<Snapshot, List<String>> 
       if (!hint.isEmpty() || !optional) {
         warn(
             "%s: no node runs %s%s",
-            place, name, hint.isEmpty() ? "; start an instance, or correct the name" : hint);
+            origin, name, hint.isEmpty() ? "; start an instance, or correct the name" : hint);
       }
     }
   }

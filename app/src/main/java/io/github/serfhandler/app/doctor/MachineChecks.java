@@ -95,23 +95,23 @@ final class MachineChecks {
     if (listen == null) {
       return;
     }
-    String place = settings.text(SettingsTable.API_LISTEN);
+    String hostPort = settings.text(SettingsTable.API_LISTEN);
     OptionalInt stranger = PortOwner.foreignUser(listen, settings.value(SettingsTable.CONF_DIR));
     if (stranger.isPresent()) {
       found.fail(
           "api",
           "a process of user %d, not serf-handler, is listening at %s; it receives the tokens and registrations that are sent there"
-              .formatted(stranger.getAsInt(), place),
+              .formatted(stranger.getAsInt(), hostPort),
           "find it with: ss -ltnp; stop it, restart serf-handler agent, and change api.token");
       return;
     }
     boolean tls = settings.get(SettingsTable.API_CERT_FILE).isPresent();
-    if (tls ? isOpen(listen) : get(place, "/health/live").startsWith("live")) {
-      found.ok("api", "responds at " + place);
-    } else if (!found.isReported(place, ProblemCode.LISTEN_FAILED)) {
+    if (tls ? isOpen(listen) : get(hostPort, "/health/live").startsWith("live")) {
+      found.ok("api", "responds at " + hostPort);
+    } else if (!found.isReported(hostPort, ProblemCode.LISTEN_FAILED)) {
       found.warn(
           "api",
-          "serf-handler does not respond at " + place,
+          "serf-handler does not respond at " + hostPort,
           "start serf-handler agent; if it is already running, check its log");
     }
   }
@@ -167,9 +167,9 @@ final class MachineChecks {
   }
 
   /** Returns the start of an API response body; empty if the request fails. */
-  private static String get(String place, String path) {
+  private static String get(String hostPort, String path) {
     try {
-      URL url = URI.create("http://" + place + path).toURL();
+      URL url = URI.create("http://" + hostPort + path).toURL();
       HttpURLConnection connection = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
       connection.setConnectTimeout(CONNECT_MILLIS);
       connection.setReadTimeout(CONNECT_MILLIS);
@@ -206,25 +206,25 @@ final class MachineChecks {
     if (listen == null) {
       return;
     }
-    String place = settings.text(SettingsTable.DNS_LISTEN);
-    if (found.isReported(place, ProblemCode.LISTEN_FAILED)) {
+    String hostPort = settings.text(SettingsTable.DNS_LISTEN);
+    if (found.isReported(hostPort, ProblemCode.LISTEN_FAILED)) {
       return;
     } else if (!isOpen(listen)) {
       found.warn(
           "dns",
-          "no DNS server responds at " + place,
+          "no DNS server responds at " + hostPort,
           "start serf-handler agent; if it is already running, check its log");
       return;
     }
     // This name always resolves to the local node.
     String name = "ns." + settings.value(SettingsTable.DNS_DOMAIN);
     if (resolves(name)) {
-      found.ok("dns", "responds at " + place + ", also through the resolver of this machine");
+      found.ok("dns", "responds at " + hostPort + ", also through the resolver of this machine");
     } else {
       found.ok(
           "dns",
           "listens at %s; the resolver of this machine cannot resolve %s; to set up forwarding, run: serf-handler dns setup"
-              .formatted(place, name));
+              .formatted(hostPort, name));
     }
   }
 

@@ -124,10 +124,10 @@ final class SettingsChecks {
   private static void inlineSecrets(
       Settings settings, Path config, Set<String> secretFiles, Findings found) {
     for (Setting<?> secret : SettingsTable.ALL) {
-      String place = settings.origin(secret).location();
+      String origin = settings.origin(secret).location();
       if (settings.text(secret).equals("(hidden)")
-          && place.startsWith(config + ":")
-          && !secretFiles.contains(place)
+          && origin.startsWith(config + ":")
+          && !secretFiles.contains(origin)
           && FilePermissions.isReadableByOthers(config)) {
         found.warn(
             "secrets",

@@ -70,9 +70,9 @@ public final class StartingAgent {
    * its command line.
    */
   private static boolean isStarting(Settings settings) {
-    List<String> places = new ArrayList<>();
-    places.add("=" + settings.value(SettingsTable.CONF_DIR));
-    settings.get(SettingsTable.CONFIG).ifPresent(file -> places.add("=" + file));
+    List<String> paths = new ArrayList<>();
+    paths.add("=" + settings.value(SettingsTable.CONF_DIR));
+    settings.get(SettingsTable.CONFIG).ifPresent(file -> paths.add("=" + file));
     Instant begin = Instant.now().minus(STARTUP_GRACE);
     return ProcessHandle.allProcesses()
         .map(ProcessHandle::info)
@@ -81,7 +81,7 @@ public final class StartingAgent {
         .anyMatch(
             arguments ->
                 arguments.contains("agent")
-                    && arguments.stream().anyMatch(one -> places.stream().anyMatch(one::endsWith)));
+                    && arguments.stream().anyMatch(one -> paths.stream().anyMatch(one::endsWith)));
   }
 
   /** Returns the ID of the process that wrote a status file; -1 if there is no such file. */

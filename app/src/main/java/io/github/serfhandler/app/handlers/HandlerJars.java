@@ -47,10 +47,10 @@ final class HandlerJars {
       boolean isDaemon,
       BiConsumer<System.Logger.Level, String> log) {
     Set<File> jars = new LinkedHashSet<>();
-    for (Path place : paths) {
-      File[] files = place.toFile().listFiles((folder, name) -> name.endsWith(".jar"));
+    for (Path path : paths) {
+      File[] files = path.toFile().listFiles((folder, name) -> name.endsWith(".jar"));
       if (files == null) {
-        files = new File[] {place.toFile()};
+        files = new File[] {path.toFile()};
       }
       Arrays.sort(files);
       jars.addAll(Arrays.asList(files));

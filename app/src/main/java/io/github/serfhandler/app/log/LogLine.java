@@ -57,8 +57,8 @@ final class LogLine {
   }
 
   private static void digits(StringBuilder out, int number, int highest) {
-    for (int place = highest; place > 0; place /= 10) {
-      out.append((char) ('0' + number / place % 10));
+    for (int divisor = highest; divisor > 0; divisor /= 10) {
+      out.append((char) ('0' + number / divisor % 10));
     }
   }
 }

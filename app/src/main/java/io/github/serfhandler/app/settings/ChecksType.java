@@ -67,7 +67,7 @@ final class ChecksType extends MappingType<CheckSpec> {
   CheckSpec of(Fields fields) {
     NavigableMap<CheckKind, List<String>> targets = new TreeMap<>();
     CheckFields.PROBING.forEach(
-        (one, field) -> fields.get(field).ifPresent(place -> targets.put(one, List.of(place))));
+        (one, field) -> fields.get(field).ifPresent(target -> targets.put(one, List.of(target))));
     fields.get(CheckFields.RUN).ifPresent(argv -> targets.put(CheckKind.RUN, argv));
     fields.get(CheckFields.TTL).ifPresent(ttl -> targets.put(CheckKind.TTL, List.of()));
     if (targets.size() != 1) {

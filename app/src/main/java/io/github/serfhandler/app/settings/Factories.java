@@ -6,8 +6,8 @@ import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
+import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.FleetIdentity;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.UpdateValidator;
@@ -98,13 +98,13 @@ public final class Factories {
   }
 
   /** Returns the cluster identity that signed updates must be addressed to. */
-  public static FleetIdentity fleet(Settings settings) {
+  public static ClusterIdentity cluster(Settings settings) {
     return settings
         .get(SettingsTable.CONFIG_FLEET)
-        .map(FleetIdentity::of)
+        .map(ClusterIdentity::of)
         .orElseGet(
             () ->
-                FleetIdentity.remembered(
+                ClusterIdentity.remembered(
                     settings.value(SettingsTable.CONF_DIR), store(notice -> {})));
   }
 
@@ -115,7 +115,7 @@ public final class Factories {
             || settings.value(SettingsTable.CONFIG_ROLLING);
     return new Replica(
         store,
-        Trust.of(settings.value(SettingsTable.CONFIG_TRUSTED), fleet(settings)),
+        Trust.of(settings.value(SettingsTable.CONFIG_TRUSTED), cluster(settings)),
         hasRules ? rules(settings) : UpdateValidator.ACCEPT_ALL);
   }
 
@@ -163,14 +163,14 @@ public final class Factories {
     if (file.isEmpty()) {
       return Optional.empty();
     }
-    String place = settings.origin(SettingsTable.SIGNING_KEY_FILE) + ": ";
+    String origin = settings.origin(SettingsTable.SIGNING_KEY_FILE) + ": ";
     try {
       String text = SmallFile.read(file.get(), MAX_KEY_BYTES);
-      place += SafeText.escape(file.get().toString()) + ": ";
+      origin += SafeText.escape(file.get().toString()) + ": ";
       SigningKey key = SigningKey.parse(text);
-      return Optional.of(fleet(settings).known().map(key::forFleet).orElse(key));
+      return Optional.of(cluster(settings).known().map(key::forCluster).orElse(key));
     } catch (IllegalArgumentException e) {
-      throw new SettingsException(place + e.getMessage(), e);
+      throw new SettingsException(origin + e.getMessage(), e);
     }
   }
 
@@ -181,7 +181,7 @@ public final class Factories {
    */
   public static Optional<SigningKey> ownSigningKey(Settings settings) {
     return signingKey(settings)
-        .map(key -> fleet(settings).known().isPresent() ? key : key.withoutFleet());
+        .map(key -> cluster(settings).known().isPresent() ? key : key.withoutCluster());
   }
 
   /**
@@ -198,8 +198,8 @@ public final class Factories {
           .map(PeerSecret::of)
           .or(() -> keyringFile(settings).map(Factories::derivedSecret));
     } catch (IllegalArgumentException e) {
-      String place = settings.origin(SettingsTable.PEER_SECRET) + ": ";
-      throw new SettingsException(place + e.getMessage(), e);
+      String origin = settings.origin(SettingsTable.PEER_SECRET) + ": ";
+      throw new SettingsException(origin + e.getMessage(), e);
     }
   }
 

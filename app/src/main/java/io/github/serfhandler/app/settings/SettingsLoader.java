@@ -177,8 +177,8 @@ public final class SettingsLoader {
     return settings.origin(setting);
   }
 
-  private void problem(Setting<?> place, String text) {
-    problems.add(origin(place) + ": " + text);
+  private void problem(Setting<?> setting, String text) {
+    problems.add(origin(setting) + ": " + text);
   }
 
   private void set(Setting<?> setting, String text, Origin origin) {
@@ -449,10 +449,10 @@ public final class SettingsLoader {
   }
 
   private void requireDistinctServices() {
-    Set<String> places = new HashSet<>();
+    Set<String> endpoints = new HashSet<>();
     if (value(SettingsTable.SERVICES) instanceof List<?> services) {
       for (Object service : services) {
-        if (!places.add(service.toString())) {
+        if (!endpoints.add(service.toString())) {
           problem(SettingsTable.SERVICES, "services: " + service + " occurs twice; remove one");
         }
       }

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.serfhandler.app.cli.Cli;
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.CommandTable;
-import io.github.serfhandler.app.commands.config.FakeFleet;
+import io.github.serfhandler.app.commands.config.FakeProductNodes;
+import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStatus;
-import io.github.serfhandler.config.FleetIdentity;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Update;
@@ -117,21 +117,21 @@ class EtcdCommandTest {
     return new Run(status, out.toString(UTF_8), err.toString(UTF_8));
   }
 
-  private static Update sent(FakeFleet fleet) {
-    Request event = fleet.event();
+  private static Update sent(FakeProductNodes cluster) {
+    Request event = cluster.event();
     assertThat(event.field("Coalesce")).isEqualTo(false);
     assertThat(event.field("Name")).isEqualTo("config_updated");
-    return FakeFleet.message(event).update();
+    return FakeProductNodes.message(event).update();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"set", "create", "update", "compareAndSwap"})
   void publishesValuesSetWithVersion2(String action) {
-    try (FakeFleet fleet = new FakeFleet()) {
-      run(v2(action, "/shop/db", "12", OK), fleet.option()).assertPropagated();
-      assertThat(sent(fleet)).hasToString("shop/db version 12");
-      assertThat(sent(fleet).content().orElseThrow().compact()).isEqualTo(OK);
-      Request query = fleet.queries("config_status").get(0);
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
+      run(v2(action, "/shop/db", "12", OK), cluster.option()).assertPropagated();
+      assertThat(sent(cluster)).hasToString("shop/db version 12");
+      assertThat(sent(cluster).content().orElseThrow().compact()).isEqualTo(OK);
+      Request query = cluster.queries("config_status").get(0);
       assertThat((List<?>) query.field("FilterNodes"))
           .map(Object::toString)
           .containsExactlyInAnyOrder("node1", "node2", "node10");
@@ -140,24 +140,24 @@ class EtcdCommandTest {
 
   @Test
   void publishesTheExactBytesOfAVersion3Put() {
-    try (FakeFleet fleet = new FakeFleet()) {
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
       Map<String, byte[]> change = v3("PUT", "/shop/db", "12", "");
       String escapes = "{\\\"a\\\":\\\"\\x41\\xc3\\xa4\\u00e9\\U0001f600'\\\\n\u00c3\u00bf\\\"}";
       change.put("ETCD_WATCH_VALUE", ('"' + escapes + '"').getBytes(ISO_8859_1));
-      run(change, fleet.option()).assertPropagated();
-      assertThat(sent(fleet).content().orElseThrow().required("a").asText())
+      run(change, cluster.option()).assertPropagated();
+      assertThat(sent(cluster).content().orElseThrow().required("a").asText())
           .isEqualTo("A\u00e4\u00e9\ud83d\ude00'\n\u00ff");
     }
   }
 
   @Test
   void readsAFileThatWasCopiedFromANode() {
-    try (FakeFleet fleet = new FakeFleet()) {
-      run(v2("set", "/shop/db", "5", "{\"_version\":1,\"a\":1}"), fleet.option())
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
+      run(v2("set", "/shop/db", "5", "{\"_version\":1,\"a\":1}"), cluster.option())
           .assertPropagated();
       Update expected =
           Update.of(new Key("shop", "db"), 5, JsonValue.parse("{\"a\":1}").asObject());
-      assertThat(FakeFleet.message(fleet.event()).update()).isEqualTo(expected);
+      assertThat(FakeProductNodes.message(cluster.event()).update()).isEqualTo(expected);
     }
   }
 
@@ -165,10 +165,10 @@ class EtcdCommandTest {
   void publishesDeletionsIfEnabled() {
     for (Map<String, byte[]> change :
         List.of(v3("DELETE", "/shop/db", "12", ""), v2("expire", "/shop/db", "12", ""))) {
-      try (FakeFleet fleet = new FakeFleet()) {
-        run(change, fleet.option()).assertIgnored("--deletes=on");
-        run(change, fleet.option(), "--deletes=on").assertPropagated();
-        assertThat(FakeFleet.message(fleet.event()).deletion())
+      try (FakeProductNodes cluster = new FakeProductNodes()) {
+        run(change, cluster.option()).assertIgnored("--deletes=on");
+        run(change, cluster.option(), "--deletes=on").assertPropagated();
+        assertThat(FakeProductNodes.message(cluster.event()).deletion())
             .hasToString("shop/db version 12 (deleted)");
       }
     }
@@ -176,28 +176,28 @@ class EtcdCommandTest {
 
   @Test
   void publishesLongValuesAsAQuery() {
-    try (FakeFleet fleet = new FakeFleet()) {
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
       String value = "{\"user\":\"" + "x".repeat(600) + "\"}";
-      run(v3("PUT", "/shop/db", "12", value), fleet.option()).assertPropagated();
-      assertThat(fleet.queries("config_updated")).hasSize(1);
+      run(v3("PUT", "/shop/db", "12", value), cluster.option()).assertPropagated();
+      assertThat(cluster.queries("config_updated")).hasSize(1);
     }
   }
 
   @Test
   void publishesNewerVersionsAfterEtcdWasRebuilt() {
-    try (FakeFleet fleet = new FakeFleet().holds("node2", 900)) {
-      Run run = run(v3("PUT", "/shop/db", "12", OK), fleet.option());
+    try (FakeProductNodes cluster = new FakeProductNodes().holds("node2", 900)) {
+      Run run = run(v3("PUT", "/shop/db", "12", OK), cluster.option());
       assertThat(run.out()).isEqualTo("propagated\n");
       assertThat(run.err())
           .contains("shop/db version 12 was published as version 912")
           .hasLineCount(1);
-      assertThat(sent(fleet).version().number()).isEqualTo(912);
+      assertThat(sent(cluster).version().number()).isEqualTo(912);
     }
     // In manual runs, users tend to pass the same index again.
-    try (FakeFleet fleet = new FakeFleet().holds("node2", 900)) {
-      assertThat(run(v2("set", "/shop/db", "1", OK), fleet.option()).out())
+    try (FakeProductNodes cluster = new FakeProductNodes().holds("node2", 900)) {
+      assertThat(run(v2("set", "/shop/db", "1", OK), cluster.option()).out())
           .isEqualTo("propagated\n");
-      assertThat(sent(fleet).version().number()).isEqualTo(901);
+      assertThat(sent(cluster).version().number()).isEqualTo(901);
     }
   }
 
@@ -220,8 +220,8 @@ class EtcdCommandTest {
   @Test
   void publishesEvenIfItCannotRememberTheChange() throws IOException {
     Path unused = Files.createFile(temp.resolve("conf")); // Not a directory.
-    try (FakeFleet fleet = new FakeFleet()) {
-      Run run = run(v2("set", "/shop/db", "12", OK), fleet.option());
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
+      Run run = run(v2("set", "/shop/db", "12", OK), cluster.option());
       assertThat(run.out()).isEqualTo("propagated\n");
       assertThat(run.err()).contains("warning: cannot record this change").hasLineCount(1);
     }
@@ -229,10 +229,10 @@ class EtcdCommandTest {
 
   @Test
   void repeatsTheQueryIfNoNodeResponds() {
-    try (FakeFleet fleet = new FakeFleet().holds("node2", 900).ignoresOneQuery()) {
-      assertThat(run(v3("PUT", "/shop/db", "12", OK), fleet.option()).out())
+    try (FakeProductNodes cluster = new FakeProductNodes().holds("node2", 900).ignoresOneQuery()) {
+      assertThat(run(v3("PUT", "/shop/db", "12", OK), cluster.option()).out())
           .isEqualTo("propagated\n");
-      assertThat(sent(fleet).version().number()).isEqualTo(912);
+      assertThat(sent(cluster).version().number()).isEqualTo(912);
     }
   }
 
@@ -248,10 +248,10 @@ class EtcdCommandTest {
         Files.createDirectories(temp.resolve("conf/.serf-handler")).resolve("nodes.json"),
         "{\"self\":\"node1\",\"address\":\"127.0.0.1:7946\",\"nodes\":{\"node2\":%s}}"
             .formatted(known));
-    try (FakeFleet fleet = new FakeFleet().holds("node2", 900)) {
-      assertThat(run(v3("PUT", "/blog/db", "12", OK), fleet.option()).out())
+    try (FakeProductNodes cluster = new FakeProductNodes().holds("node2", 900)) {
+      assertThat(run(v3("PUT", "/blog/db", "12", OK), cluster.option()).out())
           .isEqualTo("propagated\n");
-      assertThat(fleet.queries("config_status").get(0).field("Timeout")).isEqualTo(0L);
+      assertThat(cluster.queries("config_status").get(0).field("Timeout")).isEqualTo(0L);
     }
   }
 
@@ -259,22 +259,22 @@ class EtcdCommandTest {
   void doesNotPublishUnchangedValues() {
     Update held = Update.of(new Key("shop", "db"), 1, ValueFormat.JSON.parse(OK.getBytes(UTF_8)));
     String hash = held.version().sha256();
-    try (FakeFleet fleet = new FakeFleet()) {
-      fleet.key("node2", FakeFleet.status(900, hash, "", Optional.empty()));
-      run(v3("PUT", "/shop/db", "12", OK), fleet.option())
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
+      cluster.key("node2", FakeProductNodes.status(900, hash, "", Optional.empty()));
+      run(v3("PUT", "/shop/db", "12", OK), cluster.option())
           .assertIgnored("\"/shop/db\"", "the nodes have version 900 already");
-      fleet.assertNothingSent();
+      cluster.assertNothingSent();
     }
-    try (FakeFleet fleet = new FakeFleet()) {
-      fleet.holdsInFirstFormat("node2", 900, hash.substring(0, 16));
-      run(v3("PUT", "/shop/db", "12", OK), fleet.option())
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
+      cluster.holdsInFirstFormat("node2", 900, hash.substring(0, 16));
+      run(v3("PUT", "/shop/db", "12", OK), cluster.option())
           .assertIgnored("\"/shop/db\"", "the nodes have version 900 already");
     }
   }
 
   @Test
   void ignoresValuesThatCannotBePublished() {
-    try (FakeFleet fleet = new FakeFleet()) {
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
       String secret = "hunter2";
       Map<String, byte[]> unquoted = v3("PUT", "/shop/db", "1", "{}");
       unquoted.put("ETCD_WATCH_VALUE", "\"\\x\"".getBytes(ISO_8859_1));
@@ -298,27 +298,27 @@ class EtcdCommandTest {
               v3("WATCH", "/shop/db", "1", "{}"),
               v3("PUT", "/shop/d\\nb", "1", "{}"));
       for (Map<String, byte[]> change : hopeless) {
-        Run run = run(change, fleet.option());
+        Run run = run(change, cluster.option());
         run.assertIgnored("\": ");
         assertThat(run.err()).doesNotContain(secret).doesNotContain("\u001b");
       }
       run(
               v2("set", "/shop/db", "1", "{}"),
-              fleet.option(),
+              cluster.option(),
               "--trusted=ops:7JS4ll4vyLQcJbHXky4_cmQLoNFRw46iD_KoJRuT6BQ")
           .assertFailed("cannot publish shop/db version 1: not signed", "--signing-key=FILE");
-      run(v2("set", "/shop/db", "1", "{}"), fleet.option(), "--keys=/config/PRODUCT/KEY")
+      run(v2("set", "/shop/db", "1", "{}"), cluster.option(), "--keys=/config/PRODUCT/KEY")
           .assertIgnored("does not match the pattern /config/PRODUCT/KEY");
-      fleet.assertNothingSent();
+      cluster.assertNothingSent();
     }
   }
 
   @Test
   void mapsKeysByTheirPattern() {
-    try (FakeFleet fleet = new FakeFleet()) {
-      run(v2("set", "/config/shop/db", "12", OK), "--keys=/config/PRODUCT/KEY", fleet.option())
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
+      run(v2("set", "/config/shop/db", "12", OK), "--keys=/config/PRODUCT/KEY", cluster.option())
           .assertPropagated();
-      assertThat(sent(fleet)).hasToString("shop/db version 12");
+      assertThat(sent(cluster)).hasToString("shop/db version 12");
     }
   }
 
@@ -326,18 +326,18 @@ class EtcdCommandTest {
   void signsIfThereIsAKey() throws IOException {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path key = Files.writeString(temp.resolve("key"), pair.text());
-    try (FakeFleet fleet = new FakeFleet().holds("node1", 20)) {
+    try (FakeProductNodes cluster = new FakeProductNodes().holds("node1", 20)) {
       Run run =
           run(
               v2("set", "/shop/db", "12", OK),
-              fleet.option(),
+              cluster.option(),
               "--signing-key=" + key,
               "--config-fleet=test",
               "--trusted=" + pair.publicKey().text());
       assertThat(run.out()).isEqualTo("propagated\n");
       // The response of node1 is not signed.
-      assertThat(sent(fleet).version().number()).isEqualTo(12);
-      assertThat(sent(fleet).signature()).isPresent();
+      assertThat(sent(cluster).version().number()).isEqualTo(12);
+      assertThat(sent(cluster).signature()).isPresent();
     }
     Run bad = run(v2("set", "/shop/db", "13", OK), "--signing-key=" + temp.resolve("none"));
     assertThat(bad.out()).isEmpty();
@@ -346,12 +346,12 @@ class EtcdCommandTest {
   @Test
   void signsWithTheClusterIdentityOfTheNodes() throws IOException {
     Path key = Files.writeString(temp.resolve("key"), SigningKey.generate("ops").text());
-    Optional<String> identity = FleetIdentity.of("production").known();
+    Optional<String> identity = ClusterIdentity.of("production").known();
     ConfigStatus status = new ConfigStatus(List.of(), false, Optional.empty(), identity, false);
-    try (FakeFleet fleet = new FakeFleet().status("node2", status)) {
-      run(v2("set", "/shop/db", "12", OK), fleet.option(), "--signing-key=" + key)
+    try (FakeProductNodes cluster = new FakeProductNodes().status("node2", status)) {
+      run(v2("set", "/shop/db", "12", OK), cluster.option(), "--signing-key=" + key)
           .assertPropagated();
-      assertThat(sent(fleet).signature().orElseThrow()).startsWith(identity.orElseThrow());
+      assertThat(sent(cluster).signature().orElseThrow()).startsWith(identity.orElseThrow());
     }
   }
 
@@ -363,10 +363,10 @@ class EtcdCommandTest {
   void signsWithoutAClusterIdentityIfNoneIsKnown() throws IOException {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path key = Files.writeString(temp.resolve("key"), pair.text());
-    try (FakeFleet fleet = new FakeFleet().holds("node1", 11)) {
+    try (FakeProductNodes cluster = new FakeProductNodes().holds("node1", 11)) {
       String[] keys = {"--signing-key=" + key, "--trusted=" + pair.publicKey().text()};
-      run(v2("set", "/shop/db", "12", OK), fleet.option(), keys[0], keys[1]).assertPropagated();
-      assertThat(sent(fleet).signature().orElseThrow()).hasSize(86);
+      run(v2("set", "/shop/db", "12", OK), cluster.option(), keys[0], keys[1]).assertPropagated();
+      assertThat(sent(cluster).signature().orElseThrow()).hasSize(86);
     }
   }
 
@@ -374,17 +374,17 @@ class EtcdCommandTest {
   void failsIfALongValueCannotBeStoredForThePeers() throws IOException {
     Path unused = Files.createFile(temp.resolve("conf")); // Not a directory.
     String value = "{\"user\":\"" + "x".repeat(2000) + "\"}";
-    try (FakeFleet fleet = new FakeFleet().servingPeers()) {
-      run(v3("PUT", "/shop/db", "12", value), fleet.option())
+    try (FakeProductNodes cluster = new FakeProductNodes().servingPeers()) {
+      run(v3("PUT", "/shop/db", "12", value), cluster.option())
           .assertFailed("; retrying for ", "cannot publish shop/db version 12 within ", "/conf");
-      fleet.assertNothingSent();
+      cluster.assertNothingSent();
     }
   }
 
   @Test
   void warnsIfNoNodeBelongsToTheProduct() {
-    try (FakeFleet fleet = new FakeFleet()) {
-      Run run = run(v2("set", "/shopp/db", "12", OK), fleet.option());
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
+      Run run = run(v2("set", "/shopp/db", "12", OK), cluster.option());
       assertThat(run.out()).isEqualTo("propagated\n");
       assertThat(run.err()).contains("no alive node has shopp in its products tag").hasLineCount(1);
     }

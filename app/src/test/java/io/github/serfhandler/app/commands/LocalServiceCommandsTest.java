@@ -198,13 +198,13 @@ class LocalServiceCommandsTest {
   @Test
   void drainTakesTheNameThatAServiceHasRegistered() {
     agent.members(FakeMember.named("fake").withTag("products", "shop"));
-    String place = registered(conf).services().get(0).service().toString();
-    assertThat(place).doesNotContain(" ");
+    String endpoint = registered(conf).services().get(0).service().toString();
+    assertThat(endpoint).doesNotContain(" ");
     for (String name : List.of("My App", "shop/My App")) {
       for (String command : List.of("drain", "undrain")) {
         assertThat(
                 Run.of(command, name, "--conf-dir=" + conf, "--rpc-addr=" + agent.rpcAddr()).err())
-            .startsWith(place + " " + command + "ed\n");
+            .startsWith(endpoint + " " + command + "ed\n");
       }
     }
   }
@@ -216,17 +216,17 @@ class LocalServiceCommandsTest {
   @Test
   void askTheAgentAtItsSocket() throws Exception {
     LocalServices services = registered(conf);
-    String place = services.services().get(0).service().toString();
+    String endpoint = services.services().get(0).service().toString();
     try (AgentLock lock = AgentLock.acquire(conf, (level, line) -> {}, () -> false);
         HttpServer server = socket(services)) {
       assertThat(lock).isNotNull();
       long before = services.drainer().drainedAt();
-      assertThat(withSocket("drain", "My App").err()).isEqualTo(place + " drained\n");
+      assertThat(withSocket("drain", "My App").err()).isEqualTo(endpoint + " drained\n");
       assertThat(services.services().get(0).drained()).isTrue();
       assertThat(services.drainer().drainedAt()).isNotEqualTo(before);
       assertThat(conf.resolve(".serf-handler/drained.json")).content().contains("shop/");
-      assertThat(withSocket("checks").out()).containsPattern(place + " +drained ");
-      assertThat(withSocket("undrain", "My App").err()).isEqualTo(place + " undrained\n");
+      assertThat(withSocket("checks").out()).containsPattern(endpoint + " +drained ");
+      assertThat(withSocket("undrain", "My App").err()).isEqualTo(endpoint + " undrained\n");
       assertThat(services.services().get(0).drained()).isFalse();
       // The daemon has not seen this service yet.
       assertThat(withSocket("drain", "shop/web").err()).isEqualTo("shop/web:80 drained\n");

@@ -181,9 +181,9 @@ class ChecksTest {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.start();
-    String place = "127.0.0.1:" + server.getAddress().getPort();
-    Settings settings = SettingsLoader.load(Map.of(), Map.of("--api-listen", place));
-    String warning = "warn api: serf-handler does not respond at " + place;
+    String endpoint = "127.0.0.1:" + server.getAddress().getPort();
+    Settings settings = SettingsLoader.load(Map.of(), Map.of("--api-listen", endpoint));
+    String warning = "warn api: serf-handler does not respond at " + endpoint;
     assertThat(texts(found(found -> MachineChecks.api(settings, found))))
         .as("another program")
         .singleElement()
@@ -197,7 +197,7 @@ class ChecksTest {
           exchange.close();
         });
     assertThat(texts(found(found -> MachineChecks.api(settings, found))))
-        .containsExactly("ok api: responds at " + place);
+        .containsExactly("ok api: responds at " + endpoint);
     server.stop(0);
     assertThat(texts(found(found -> MachineChecks.api(settings, found))))
         .as("no program")

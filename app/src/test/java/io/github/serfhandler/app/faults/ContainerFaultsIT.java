@@ -44,69 +44,69 @@ class ContainerFaultsIT {
       """;
 
   @RegisterExtension static final Programs programs = new Programs();
-  @RegisterExtension static final ContainerFleet fleet = new ContainerFleet();
+  @RegisterExtension static final ContainerCluster cluster = new ContainerCluster();
   @TempDir static Path temp;
 
   @BeforeAll
   static void start() throws IOException {
-    fleet.start(temp, programs, BALANCER, LIVE_RESTORE);
+    cluster.start(temp, programs, BALANCER, LIVE_RESTORE);
   }
 
   @Fault("a container is asked to stop")
   void leavesRotationBeforeTheContainerHasEnded(Trial trial) {
-    fleet.run("web1", WEB, GRACEFUL);
-    String endpoint = fleet.endpoint("web1");
-    fleet.awaitInRotation("web", endpoint);
+    cluster.run("web1", WEB, GRACEFUL);
+    String endpoint = cluster.endpoint("web1");
+    cluster.awaitInRotation("web", endpoint);
 
     CompletableFuture<?> stop = beginStop("web1");
-    fleet.awaitRegistered("web");
+    cluster.awaitRegistered("web");
 
-    assertThat(fleet.get(endpoint)).isEqualTo("web1");
+    assertThat(cluster.get(endpoint)).isEqualTo("web1");
     finishStop("web1", stop);
     trial.report("out of rotation while it still served requests");
   }
 
   @Fault("a container crashes, exits or is removed")
   void deregistersAContainerThatHasEnded(Trial trial) {
-    fleet.run("crashes", WEB);
-    fleet.run("exits", WEB + " --rm", GRACEFUL);
-    fleet.run("removed", WEB);
+    cluster.run("crashes", WEB);
+    cluster.run("exits", WEB + " --rm", GRACEFUL);
+    cluster.run("removed", WEB);
     awaitInRotation("crashes", "exits", "removed");
 
-    fleet.docker().process("crashes").destroyForcibly();
+    cluster.docker().process("crashes").destroyForcibly();
     awaitRegistered("exits", "removed");
-    fleet.docker().run("exec", "--detach", "exits", "kill", "-USR1", "1");
+    cluster.docker().run("exec", "--detach", "exits", "kill", "-USR1", "1");
     awaitRegistered("removed");
-    fleet.docker().run("rm", "--force", "removed");
+    cluster.docker().run("rm", "--force", "removed");
     awaitRegistered();
     trial.report("3 containers ended, none stayed registered");
   }
 
   @Fault("a container is restarted or paused")
   void followsARestartToANewPort(Trial trial) {
-    fleet.run("web1", WEB);
-    String before = fleet.endpoint("web1");
+    cluster.run("web1", WEB);
+    String before = cluster.endpoint("web1");
     awaitInRotation("web1");
 
-    fleet.docker().run("restart", "web1");
-    assertThat(fleet.endpoint("web1")).isNotEqualTo(before);
+    cluster.docker().run("restart", "web1");
+    assertThat(cluster.endpoint("web1")).isNotEqualTo(before);
     awaitInRotation("web1");
     awaitRegistered("web1");
 
-    fleet.docker().run("pause", "web1");
+    cluster.docker().run("pause", "web1");
     awaitRegistered();
-    fleet.docker().run("unpause", "web1");
+    cluster.docker().run("unpause", "web1");
     awaitInRotation("web1");
     trial.report("only the new port was registered; out of rotation while paused");
   }
 
   @Fault("a container gets a signal that does not stop it")
   void keepsAContainerThatReloads(Trial trial) {
-    fleet.run("web1", WEB);
+    cluster.run("web1", WEB);
     awaitInRotation("web1");
 
-    fleet.docker().run("kill", "--signal=HUP", "web1");
-    fleet.run("web2", WEB); // Its event follows that of the signal.
+    cluster.docker().run("kill", "--signal=HUP", "web1");
+    cluster.run("web2", WEB); // Its event follows that of the signal.
 
     awaitInRotation("web1", "web2");
     trial.report("in rotation after SIGHUP");
@@ -114,51 +114,52 @@ class ContainerFaultsIT {
 
   @Fault("the Docker daemon is down while a container ends")
   void keepsItsContainersWhileDockerIsUnreachable(Trial trial) {
-    fleet.run("stays", WEB);
-    fleet.run("ends", WEB);
+    cluster.run("stays", WEB);
+    cluster.run("ends", WEB);
     awaitInRotation("stays", "ends");
-    String stays = fleet.endpoint("stays");
-    ProcessHandle ends = fleet.docker().process("ends");
+    String stays = cluster.endpoint("stays");
+    ProcessHandle ends = cluster.docker().process("ends");
 
-    fleet.docker().stop();
+    cluster.docker().stop();
     try {
-      fleet.awaitProblem("docker_unreachable", fleet.docker().socket().toString());
+      cluster.awaitProblem("docker_unreachable", cluster.docker().socket().toString());
       ends.destroyForcibly();
-      fleet.awaitInRotation("web", stays);
+      cluster.awaitInRotation("web", stays);
 
-      fleet.host().agent().restart();
-      fleet.host().agent().awaitLog(fleet.docker().socket().toString());
+      cluster.host().agent().restart();
+      cluster.host().agent().awaitLog(cluster.docker().socket().toString());
       Waiting.until(
           "the restored registration",
           () ->
-              assertThat(fleet.host().run("curl -s 127.0.0.1:8500/v1/agent/services || :"))
+              assertThat(cluster.host().run("curl -s 127.0.0.1:8500/v1/agent/services || :"))
                   .contains("docker1:stays:80"));
-      fleet.awaitInRotation("web", stays);
+      cluster.awaitInRotation("web", stays);
     } finally {
-      fleet.docker().start(LIVE_RESTORE);
+      cluster.docker().start(LIVE_RESTORE);
     }
-    fleet.run("new", WEB);
+    cluster.run("new", WEB);
 
     awaitRegistered("stays", "new");
     awaitInRotation("stays", "new");
-    Waiting.until("the recovery", () -> assertThat(fleet.problems("docker_unreachable")).isEmpty());
+    Waiting.until(
+        "the recovery", () -> assertThat(cluster.problems("docker_unreachable")).isEmpty());
     trial.report("the running container stayed, and both changes were found afterwards");
   }
 
   @Fault("the Docker daemon restarts with its containers")
   void findsTheContainersThatDockerRestarts(Trial trial) {
-    fleet.docker().stop();
-    fleet.docker().start();
+    cluster.docker().stop();
+    cluster.docker().start();
     try {
-      fleet.run("always", WEB + " --restart=always");
-      fleet.run("once", WEB);
+      cluster.run("always", WEB + " --restart=always");
+      cluster.run("once", WEB);
       awaitInRotation("always", "once");
     } finally {
-      fleet.docker().stop(); // Without live restore, this stops the containers.
-      fleet.docker().start(LIVE_RESTORE);
+      cluster.docker().stop(); // Without live restore, this stops the containers.
+      cluster.docker().start(LIVE_RESTORE);
     }
 
-    Waiting.until("the restart", () -> assertThat(fleet.isRunning("always")).isTrue());
+    Waiting.until("the restart", () -> assertThat(cluster.isRunning("always")).isTrue());
     awaitRegistered("always");
     awaitInRotation("always");
     trial.report("only the restarted container was registered");
@@ -167,16 +168,16 @@ class ContainerFaultsIT {
   @Fault("serf-handler is down while containers change")
   void findsTheChangesThatItHasMissed(Trial trial) {
     List<String> containers = List.of("stays", "restarted", "removed");
-    containers.forEach(container -> fleet.run(container, WEB));
+    containers.forEach(container -> cluster.run(container, WEB));
     awaitInRotation("stays", "restarted", "removed");
 
-    fleet.host().agent().close();
+    cluster.host().agent().close();
     try {
-      fleet.docker().run("restart", "restarted");
-      fleet.docker().run("rm", "--force", "removed");
-      fleet.run("new", WEB);
+      cluster.docker().run("restart", "restarted");
+      cluster.docker().run("rm", "--force", "removed");
+      cluster.run("new", WEB);
     } finally {
-      fleet.host().agent().start();
+      cluster.host().agent().start();
     }
 
     awaitRegistered("stays", "restarted", "new");
@@ -187,12 +188,12 @@ class ContainerFaultsIT {
   @Fault("containers are replaced one at a time under constant requests")
   void losesNoRequestWhileContainersAreReplaced(Trial trial) {
     List<String> running = new ArrayList<>(List.of("web1", "web2"));
-    running.forEach(container -> fleet.run(container, WEB, GRACEFUL));
+    running.forEach(container -> cluster.run(container, WEB, GRACEFUL));
     awaitInRotation("web1", "web2");
     int rounds = trial.rounds(4, 40);
 
     try (Unit haproxy = startHaproxy();
-        Requests requests = Requests.start(fleet.balancer().folder().resolve("www.sock"))) {
+        Requests requests = Requests.start(cluster.balancer().folder().resolve("www.sock"))) {
       requests.awaitOnly("web1", "web2");
       for (int round = 1; round <= rounds; round++) {
         String old = running.remove(0);
@@ -200,7 +201,7 @@ class ContainerFaultsIT {
         requests.awaitOnly(running.get(0));
         finishStop(old, stop);
         running.add("web" + (round + 2));
-        fleet.run(running.get(1), WEB, GRACEFUL);
+        cluster.run(running.get(1), WEB, GRACEFUL);
         requests.awaitOnly(running.get(0), running.get(1));
       }
       requests.finish();
@@ -211,15 +212,17 @@ class ContainerFaultsIT {
   }
 
   private static Unit startHaproxy() {
-    Host balancer = fleet.balancer();
+    Host balancer = cluster.balancer();
     Path servers = balancer.folder().resolve("serf.cfg");
     Waiting.until(
         "the file of HAProxy",
         () ->
-            assertThat(servers).content().contains(fleet.endpoint("web1"), fleet.endpoint("web2")));
+            assertThat(servers)
+                .content()
+                .contains(cluster.endpoint("web1"), cluster.endpoint("web2")));
     // The manual recommends this option.
     String recommended =
-        RoutineFleet.HAPROXY.replace("defaults", "defaults\n    option redispatch");
+        RoutineCluster.HAPROXY.replace("defaults", "defaults\n    option redispatch");
     balancer.write("haproxy.cfg", balancer.here(recommended));
     String settings = balancer.here("FOLDER/haproxy.cfg");
     Unit haproxy =
@@ -239,23 +242,23 @@ class ContainerFaultsIT {
   }
 
   private static CompletableFuture<?> beginStop(String container) {
-    return CompletableFuture.runAsync(() -> fleet.docker().run("stop", "-t", "600", container));
+    return CompletableFuture.runAsync(() -> cluster.docker().run("stop", "-t", "600", container));
   }
 
   private static void finishStop(String container, CompletableFuture<?> stop) {
-    fleet.docker().run("kill", "--signal=USR1", container);
+    cluster.docker().run("kill", "--signal=USR1", container);
     stop.join();
   }
 
   private static void awaitInRotation(String... containers) {
-    fleet.awaitInRotation("web", endpoints(containers));
+    cluster.awaitInRotation("web", endpoints(containers));
   }
 
   private static void awaitRegistered(String... containers) {
-    fleet.awaitRegistered("web", endpoints(containers));
+    cluster.awaitRegistered("web", endpoints(containers));
   }
 
   private static String[] endpoints(String... containers) {
-    return List.of(containers).stream().map(fleet::endpoint).toArray(String[]::new);
+    return List.of(containers).stream().map(cluster::endpoint).toArray(String[]::new);
   }
 }

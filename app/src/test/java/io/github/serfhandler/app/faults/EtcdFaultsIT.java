@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
-import io.github.serfhandler.app.system.StoreFleet;
+import io.github.serfhandler.app.system.StoreCluster;
 import io.github.serfhandler.testkit.EtcdNode;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -38,7 +38,7 @@ class EtcdFaultsIT {
   @TempDir static Path temp;
 
   private static EtcdNode etcd;
-  private static StoreFleet fleet;
+  private static StoreCluster cluster;
   private static List<SerfNode> nodes = List.of();
   private static SerfNode coordinator;
 
@@ -48,9 +48,9 @@ class EtcdFaultsIT {
   @BeforeAll
   static void start() throws IOException {
     etcd = EtcdNode.start(Files.createDirectory(temp.resolve("etcd")));
-    fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=5s");
-    nodes = fleet.start("a", "b");
-    coordinator = fleet.coordinator("w1");
+    cluster = new StoreCluster(serf, programs, temp, "--config-sync-max=5s");
+    nodes = cluster.start("a", "b");
+    coordinator = cluster.coordinator("w1");
   }
 
   /** Leaves etcd running and no watcher, even if the test failed in the middle of a fault. */
@@ -73,7 +73,7 @@ class EtcdFaultsIT {
   }
 
   private PackagedProgram watch(SerfNode node) {
-    PackagedProgram watcher = fleet.watch(node, "etcd", "--endpoints=" + etcd.endpoint());
+    PackagedProgram watcher = cluster.watch(node, "etcd", "--endpoints=" + etcd.endpoint());
     started.add(watcher);
     return watcher;
   }
@@ -92,11 +92,11 @@ class EtcdFaultsIT {
     Map<String, String> confirmed = puts.finish(etcd);
     Map<String, String> expected = valuesInEtcd();
     expected.putAll(confirmed);
-    fleet.awaitContents(expected);
+    cluster.awaitContents(expected);
     for (SerfNode node : nodes) {
       assertThat(new LeftoverFiles(temp.resolve(node.name())).damage()).isEmpty();
     }
-    assertThat(fleet.leftovers()).isZero();
+    assertThat(cluster.leftovers()).isZero();
   }
 
   @Fault("SIGKILL of etcd")
@@ -148,8 +148,10 @@ class EtcdFaultsIT {
   @Fault("SIGKILL of watch etcd")
   void allNodesGetTheLastValuesWhenAWatcherIsKilled(Trial trial) {
     Random random = trial.random();
-    SerfNode[] places = {coordinator, fleet.coordinator("w2")};
-    PackagedProgram[] watchers = {watch(coordinator).awaitErr("watching; "), watch(places[1])};
+    SerfNode[] coordinators = {coordinator, cluster.coordinator("w2")};
+    PackagedProgram[] watchers = {
+      watch(coordinator).awaitErr("watching; "), watch(coordinators[1])
+    };
     int kills = trial.rounds(2, 25);
     try (EtcdPuts puts = EtcdPuts.into(etcd)) {
       for (int i = 0; i < kills; i++) {
@@ -157,7 +159,7 @@ class EtcdFaultsIT {
         int victim = random.nextInt(2);
         watchers[victim].process().destroyForcibly();
         assertThat(watchers[victim].status()).isEqualTo(137);
-        watchers[victim] = watch(places[victim]);
+        watchers[victim] = watch(coordinators[victim]);
       }
       assertAllHold(puts);
       for (PackagedProgram watcher : watchers) {

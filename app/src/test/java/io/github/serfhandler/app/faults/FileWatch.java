@@ -179,7 +179,7 @@ final class FileWatch implements AutoCloseable {
 
   private void update(Path file, Map<?, ?> content, String text) {
     if (!(content.get("_version") instanceof Number version)
-        || !FaultFleet.text(version.longValue()).equals(content.get("text"))) {
+        || !FaultCluster.text(version.longValue()).equals(content.get("text"))) {
       fault(file, "is of two versions", text);
     } else if (!rose(file.toString(), version.longValue())) {
       fault(file, "is older than it was", text);

@@ -6,8 +6,8 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
-import io.github.serfhandler.app.system.ConfigFleet;
-import io.github.serfhandler.app.system.StoreFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
+import io.github.serfhandler.app.system.StoreCluster;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -42,14 +42,14 @@ class FullDiskIT {
   }
 
   private static Update update(int key, long version) {
-    return ConfigFleet.update("key" + key, version, "x".repeat(300));
+    return ConfigCluster.update("key" + key, version, "x".repeat(300));
   }
 
   @Fault("the file system of the generated files fills up while the daemon runs")
   void keepsOldFilesAndUpdatesThemOnceThereIsSpace(Trial trial) {
     try (SmallDisk disk = new SmallDisk(temp.resolve("disk"), 1024)) {
-      ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config-sync-max=5s");
-      SerfNode healthy = fleet.start("healthy").get(0);
+      ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config-sync-max=5s");
+      SerfNode healthy = cluster.start("healthy").get(0);
       SerfNode full =
           serf.start(
               SerfOptions.named("full")
@@ -64,10 +64,10 @@ class FullDiskIT {
       for (int round = 1; round <= rounds; round++) {
         long version = round * 2L;
         Update before = update(0, version - 1);
-        ConfigFleet.publish(healthy, before);
+        ConfigCluster.publish(healthy, before);
         Waiting.until(
             "the key before the disk is full",
-            () -> assertThat(conf.text("p/key0.json")).isEqualTo(ConfigFleet.file(before)));
+            () -> assertThat(conf.text("p/key0.json")).isEqualTo(ConfigCluster.file(before)));
         full.setTag("svc", "p/web:" + (1000 + round));
         int port = 1000 + round;
         Waiting.until(
@@ -82,7 +82,7 @@ class FullDiskIT {
         disk.fill();
         full.setTag("svc", "p/web:" + (2000 + round));
         for (int key = 0; key < keys; key++) {
-          ConfigFleet.publish(healthy, update(key, version));
+          ConfigCluster.publish(healthy, update(key, version));
         }
         Waiting.until(
             "the report of the full disk",
@@ -90,9 +90,9 @@ class FullDiskIT {
         Waiting.until(
             "the healthy node's files",
             () ->
-                assertThat(fleet.files(healthy))
+                assertThat(cluster.files(healthy))
                     .hasSize(keys)
-                    .containsEntry("key0", ConfigFleet.file(update(0, version))));
+                    .containsEntry("key0", ConfigCluster.file(update(0, version))));
         filled.await(".record: " + REMEDY);
         // A file that was being replaced when the disk became full may have freed a block.
         for (String file : List.of("services.json", "services.yml")) {
@@ -100,7 +100,7 @@ class FullDiskIT {
           assertThat(conf.text(file)).isIn(old, old.replace("" + port, "" + (2000 + round)));
         }
         assertThat(conf.text("p/key0.json"))
-            .isIn(ConfigFleet.file(before), ConfigFleet.file(update(0, version)));
+            .isIn(ConfigCluster.file(before), ConfigCluster.file(update(0, version)));
         PackagedProgram doctor =
             programs.run(
                 disk.enclosure().inside(),
@@ -114,7 +114,7 @@ class FullDiskIT {
         assertThat(errorLines).hasSizeBetween(1, 6).allMatch(line -> line.contains(REMEDY));
         assertThat(errorLines).doesNotHaveDuplicates();
         disk.free();
-        awaitNewest(conf, fleet, healthy, 2000 + round);
+        awaitNewest(conf, cluster, healthy, 2000 + round);
         filled.await("all files can be written again");
       }
       assertThat(agent.isRunning()).isTrue();
@@ -127,14 +127,14 @@ class FullDiskIT {
     }
   }
 
-  private static void awaitNewest(ConfDir conf, ConfigFleet fleet, SerfNode healthy, int port) {
+  private static void awaitNewest(ConfDir conf, ConfigCluster cluster, SerfNode healthy, int port) {
     Waiting.until(
         "port " + port,
         () -> {
           assertThat(conf.text("services.json")).contains("\"port\": " + port);
           assertThat(conf.text("services.yml")).contains("port: " + port);
         });
-    Map<String, String> wanted = fleet.files(healthy);
+    Map<String, String> wanted = cluster.files(healthy);
     for (Map.Entry<String, String> file : wanted.entrySet()) {
       Waiting.until(
           file.getKey(),
@@ -144,15 +144,15 @@ class FullDiskIT {
 
   @Fault("the file system of .serf-handler is full when the daemon starts")
   void writesTheFilesEvenIfItCannotSaveItsState(Trial trial) {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config-sync-max=5s");
-    SerfNode healthy = fleet.start("healthy").get(0);
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config-sync-max=5s");
+    SerfNode healthy = cluster.start("healthy").get(0);
     SerfNode node =
         serf.start(
             SerfOptions.named("full")
                 .withProfile("local")
                 .withTags(Map.of("products", "p", "svc", "p/web:80")));
     node.join(healthy);
-    ConfigFleet.publish(healthy, update(0, 1));
+    ConfigCluster.publish(healthy, update(0, 1));
     try (SmallDisk disk = new SmallDisk(temp.resolve("conf/.serf-handler"), 256)) {
       disk.fill();
       ConfDir conf = new ConfDir(temp.resolve("conf"));
@@ -168,7 +168,7 @@ class FullDiskIT {
       disk.free();
       Waiting.until(
           "the key",
-          () -> assertThat(conf.text("p/key0.json")).isEqualTo(ConfigFleet.file(update(0, 1))));
+          () -> assertThat(conf.text("p/key0.json")).isEqualTo(ConfigCluster.file(update(0, 1))));
       Waiting.until(
           "the state",
           () ->
@@ -182,9 +182,9 @@ class FullDiskIT {
 
   @Fault("the file system of .serf-handler is full while watch dir runs")
   void publishesAllChangesOnceThereIsSpace(Trial trial) throws IOException {
-    StoreFleet fleet = new StoreFleet(serf, programs, temp, "--config-sync-max=5s");
-    List<SerfNode> nodes = fleet.start("a", "b");
-    SerfNode watching = fleet.coordinator("w");
+    StoreCluster cluster = new StoreCluster(serf, programs, temp, "--config-sync-max=5s");
+    List<SerfNode> nodes = cluster.start("a", "b");
+    SerfNode watching = cluster.coordinator("w");
     Path tree = Files.createDirectories(temp.resolve("tree/p"));
     write(tree, "db.json", "{\"n\":1}");
     try (SmallDisk disk = new SmallDisk(temp.resolve("disk"), 256)) {
@@ -197,7 +197,7 @@ class FullDiskIT {
               "--deletes=on",
               "--rpc-addr=" + watching.rpcAddr(),
               "--conf-dir=" + disk.inside("conf"));
-      fleet.awaitContents(Map.of("db", "{\"n\":1}"));
+      cluster.awaitContents(Map.of("db", "{\"n\":1}"));
       int rounds = trial.rounds(1, 5);
       for (int round = 1; round <= rounds; round++) {
         String value = "{\"n\":" + (round + 1) + "}";
@@ -214,7 +214,7 @@ class FullDiskIT {
           Waiting.until(
               "both keys of round " + last + " on " + node.name(),
               () ->
-                  assertThat(fleet.contents(node))
+                  assertThat(cluster.contents(node))
                       .containsEntry("db", value)
                       .containsEntry("key" + last, value));
         }

@@ -7,7 +7,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.QueryRequest;
 import io.github.serfhandler.client.SerfClient;
@@ -102,7 +102,7 @@ class HostileIT {
           conf.awaitNodes("p", "web", "target");
           before = LiveHeap.kib(agent);
         }
-        Update valid = ConfigFleet.update("valid" + batch, batch, "valid");
+        Update valid = ConfigCluster.update("valid" + batch, batch, "valid");
         client.event("config_updated", message(valid), false);
         awaitFile(conf, valid);
         assertThat(conf.nodes("p", "web")).as("batch %d", batch).contains("target");
@@ -185,7 +185,7 @@ class HostileIT {
         update.key() + " among the hostile ones",
         () ->
             assertThat(conf.text("p/" + update.key().name() + ".json"))
-                .isEqualTo(ConfigFleet.file(update)));
+                .isEqualTo(ConfigCluster.file(update)));
   }
 
   private void assertUnharmed(PackagedProgram agent, ConfDir conf, int sent) {
@@ -238,7 +238,7 @@ class HostileIT {
         }
         // The first invalid record is sent on the connection of the previous valid record.
         assertThat(bad).as("false records up to round %d", round).isGreaterThan(had);
-        Update valid = ConfigFleet.update("valid" + round, round, "valid");
+        Update valid = ConfigCluster.update("valid" + round, round, "valid");
         long ltime = 1_000L * round;
         // Resend until the event arrives, because an invalid record may have closed the connection.
         Waiting.until(
@@ -247,7 +247,7 @@ class HostileIT {
               int ignored =
                   fake.push(Records.user(ltime, "config_updated", message(valid).bytes()));
               assertThat(conf.text("p/" + valid.key().name() + ".json"))
-                  .isEqualTo(ConfigFleet.file(valid));
+                  .isEqualTo(ConfigCluster.file(valid));
             });
         before = round == 1 ? LiveHeap.kib(agent) : before;
       }

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.publish.ConfigMessage;
@@ -34,32 +34,32 @@ class KilledIT {
   @Fault("SIGKILL of serf-handler agent")
   void losesNothingWhenTheProgramIsKilled(Trial trial) {
     Random random = trial.random();
-    FaultFleet fleet = FaultFleet.quick(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start("a", "b", "c");
+    FaultCluster cluster = FaultCluster.quick(serf, programs, temp);
+    List<SerfNode> nodes = cluster.start("a", "b", "c");
     // An update that no node has received is lost with its event. This node is never killed.
     SerfNode witness = nodes.get(2);
     int kills = trial.rounds(4, 60);
     int receiving = 0;
     String left;
-    try (FileWatch watch = fleet.watch()) {
+    try (FileWatch watch = cluster.watch()) {
       for (int i = 0; i < kills; i++) {
         SerfNode victim = nodes.get(random.nextInt(2));
         if (i % 2 == 0) {
           // Otherwise most daemons would be killed during startup.
-          fleet.awaitListening(victim);
+          cluster.awaitListening(victim);
         }
         for (int j = random.nextInt(12); j >= 0; j--) {
-          fleet.change(witness, random);
+          cluster.change(witness, random);
         }
         Moment.within(Duration.ofMillis(10), random);
-        receiving += fleet.isListening(victim) ? 1 : 0;
-        fleet.kill(victim);
-        fleet.revive(watch);
-        PackagedProgram ignored = fleet.handle(victim);
+        receiving += cluster.isListening(victim) ? 1 : 0;
+        cluster.kill(victim);
+        cluster.revive(watch);
+        PackagedProgram ignored = cluster.handle(victim);
       }
-      fleet.revive(watch);
-      fleet.assertConverged();
-      left = sweep(fleet, nodes.subList(0, 2), random, watch);
+      cluster.revive(watch);
+      cluster.assertConverged();
+      left = sweep(cluster, nodes.subList(0, 2), random, watch);
       watch.assertNoErrors();
       assertThat(receiving).as("kills while the daemon was receiving events").isPositive();
       trial.report(
@@ -67,11 +67,11 @@ class KilledIT {
               + " Serf",
           kills,
           receiving,
-          fleet.updates(),
+          cluster.updates(),
           watch.reads(),
           watch.contents(),
           left,
-          fleet.crashes());
+          cluster.crashes());
     }
   }
 
@@ -80,31 +80,31 @@ class KilledIT {
    * hour, and returns a summary with their number.
    */
   private static String sweep(
-      FaultFleet fleet, List<SerfNode> victims, Random random, FileWatch watch) {
+      FaultCluster cluster, List<SerfNode> victims, Random random, FileWatch watch) {
     int left = 0;
     int planted = 0;
     for (SerfNode victim : victims) {
-      fleet.kill(victim);
-      left += fleet.remains(victim).temporary().size();
-      planted += fleet.remains(victim).plant("", "p");
-      fleet.remains(victim).age();
+      cluster.kill(victim);
+      left += cluster.remains(victim).temporary().size();
+      planted += cluster.remains(victim).plant("", "p");
+      cluster.remains(victim).age();
     }
-    fleet.revive(watch);
+    cluster.revive(watch);
     for (SerfNode victim : victims) {
-      PackagedProgram ignored = fleet.handle(victim);
+      PackagedProgram ignored = cluster.handle(victim);
     }
-    victims.forEach(fleet::awaitListening);
+    victims.forEach(cluster::awaitListening);
     for (SerfNode victim : victims) {
-      fleet.movePort(victim);
-      for (int i = 0; i < 3 * FaultFleet.KEYS; i++) {
-        ConfigFleet.publish(victim, fleet.next(random));
+      cluster.movePort(victim);
+      for (int i = 0; i < 3 * FaultCluster.KEYS; i++) {
+        ConfigCluster.publish(victim, cluster.next(random));
       }
     }
-    fleet.assertConverged();
+    cluster.assertConverged();
     for (SerfNode victim : victims) {
       Waiting.until(
           "no temporary files",
-          () -> assertThat(fleet.remains(victim).temporary()).as(victim.name()).isEmpty());
+          () -> assertThat(cluster.remains(victim).temporary()).as(victim.name()).isEmpty());
     }
     return leftOvers(left, planted);
   }
@@ -119,27 +119,27 @@ class KilledIT {
   @Fault("SIGKILL of the Serf agent")
   void losesNothingWhenTheSerfAgentIsKilled(Trial trial) {
     Random random = trial.random();
-    FaultFleet fleet = FaultFleet.quick(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start("a", "b", "c");
+    FaultCluster cluster = FaultCluster.quick(serf, programs, temp);
+    List<SerfNode> nodes = cluster.start("a", "b", "c");
     SerfNode witness = nodes.get(2);
     int kills = trial.rounds(4, 60);
-    try (FileWatch watch = fleet.watch()) {
-      fleet.allowMissing(watch, nodes.subList(0, 2));
+    try (FileWatch watch = cluster.watch()) {
+      cluster.allowMissing(watch, nodes.subList(0, 2));
       for (int i = 0; i < kills; i++) {
         for (int j = random.nextInt(6); j >= 0; j--) {
-          fleet.change(witness, random);
+          cluster.change(witness, random);
         }
         Moment.within(Duration.ofMillis(100), random);
-        fleet.restart(nodes.get(random.nextInt(2)));
+        cluster.restart(nodes.get(random.nextInt(2)));
       }
       // Publish versions that no daemon can have received before the last kill.
-      nodes.forEach(fleet::movePort);
-      ConfigFleet.publish(witness, fleet.next(random));
-      fleet.assertConverged();
+      nodes.forEach(cluster::movePort);
+      ConfigCluster.publish(witness, cluster.next(random));
+      cluster.assertConverged();
       watch.assertNoErrors();
       trial.report(
           "%d kills, %d updates, none lost; %d reads of %d file versions, none incomplete or older",
-          kills, fleet.updates(), watch.reads(), watch.contents());
+          kills, cluster.updates(), watch.reads(), watch.contents());
     }
   }
 
@@ -193,7 +193,7 @@ class KilledIT {
   }
 
   private PackagedProgram deliver(ConfDir conf, long version) throws IOException {
-    Update update = ConfigFleet.update("key", version, FaultFleet.text(version));
+    Update update = ConfigCluster.update("key", version, FaultCluster.text(version));
     Path payload = Files.write(temp.resolve("payload" + version), ConfigMessage.of(update));
     return programs.start(
         child -> {

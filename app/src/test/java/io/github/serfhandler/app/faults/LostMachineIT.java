@@ -3,8 +3,8 @@ package io.github.serfhandler.app.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.Programs;
-import io.github.serfhandler.app.faults.BalancedFleet.Client;
-import io.github.serfhandler.app.faults.BalancedFleet.Frontend;
+import io.github.serfhandler.app.faults.BalancedCluster.Client;
+import io.github.serfhandler.app.faults.BalancedCluster.Frontend;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ class LostMachineIT {
   private static final List<Client> later = new ArrayList<>();
   private static final List<Client> doomed = new ArrayList<>();
   private static Map<Host, Client> idle;
-  private static BalancedFleet fleet;
+  private static BalancedCluster cluster;
   private static Host lost;
   private static long lostAt;
   private static long declaredAt;
@@ -43,27 +43,27 @@ class LostMachineIT {
   @BeforeAll
   @Timeout(600)
   static void causeTheFaults() throws IOException {
-    fleet = new BalancedFleet();
-    fleet.start(temp, PROGRAMS);
-    lost = fleet.web(4);
+    cluster = new BalancedCluster();
+    cluster.start(temp, PROGRAMS);
+    lost = cluster.web(4);
     for (Frontend frontend : Frontend.values()) {
-      gets.put(frontend, fleet.sendToEach(frontend, "GET /hold", 0));
-      posts.put(frontend, fleet.sendToEach(frontend, "POST /hold", 1));
-      uploads.put(frontend, fleet.sendToEach(frontend, "POST /hold", UPLOAD_BYTES));
+      gets.put(frontend, cluster.sendToEach(frontend, "GET /hold", 0));
+      posts.put(frontend, cluster.sendToEach(frontend, "POST /hold", 1));
+      uploads.put(frontend, cluster.sendToEach(frontend, "POST /hold", UPLOAD_BYTES));
     }
-    idle = fleet.sendToEach(Frontend.TCP, "GET /", 0);
-    Client writing = fleet.sendToEach(Frontend.TCP, "GET /", 0).get(lost);
+    idle = cluster.sendToEach(Frontend.TCP, "GET /", 0);
+    Client writing = cluster.sendToEach(Frontend.TCP, "GET /", 0).get(lost);
 
     // These faults come first, so that they have lasted longer when HAProxy gives up on web4.
-    fleet.web(3).drop("dport 7946");
-    String unused = fleet.web(3).run("ip rule add pref 10 dport 7946 blackhole");
-    fleet.web(2).command("drain").assertDone();
-    awaitDisabled(fleet.web(2));
-    awaitDisabled(fleet.web(3));
+    cluster.web(3).drop("dport 7946");
+    String unused = cluster.web(3).run("ip rule add pref 10 dport 7946 blackhole");
+    cluster.web(2).command("drain").assertDone();
+    awaitDisabled(cluster.web(2));
+    awaitDisabled(cluster.web(3));
 
     // HAProxy would reuse a server connection only for a client's second request.
     for (int i = 0; i < 8; i++) {
-      later.add(fleet.connect(Frontend.HTTP).send("GET /", 0));
+      later.add(cluster.connect(Frontend.HTTP).send("GET /", 0));
     }
     assertSucceed(later);
     lost.drop("ipproto tcp");
@@ -71,7 +71,7 @@ class LostMachineIT {
     lost.serf().close();
     lostAt = System.nanoTime();
     for (int i = 0; i < 16; i++) {
-      later.add(fleet.connect(i < 8 ? Frontend.TCP : Frontend.NGINX));
+      later.add(cluster.connect(i < 8 ? Frontend.TCP : Frontend.NGINX));
     }
     for (int i = 0; i < later.size(); i++) {
       later.get(i).send(i % 8 < 4 ? "GET /" : "POST /", 0);
@@ -85,17 +85,17 @@ class LostMachineIT {
     declaredAt = System.nanoTime();
     doomed.forEach(Client::status);
     lost.powerOff();
-    fleet.release();
+    cluster.release();
   }
 
   private static void awaitDisabled(Host host) {
-    fleet.balancer().agent().awaitLog("shop_web/" + host.name() + ":8080 state maint");
+    cluster.balancer().agent().awaitLog("shop_web/" + host.name() + ":8080 state maint");
   }
 
   @AfterAll
   static void stop() throws IOException {
-    if (fleet != null) {
-      fleet.close();
+    if (cluster != null) {
+      cluster.close();
     }
   }
 
@@ -126,17 +126,17 @@ class LostMachineIT {
 
   @Fault("a server behind HAProxy and nginx stops reading for a while")
   void keepsTheConnectionsOfASlowServer(Trial trial) {
-    assertKeepsConnections(fleet.web(1), trial);
+    assertKeepsConnections(cluster.web(1), trial);
   }
 
   @Fault("a server behind HAProxy and nginx is drained while it has connections")
   void keepsTheConnectionsOfADrainedServer(Trial trial) {
-    assertKeepsConnections(fleet.web(2), trial);
+    assertKeepsConnections(cluster.web(2), trial);
   }
 
   @Fault("a server behind HAProxy and nginx is declared failed, but only its gossip is blocked")
   void keepsTheConnectionsOfAWronglyFailedNode(Trial trial) {
-    assertKeepsConnections(fleet.web(3), trial);
+    assertKeepsConnections(cluster.web(3), trial);
   }
 
   private static void assertKeepsConnections(Host host, Trial trial) {

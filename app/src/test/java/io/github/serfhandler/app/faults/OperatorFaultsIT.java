@@ -6,7 +6,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.faults.Host.Output;
-import io.github.serfhandler.app.faults.OperatorFleet.Place;
+import io.github.serfhandler.app.faults.OperatorCluster.Endpoint;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import java.nio.file.Path;
@@ -41,18 +41,18 @@ class OperatorFaultsIT {
 
   @TempDir static Path temp;
 
-  private static OperatorFleet operated;
-  private static RoutineFleet fleet;
+  private static OperatorCluster operated;
+  private static RoutineCluster cluster;
   private static Host lb1;
   private static Host admin1;
   private static Host web2;
 
   @BeforeAll
   static void start() {
-    operated = OperatorFleet.start(temp, PROGRAMS);
-    fleet = operated.routine();
-    lb1 = fleet.balancer();
-    admin1 = fleet.store();
+    operated = OperatorCluster.start(temp, PROGRAMS);
+    cluster = operated.routine();
+    lb1 = cluster.balancer();
+    admin1 = cluster.store();
     web2 = operated.web(2).host();
     new Reading().await();
   }
@@ -121,7 +121,8 @@ class OperatorFaultsIT {
      */
     long await() {
       long begin = System.nanoTime();
-      List<Host> pages = fleet.hosts().stream().filter(one -> !withoutPage.contains(one)).toList();
+      List<Host> pages =
+          cluster.hosts().stream().filter(one -> !withoutPage.contains(one)).toList();
       Waiting.until(
           "pages and metrics",
           () -> {
@@ -139,7 +140,7 @@ class OperatorFaultsIT {
             }
           });
       long seconds = Duration.ofNanos(System.nanoTime() - begin).toSeconds();
-      for (Host host : fleet.hosts()) {
+      for (Host host : cluster.hosts()) {
         Waiting.until(
             "status", () -> check("status", host, Views.status(host), /* hasCodes= */ true));
       }
@@ -165,19 +166,19 @@ class OperatorFaultsIT {
    * until the report clears.
    */
   private static void cause(Trial trial, Runnable fault, Reading reading, Runnable repair) {
-    try (Requests clients = fleet.requests()) {
+    try (Requests clients = cluster.requests()) {
       fault.run();
       long named;
       try {
         named = reading.await();
       } catch (RuntimeException | AssertionError e) {
-        e.addSuppressed(new AssertionError(views() + fleet.logs()));
+        e.addSuppressed(new AssertionError(views() + cluster.logs()));
         throw e;
       } finally {
         repair.run();
       }
       long gone = new Reading().await();
-      clients.awaitOnly(fleet.answers());
+      clients.awaitOnly(cluster.answers());
       trial.report(
           "reported on all nodes after %d s, cleared %d s after the repair; %d of %d requests failed",
           named, gone, clients.failures().size(), clients.count());
@@ -187,7 +188,7 @@ class OperatorFaultsIT {
   /** Returns what all machines currently show, for failure messages. */
   private static String views() {
     List<String> lines = new ArrayList<>();
-    for (Host host : fleet.hosts()) {
+    for (Host host : cluster.hosts()) {
       lines.add("page on %s: %s".formatted(host.name(), Views.page(host)));
       lines.add("status on %s:%n%s".formatted(host.name(), host.command("status")));
     }
@@ -300,14 +301,14 @@ class OperatorFaultsIT {
   void namesLoopbackOnAllServers(Trial trial) {
     cause(
         trial,
-        () -> fleet.webs().forEach(web -> operated.listen(web, "127.0.0.1:8080")),
+        () -> cluster.webs().forEach(web -> operated.listen(web, "127.0.0.1:8080")),
         new Reading(
             new Named(
                 ProblemCode.SERVICE_DOWN,
                 "critical " + WEB_SERVERS + ": .*shop/web.*",
                 "the service listens only on localhost",
                 "3 of 3 stay in rotation (fail-open)")),
-        () -> fleet.webs().forEach(web -> operated.listen(web, "8080")));
+        () -> cluster.webs().forEach(web -> operated.listen(web, "8080")));
   }
 
   @Fault("a firewall blocks the application's port on all servers")
@@ -317,7 +318,7 @@ class OperatorFaultsIT {
     cause(
         trial,
         () -> {
-          fleet.webs().forEach(web -> web.host().drop("ipproto tcp dport 8080"));
+          cluster.webs().forEach(web -> web.host().drop("ipproto tcp dport 8080"));
           Output waited = admin1.command("status", "--wait", "--timeout=12s");
           assertThat(waited.status()).as(waited.toString()).isEqualTo(1);
           assertThat(waited.out()).contains("lb1: ", "shop/web");
@@ -343,7 +344,7 @@ class OperatorFaultsIT {
                   assertThat(inUnit.status()).as(inUnit.err()).isZero();
                   assertThat(inUnit.err()).contains("lb1: the consumer cannot reach shop/web");
                 }),
-        () -> fleet.webs().forEach(web -> web.host().dropNothing()));
+        () -> cluster.webs().forEach(web -> web.host().dropNothing()));
   }
 
   @Fault("HAProxy is stopped")
@@ -351,10 +352,10 @@ class OperatorFaultsIT {
   void namesAStoppedHaproxy(Trial trial) {
     cause(
         trial,
-        fleet.haproxy()::stop,
+        cluster.haproxy()::stop,
         new Reading(
             new Named(ProblemCode.HAPROXY_DOWN, "critical lb1: .*", "systemctl start haproxy")),
-        fleet::startHaproxy);
+        cluster::startHaproxy);
   }
 
   @Fault("the disk of a web server is full")
@@ -400,7 +401,7 @@ class OperatorFaultsIT {
   void namesAMistakeInATemplate(Trial trial) {
     cause(
         trial,
-        () -> web2.write("peers.tmpl", OperatorFleet.TEMPLATE.replace("n.name", "n.nmae")),
+        () -> web2.write("peers.tmpl", OperatorCluster.TEMPLATE.replace("n.name", "n.nmae")),
         new Reading(
             new Named(
                 ProblemCode.FILE_OUTDATED,
@@ -408,7 +409,7 @@ class OperatorFaultsIT {
                 "peers.tmpl: line 1",
                 "nmae",
                 "| default(\"\")")),
-        () -> web2.write("peers.tmpl", OperatorFleet.TEMPLATE));
+        () -> web2.write("peers.tmpl", OperatorCluster.TEMPLATE));
   }
 
   @Fault("etcd is unavailable")
@@ -417,14 +418,14 @@ class OperatorFaultsIT {
   void reportsThatEtcdIsUnavailable(Trial trial) {
     cause(
         trial,
-        fleet.etcd()::stop,
+        cluster.etcd()::stop,
         new Reading(
             new Named(
                 ProblemCode.SOURCE_UNREADABLE,
                 "critical admin1: etcd .*",
                 "cannot connect",
                 "etcd.endpoints")),
-        fleet.etcd()::start);
+        cluster.etcd()::start);
   }
 
   @Fault("one machine has a different encrypt_key")
@@ -454,7 +455,7 @@ class OperatorFaultsIT {
   @Order(12)
   @FullRunOnly
   void namesTwoMachinesWithOneName(Trial trial) {
-    Host clone = fleet.spare();
+    Host clone = cluster.spare();
     cause(
         trial,
         () -> {
@@ -585,7 +586,7 @@ class OperatorFaultsIT {
   void namesThatAllInstancesAreDrained(Trial trial) {
     cause(
         trial,
-        () -> fleet.webs().forEach(web -> web.host().command("drain", "shop/web").assertDone()),
+        () -> cluster.webs().forEach(web -> web.host().command("drain", "shop/web").assertDone()),
         new Reading(
                 new Named(
                     ProblemCode.SERVICE_DRAINED,
@@ -593,7 +594,8 @@ class OperatorFaultsIT {
                     "3 of 3 in rotation",
                     "serf-handler undrain shop/web"))
             .and(() -> assertThat(why()).contains("shop/web: 3 of 3 in rotation")),
-        () -> fleet.webs().forEach(web -> web.host().command("undrain", "shop/web").assertDone()));
+        () ->
+            cluster.webs().forEach(web -> web.host().command("undrain", "shop/web").assertDone()));
   }
 
   /**
@@ -601,10 +603,10 @@ class OperatorFaultsIT {
    * problem.
    */
   private static void withoutAlarm(Trial trial, Consumer<Alarms> work) {
-    try (Requests clients = fleet.requests();
-        Alarms alarms = new Alarms(fleet.hosts(), List.of(admin1))) {
+    try (Requests clients = cluster.requests();
+        Alarms alarms = new Alarms(cluster.hosts(), List.of(admin1))) {
       work.accept(alarms);
-      clients.awaitOnly(fleet.answers());
+      clients.awaitOnly(cluster.answers());
       alarms.assertNone();
       clients.finish();
       clients.assertNoneFailed();
@@ -612,7 +614,7 @@ class OperatorFaultsIT {
           "no alarm in %d polls of all nodes; %d requests, none failed",
           alarms.looks(), clients.count());
     } catch (RuntimeException | AssertionError e) {
-      e.addSuppressed(new AssertionError(fleet.logs()));
+      e.addSuppressed(new AssertionError(cluster.logs()));
       throw e;
     }
   }
@@ -621,7 +623,7 @@ class OperatorFaultsIT {
   @Order(20)
   @FullRunOnly
   void isQuietWhileAMachineComesAndGoes(Trial trial) {
-    Host host = fleet.spare();
+    Host host = cluster.spare();
     WebHost web = new WebHost(host);
     withoutAlarm(
         trial,
@@ -649,7 +651,7 @@ class OperatorFaultsIT {
           // Other nodes can only tell that the former name is gone while a node responds at its
           // address.
           shell(lb1, "serf force-leave web4");
-          for (Host other : fleet.hosts()) {
+          for (Host other : cluster.hosts()) {
             Waiting.until(
                 "no former name",
                 () -> assertThat(other.run("serf members -status=failed")).isBlank());
@@ -665,7 +667,7 @@ class OperatorFaultsIT {
   void isQuietDuringAReboot(Trial trial) {
     WebHost web = operated.web(3);
     withoutAlarm(
-        trial, alarms -> fleet.reboot(web, operated.server(web), () -> alarms.ask(admin1)));
+        trial, alarms -> cluster.reboot(web, operated.server(web), () -> alarms.ask(admin1)));
   }
 
   @Fault("a version is deployed, and a value is published with a rolling update")
@@ -676,16 +678,16 @@ class OperatorFaultsIT {
         trial,
         alarms -> {
           alarms.during("the deployment");
-          for (WebHost web : fleet.webs()) {
+          for (WebHost web : cluster.webs()) {
             web.installNext("200");
             operated.restart(web);
             alarms.ask(admin1);
           }
           alarms.during("the change in turns");
           operated
-              .publish(new Place("0.0.0.0:8080", "", 8080), "--rolling", "--soak=2s")
+              .publish(new Endpoint("0.0.0.0:8080", "", 8080), "--rolling", "--soak=2s")
               .assertDone();
-          for (WebHost web : fleet.webs()) {
+          for (WebHost web : cluster.webs()) {
             assertThat(operated.restarts(web)).endsWith("0.0.0.0:8080");
           }
         });
@@ -694,26 +696,26 @@ class OperatorFaultsIT {
   /**
    * Publishes an endpoint at which HAProxy cannot reach the web servers, and expects a rollback.
    */
-  private static void takesBack(Trial trial, Place bad, String cause) {
-    try (Requests clients = fleet.requests()) {
-      clients.awaitOnly(fleet.answers());
+  private static void takesBack(Trial trial, Endpoint bad, String cause) {
+    try (Requests clients = cluster.requests()) {
+      clients.awaitOnly(cluster.answers());
       Output output = operated.publish(bad, "--rolling", "--timeout=1m");
       System.out.println(output);
       assertThat(output.status()).as(output.toString()).isEqualTo(1);
       assertThat(output.out()).contains(cause);
-      clients.awaitOnly(fleet.answers());
+      clients.awaitOnly(cluster.answers());
       clients.finish();
-      assertThat(fleet.webs())
+      assertThat(cluster.webs())
           .filteredOn(web -> operated.restarts(web).contains(bad.listen()))
           .singleElement()
           .satisfies(web -> assertThat(operated.restarts(web)).last().isNotEqualTo(bad.listen()));
       clients.assertNoneFailed();
       trial.report("1 of 3 nodes applied the value; %d requests, none failed", clients.count());
     } catch (RuntimeException | AssertionError e) {
-      e.addSuppressed(new AssertionError(fleet.logs()));
+      e.addSuppressed(new AssertionError(cluster.logs()));
       throw e;
     } finally {
-      operated.publish(OperatorFleet.GOOD, "--rolling", "--soak=1s").assertDone();
+      operated.publish(OperatorCluster.GOOD, "--rolling", "--soak=1s").assertDone();
     }
   }
 
@@ -722,7 +724,7 @@ class OperatorFaultsIT {
   @FullRunOnly
   void rollsBackAValueWithLoopback(Trial trial) {
     takesBack(
-        trial, new Place("127.0.0.1:8080", "", 8080), "the service listens only on localhost");
+        trial, new Endpoint("127.0.0.1:8080", "", 8080), "the service listens only on localhost");
     new Reading().await();
   }
 
@@ -730,11 +732,11 @@ class OperatorFaultsIT {
   @Order(31)
   @FullRunOnly
   void rollsBackAValueWithAClosedPort(Trial trial) {
-    fleet.webs().forEach(web -> web.host().drop("ipproto tcp dport 8082"));
+    cluster.webs().forEach(web -> web.host().drop("ipproto tcp dport 8082"));
     try {
-      moves(trial, new Place("8082", "", 8082));
+      moves(trial, new Endpoint("8082", "", 8082));
     } finally {
-      fleet.webs().forEach(web -> web.host().dropNothing());
+      cluster.webs().forEach(web -> web.host().dropNothing());
     }
   }
 
@@ -742,15 +744,15 @@ class OperatorFaultsIT {
   @Order(32)
   @FullRunOnly
   void rollsBackAValueWithAPrivateAddress(Trial trial) {
-    fleet.webs().forEach(web -> shell(web.host(), "ip addr add 172.17.0.2/32 dev lo"));
-    moves(trial, new Place("172.17.0.2:8080", "172.17.0.2", 8080));
+    cluster.webs().forEach(web -> shell(web.host(), "ip addr add 172.17.0.2/32 dev lo"));
+    moves(trial, new Endpoint("172.17.0.2:8080", "172.17.0.2", 8080));
   }
 
   /**
    * Expects a rollback when the application registers an unreachable endpoint at which its local
    * check passes.
    */
-  private static void moves(Trial trial, Place bad) {
+  private static void moves(Trial trial, Endpoint bad) {
     operated.letRegister();
     try {
       takesBack(trial, bad, "lb1 cannot reach");

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.config.publish.ConfigMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,7 +29,7 @@ class PartitionedIT {
 
   /** Sends an update without starting a JVM. */
   private static void publish(SplitNetwork.Node by, String key, long version, String text) {
-    byte[] message = ConfigMessage.of(ConfigFleet.update(key, version, text));
+    byte[] message = ConfigMessage.of(ConfigCluster.update(key, version, text));
     String ignored =
         by.serf("event", "-coalesce=false", "config_updated", new String(message, UTF_8));
   }

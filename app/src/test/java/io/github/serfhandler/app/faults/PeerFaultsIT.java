@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.sync.PeerSecret;
@@ -42,10 +42,10 @@ class PeerFaultsIT {
   @Fault("clients of the peer port that never send or never read")
   void servesOtherNodesWhileClientsOfThePeerPortHang(Trial trial) throws IOException {
     Path secret = Files.writeString(temp.resolve("secret"), SECRET + "\n");
-    ConfigFleet fleet =
-        new ConfigFleet(
+    ConfigCluster cluster =
+        new ConfigCluster(
             serf, programs, temp, "--peer-secret-file=" + secret, "--peer-listen=HOST:" + PORT);
-    List<SerfNode> nodes = fleet.start("a", "b", "c");
+    List<SerfNode> nodes = cluster.start("a", "b", "c");
     SerfNode asked = nodes.get(0);
     for (SerfNode node : nodes) {
       Waiting.until(
@@ -54,13 +54,13 @@ class PeerFaultsIT {
               assertThat(asked.cli(List.of("members")))
                   .containsPattern(node.name() + " .*config_peer="));
     }
-    publish(fleet, asked, "unread", 0);
+    publish(cluster, asked, "unread", 0);
     // The first response from the peer port takes longer than later ones.
     for (SerfNode node : nodes) {
-      Waiting.until(node.name(), () -> assertThat(fleet.files(node)).containsKey("unread"));
+      Waiting.until(node.name(), () -> assertThat(cluster.files(node)).containsKey("unread"));
     }
     byte[] encrypted =
-        HangingClients.sealedRequest(PeerSecret.of(SECRET), held(fleet, asked, "unread"));
+        HangingClients.sealedRequest(PeerSecret.of(SECRET), held(cluster, asked, "unread"));
     int hanging = trial.rounds(64, 400);
     int rounds = trial.rounds(1, 10);
     int count = 0;
@@ -76,18 +76,18 @@ class PeerFaultsIT {
           clients.add(2 * MAX);
           Waiting.until("as many as are kept", () -> assertKept(clients));
         }
-        JsonObject content = publish(fleet, asked, "large", i);
+        JsonObject content = publish(cluster, asked, "large", i);
         for (SerfNode node : nodes) {
           Waiting.until(
               node.name(),
               () -> {
                 // Clients from before the publication may have been disconnected after 10 s.
                 refill(clients);
-                Update held = held(fleet, node, "large");
-                assertThat(fleet.files(node))
+                Update held = held(cluster, node, "large");
+                assertThat(cluster.files(node))
                     .containsEntry(
                         "large",
-                        ConfigFleet.file(
+                        ConfigCluster.file(
                             Update.of(new Key("p", "large"), held.version().number(), content)));
               });
         }
@@ -101,7 +101,7 @@ class PeerFaultsIT {
     assertThat(minOpen).as("clients that hang when all is fetched").isPositive();
     assertThat(unread).as("replies that nobody reads").isPositive();
     for (SerfNode node : nodes) {
-      assertThat(fleet.program(node).logged("ERROR")).isEmpty();
+      assertThat(cluster.program(node).logged("ERROR")).isEmpty();
     }
     trial.report(
         "%,d hanging clients, at most %d and at least %d of them connected; %d responses of 256 KiB"
@@ -122,7 +122,7 @@ class PeerFaultsIT {
   }
 
   /** Publishes a content that is too long for gossip, so other nodes fetch it from this one. */
-  private JsonObject publish(ConfigFleet fleet, SerfNode by, String key, int round)
+  private JsonObject publish(ConfigCluster cluster, SerfNode by, String key, int round)
       throws IOException {
     JsonObject content =
         JsonObject.builder().put("n", round).put("text", "x".repeat(300_000)).build();
@@ -135,13 +135,13 @@ class PeerFaultsIT {
             key,
             file.toString(),
             "--rpc-addr=" + by.rpcAddr(),
-            fleet.conf(by).option());
+            cluster.conf(by).option());
     assertThat(published.status()).as(published.toString()).isZero();
     return content;
   }
 
-  private static Update held(ConfigFleet fleet, SerfNode node, String key) {
-    byte[] file = fleet.conf(node).text("p/" + key + ".json").getBytes(StandardCharsets.UTF_8);
+  private static Update held(ConfigCluster cluster, SerfNode node, String key) {
+    byte[] file = cluster.conf(node).text("p/" + key + ".json").getBytes(StandardCharsets.UTF_8);
     return Update.ofFile(new Key("p", key), file);
   }
 }

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -90,8 +90,8 @@ class ReadOnlyIT {
       String reason,
       Runnable close,
       Runnable open) {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config-sync-max=5s");
-    SerfNode healthy = fleet.start("healthy").get(0);
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config-sync-max=5s");
+    SerfNode healthy = cluster.start("healthy").get(0);
     SerfNode node =
         serf.start(
             SerfOptions.named("closed")
@@ -109,10 +109,10 @@ class ReadOnlyIT {
     agent.awaitErr("listening to user events and queries");
     int rounds = trial.rounds(1, 6);
     for (int round = 1; round <= rounds; round++) {
-      Update before = ConfigFleet.update("key", round * 2L - 1, "before");
-      Update meanwhile = ConfigFleet.update("key", round * 2L, "meanwhile");
-      Update other = ConfigFleet.update("other" + round, 1, "meanwhile");
-      ConfigFleet.publish(healthy, before);
+      Update before = ConfigCluster.update("key", round * 2L - 1, "before");
+      Update meanwhile = ConfigCluster.update("key", round * 2L, "meanwhile");
+      Update other = ConfigCluster.update("other" + round, 1, "meanwhile");
+      ConfigCluster.publish(healthy, before);
       awaitFile(conf, before);
       conf.awaitNodes("p", "web", "closed");
       Map<String, String> whole = conf.texts();
@@ -120,20 +120,20 @@ class ReadOnlyIT {
       LogPoint closed = LogPoint.of(agent);
       close.run();
       node.setTag("svc", "p/web:" + (2000 + round));
-      ConfigFleet.publish(healthy, meanwhile, other);
+      ConfigCluster.publish(healthy, meanwhile, other);
       Waiting.until(
           "the report of the problem",
           () -> assertThat(agent.logged("ERROR").size()).isGreaterThan(errors));
       closed.await("cannot write " + named + "/services.json");
       Waiting.until(
           "the healthy node's",
-          () -> assertThat(fleet.files(healthy)).containsKey(other.key().name()));
+          () -> assertThat(cluster.files(healthy)).containsKey(other.key().name()));
       closed.await("ConfigHandler failed");
       List<String> errorLines = agent.logged("ERROR").subList(errors, agent.logged("ERROR").size());
       assertThat(errorLines).hasSizeBetween(1, 6).doesNotHaveDuplicates();
       assertThat(errorLines).allMatch(line -> line.contains(reason));
       assertThat(conf.texts()).isEqualTo(whole);
-      assertThat(conf.text("p/key.json")).isEqualTo(ConfigFleet.file(before));
+      assertThat(conf.text("p/key.json")).isEqualTo(ConfigCluster.file(before));
       open.run();
       int port = 2000 + round;
       Waiting.until(
@@ -158,6 +158,6 @@ class ReadOnlyIT {
         update.toString(),
         () ->
             assertThat(conf.text("p/" + update.key().name() + ".json"))
-                .isEqualTo(ConfigFleet.file(update)));
+                .isEqualTo(ConfigCluster.file(update)));
   }
 }

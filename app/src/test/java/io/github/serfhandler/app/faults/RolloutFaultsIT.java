@@ -144,18 +144,18 @@ class RolloutFaultsIT {
   }
 
   /**
-   * Waits until {@code turn} nodes use the latest content, and returns the node that received it
+   * Waits until {@code count} nodes use the latest content, and returns the node that received it
    * last.
    */
-  private static SerfNode awaitTurn(int turn) {
+  private static SerfNode awaitUpdated(int count) {
     Set<SerfNode> using = new LinkedHashSet<>();
     Waiting.until(
-        "turn " + turn,
+        "turn " + count,
         () -> {
           nodes.stream().filter(node -> used(node).equals(content(last))).forEach(using::add);
-          assertThat(using).hasSizeGreaterThanOrEqualTo(turn);
+          assertThat(using).hasSizeGreaterThanOrEqualTo(count);
         });
-    return List.copyOf(using).get(turn - 1);
+    return List.copyOf(using).get(count - 1);
   }
 
   /** Advances the clocks of these nodes until they roll back automatically. */
@@ -208,13 +208,13 @@ class RolloutFaultsIT {
    * a short run for a random one.
    */
   private static void assertEqualAfter(Trial trial, Cause fault) throws IOException {
-    List<Integer> turns =
+    List<Integer> counts =
         trial.isFull() ? List.of(1, 2, 3) : List.of(1 + trial.random().nextInt(NODES));
     int published = 0;
-    for (int turn : turns) {
+    for (int count : counts) {
       int before = last;
       PackagedProgram command = publish("--rolling", "--soak=1s");
-      fault.in(awaitTurn(turn), command);
+      fault.in(awaitUpdated(count), command);
       if (assertEqual(command, before)) {
         published++;
       } else {
@@ -223,7 +223,7 @@ class RolloutFaultsIT {
     }
     trial.report(
         "%d times, each in a different batch; afterwards all nodes had the new version %d times, the old one %d times",
-        turns.size(), published, turns.size() - published);
+        counts.size(), published, counts.size() - published);
   }
 
   @Fault("SIGKILL of config publish --rolling")

@@ -39,17 +39,17 @@ class RoutineWorkIT {
 
   @TempDir static Path temp;
 
-  private static RoutineFleet fleet;
+  private static RoutineCluster cluster;
 
   @BeforeAll
   static void start() {
-    fleet = RoutineFleet.start(temp, PROGRAMS);
+    cluster = RoutineCluster.start(temp, PROGRAMS);
   }
 
   @AfterAll
   static void stop() {
-    if (fleet != null) {
-      fleet.close();
+    if (cluster != null) {
+      cluster.close();
     }
   }
 
@@ -61,17 +61,17 @@ class RoutineWorkIT {
     long requests = 0;
     long slowest = 0;
     for (int i = 0; i < rounds; i++) {
-      try (Requests clients = fleet.requests()) {
+      try (Requests clients = cluster.requests()) {
         Moment.within(Duration.ofMillis(500), trial.random());
         action.run();
-        fleet.awaitChange();
-        clients.awaitOnly(fleet.answers());
+        cluster.awaitChange();
+        clients.awaitOnly(cluster.answers());
         clients.finish();
         clients.assertNoneFailed();
         requests += clients.count();
         slowest = Math.max(slowest, clients.slowest());
       } catch (RuntimeException | AssertionError e) {
-        e.addSuppressed(new AssertionError(fleet.logs()));
+        e.addSuppressed(new AssertionError(cluster.logs()));
         throw e;
       }
     }
@@ -87,7 +87,7 @@ class RoutineWorkIT {
         trial.rounds(1, 5),
         "restarts on all nodes",
         () -> {
-          RoutineFleet.together(fleet.hosts(), host -> host.serf().restart());
+          RoutineCluster.together(cluster.hosts(), host -> host.serf().restart());
           awaitAllAlive();
         });
   }
@@ -99,7 +99,7 @@ class RoutineWorkIT {
         trial,
         trial.rounds(2, 10),
         "reloads on all nodes",
-        () -> RoutineFleet.together(fleet.hosts(), host -> host.serf().signal("HUP")));
+        () -> RoutineCluster.together(cluster.hosts(), host -> host.serf().signal("HUP")));
   }
 
   @Fault("serf-handler is restarted on all nodes at once")
@@ -118,16 +118,16 @@ class RoutineWorkIT {
         "upgrades on all nodes",
         () -> {
           // Until the restart, the old program runs without its files.
-          fleet.uninstall();
-          fleet.awaitChange();
-          fleet.install();
+          cluster.uninstall();
+          cluster.awaitChange();
+          cluster.install();
           restartAllSerfHandlers();
         });
   }
 
   private static void restartAllSerfHandlers() {
-    RoutineFleet.together(fleet.hosts(), host -> host.agent().restart());
-    fleet
+    RoutineCluster.together(cluster.hosts(), host -> host.agent().restart());
+    cluster
         .hosts()
         .forEach(host -> host.agent().awaitLog("the Serf agent at 127.0.0.1:7373 answers"));
   }
@@ -141,14 +141,14 @@ class RoutineWorkIT {
         "changes of the settings on all nodes, each reverted",
         () -> {
           for (String more : List.of("  - shop/metrics:9100\n", "")) {
-            fleet.webs().forEach(web -> web.configure(WebHost.PORT, more));
-            RoutineFleet.together(fleet.hosts(), host -> host.agent().signal("HUP"));
-            Host balancer = fleet.balancer();
+            cluster.webs().forEach(web -> web.configure(WebHost.PORT, more));
+            RoutineCluster.together(cluster.hosts(), host -> host.agent().signal("HUP"));
+            Host balancer = cluster.balancer();
             Waiting.until(
                 "the new service",
                 () ->
                     assertThat(balancer.conf().nodes("shop", "metrics"))
-                        .hasSize(more.isEmpty() ? 0 : fleet.webs().size()));
+                        .hasSize(more.isEmpty() ? 0 : cluster.webs().size()));
           }
         });
   }
@@ -166,14 +166,14 @@ class RoutineWorkIT {
         "the reload",
         () -> {
           if (looks.getAndIncrement() % 100 == 0) { // HAProxy can miss the signal.
-            fleet.haproxy().signal("USR2");
+            cluster.haproxy().signal("USR2");
           }
           assertThat(loads()).isGreaterThan(before);
         });
   }
 
   private static int loads() {
-    return fleet.haproxy().log().split("Loading success", -1).length;
+    return cluster.haproxy().log().split("Loading success", -1).length;
   }
 
   @Fault("etcd is restarted, and a value is published at once")
@@ -185,9 +185,9 @@ class RoutineWorkIT {
         trial.rounds(1, 5),
         "restarts, each value arrived on all nodes",
         () -> {
-          fleet.etcd().restart();
-          fleet.store().put("/shop/flags", "{\"n\": " + value.incrementAndGet() + "}");
-          for (Host host : fleet.hosts()) {
+          cluster.etcd().restart();
+          cluster.store().put("/shop/flags", "{\"n\": " + value.incrementAndGet() + "}");
+          for (Host host : cluster.hosts()) {
             Waiting.until(
                 "the value on " + host.name(),
                 () ->
@@ -205,7 +205,7 @@ class RoutineWorkIT {
         trial.rounds(1, 3),
         "deployments",
         () -> {
-          for (WebHost web : fleet.webs().subList(0, trial.rounds(1, 3))) {
+          for (WebHost web : cluster.webs().subList(0, trial.rounds(1, 3))) {
             web.installNext("200");
             web.restart(PATIENT).assertSucceeded();
           }
@@ -236,7 +236,7 @@ class RoutineWorkIT {
         1,
         "deployment stopped at the first node",
         () -> {
-          WebHost first = fleet.webs().get(0);
+          WebHost first = cluster.webs().get(0);
           first.installNext(health);
           first.stop(PATIENT);
           first.start(timeout).assertFailed();
@@ -254,10 +254,10 @@ class RoutineWorkIT {
         1,
         "deployment on three nodes",
         () -> {
-          WebHost without = fleet.webs().get(1);
+          WebHost without = cluster.webs().get(1);
           without.host().serf().stop();
-          fleet.awaitInUse(List.of(fleet.webs().get(0), fleet.webs().get(2)));
-          for (WebHost web : fleet.webs()) {
+          cluster.awaitInUse(List.of(cluster.webs().get(0), cluster.webs().get(2)));
+          for (WebHost web : cluster.webs()) {
             web.installNext("200");
             web.restart(PATIENT).assertSucceeded();
           }
@@ -280,23 +280,23 @@ class RoutineWorkIT {
   }
 
   private static void powerOff(Trial trial, boolean hanging) {
-    List<WebHost> dead = fleet.webs().subList(0, 2);
-    List<WebHost> alive = fleet.webs().subList(2, 3);
+    List<WebHost> dead = cluster.webs().subList(0, 2);
+    List<WebHost> alive = cluster.webs().subList(2, 3);
     int rounds = trial.rounds(1, 2);
     long requests = 0;
     long before = 0;
     for (int i = 0; i < rounds; i++) {
-      try (Requests clients = fleet.requests()) {
+      try (Requests clients = cluster.requests()) {
         Moment.within(Duration.ofMillis(500), trial.random());
         if (hanging) {
-          dead.forEach(web -> fleet.unplug(web.host()));
+          dead.forEach(web -> cluster.unplug(web.host()));
         }
-        RoutineFleet.together(dead, web -> web.host().powerOff());
-        fleet.awaitInUse(alive);
+        RoutineCluster.together(dead, web -> web.host().powerOff());
+        cluster.awaitInUse(alive);
         Duration noticed = clients.now();
         clients.awaitOnly(alive.get(0).answer());
         for (WebHost web : dead) {
-          fleet.plug(web.host());
+          cluster.plug(web.host());
           web.host().serf().start();
         }
         awaitAllAlive(); // Serf may well be back before the web server.
@@ -304,15 +304,15 @@ class RoutineWorkIT {
           web.server().start();
           web.host().agent().start();
         }
-        fleet.awaitInUse(fleet.webs());
-        fleet.awaitChange();
-        clients.awaitOnly(fleet.answers());
+        cluster.awaitInUse(cluster.webs());
+        cluster.awaitChange();
+        clients.awaitOnly(cluster.answers());
         clients.finish();
         assertThat(clients.failures()).allMatch(failure -> failure.sent().compareTo(noticed) < 0);
         requests += clients.count();
         before += clients.failures().size();
       } catch (RuntimeException | AssertionError e) {
-        e.addSuppressed(new AssertionError(fleet.logs()));
+        e.addSuppressed(new AssertionError(cluster.logs()));
         throw e;
       }
     }
@@ -329,7 +329,7 @@ class RoutineWorkIT {
         trial.rounds(1, 3),
         "reloads",
         () -> {
-          WebHost web = fleet.webs().get(0);
+          WebHost web = cluster.webs().get(0);
           web.stop(PATIENT);
           reloadHaproxy();
           Moment.within(Duration.ofSeconds(2), trial.random());
@@ -346,9 +346,9 @@ class RoutineWorkIT {
         "moves, each reverted",
         () -> {
           for (int port : new int[] {WebHost.OTHER_PORT, WebHost.PORT}) {
-            fleet.webs().forEach(web -> web.configure(port, ""));
-            RoutineFleet.together(fleet.webs(), web -> web.host().agent().signal("HUP"));
-            fleet.awaitInUse(port, fleet.webs());
+            cluster.webs().forEach(web -> web.configure(port, ""));
+            RoutineCluster.together(cluster.webs(), web -> web.host().agent().signal("HUP"));
+            cluster.awaitInUse(port, cluster.webs());
           }
         });
   }
@@ -362,7 +362,7 @@ class RoutineWorkIT {
         1,
         "address change, then reverted",
         () -> {
-          WebHost web = fleet.webs().get(2);
+          WebHost web = cluster.webs().get(2);
           String before = web.host().address();
           for (String address : List.of("10.99.0.99", before)) {
             web.stop(PATIENT);
@@ -374,7 +374,7 @@ class RoutineWorkIT {
             web.host().serf().start();
             web.host().agent().start();
             web.start(PATIENT).assertSucceeded();
-            fleet.awaitInUse(fleet.webs());
+            cluster.awaitInUse(cluster.webs());
           }
         });
   }
@@ -387,14 +387,14 @@ class RoutineWorkIT {
         trial.rounds(1, 5),
         "removals",
         () -> {
-          for (WebHost web : fleet.webs()) {
+          for (WebHost web : cluster.webs()) {
             String ignored =
-                fleet.balancer().run("exec serf force-leave \"$1\"", web.host().name());
+                cluster.balancer().run("exec serf force-leave \"$1\"", web.host().name());
           }
           // A node does not refute its removal if a state exchange overtakes the gossip message
           // (serf.go, handleNodeLeaveIntent). It then stays "leaving" until it joins again.
-          for (WebHost web : fleet.webs()) {
-            String ignored = web.host().run("exec serf join \"$1\"", fleet.balancer().address());
+          for (WebHost web : cluster.webs()) {
+            String ignored = web.host().run("exec serf join \"$1\"", cluster.balancer().address());
           }
           awaitAllAlive();
         });
@@ -404,19 +404,19 @@ class RoutineWorkIT {
   @Order(24)
   void keepsRegistrationsWhenEverythingIsRestarted(Trial trial) {
     removeServicesFromSettings();
-    fleet.awaitAnnounced(List.of());
-    fleet.webs().forEach(WebHost::register);
-    fleet.awaitAnnounced(fleet.webs());
-    fleet.awaitInUse(fleet.webs());
+    cluster.awaitAnnounced(List.of());
+    cluster.webs().forEach(WebHost::register);
+    cluster.awaitAnnounced(cluster.webs());
+    cluster.awaitInUse(cluster.webs());
     repeat(
         trial,
         trial.rounds(1, 3),
         "restarts on all nodes",
         () -> {
-          RoutineFleet.together(fleet.hosts(), host -> host.serf().restart());
+          RoutineCluster.together(cluster.hosts(), host -> host.serf().restart());
           restartAllSerfHandlers();
           awaitAllAlive();
-          fleet.awaitInUse(fleet.webs());
+          cluster.awaitInUse(cluster.webs());
         });
     returnServicesToSettings();
   }
@@ -431,7 +431,7 @@ class RoutineWorkIT {
         "changes, each reverted",
         () -> {
           removeServicesFromSettings();
-          RoutineFleet.together(fleet.webs(), WebHost::register);
+          RoutineCluster.together(cluster.webs(), WebHost::register);
           Moment.after(Duration.ofSeconds(10));
           returnServicesToSettings();
         });
@@ -448,23 +448,23 @@ class RoutineWorkIT {
   void raisesNoAlarmDuringRoutineWork(Trial trial) {
     Duration length = Duration.ofMinutes(Long.getLong("faults.minutes", 3));
     Random random = trial.random();
-    List<Host> hosts = fleet.hosts();
+    List<Host> hosts = cluster.hosts();
     // An empty configuration source would be reported as a problem.
-    fleet.store().put("/shop/flags", "{}");
+    cluster.store().put("/shop/flags", "{}");
     for (Host host : hosts) {
       Waiting.until("the end of earlier faults", () -> assertThat(Views.status(host)).isEmpty());
       Waiting.until("the same on the page", () -> assertThat(Views.page(host)).contains(List.of()));
     }
     int done = 0;
-    try (Requests clients = fleet.requests();
-        Alarms alarms = new Alarms(hosts, List.of(fleet.store()))) {
+    try (Requests clients = cluster.requests();
+        Alarms alarms = new Alarms(hosts, List.of(cluster.store()))) {
       do {
         List<Map.Entry<String, Runnable>> round = new ArrayList<>(routineWork(random).entrySet());
         Collections.shuffle(round, random);
         for (Map.Entry<String, Runnable> work : round) {
           alarms.during(work.getKey());
           work.getValue().run();
-          clients.awaitOnly(fleet.answers());
+          clients.awaitOnly(cluster.answers());
           alarms.ask(hosts.get(random.nextInt(hosts.size())));
           Moment.within(Duration.ofSeconds(15), random);
           done++;
@@ -479,20 +479,20 @@ class RoutineWorkIT {
       clients.assertNoneFailed();
       trial.report("%s, none failed; no alarm in %d polls of all nodes", result, alarms.looks());
     } catch (RuntimeException | AssertionError e) {
-      e.addSuppressed(new AssertionError(fleet.logs()));
+      e.addSuppressed(new AssertionError(cluster.logs()));
       throw e;
     }
   }
 
   /** Returns each kind of operation by name, on randomly chosen machines. */
   private static Map<String, Runnable> routineWork(Random random) {
-    Host host = fleet.hosts().get(random.nextInt(fleet.hosts().size()));
-    WebHost web = fleet.webs().get(random.nextInt(fleet.webs().size()));
+    Host host = cluster.hosts().get(random.nextInt(cluster.hosts().size()));
+    WebHost web = cluster.webs().get(random.nextInt(cluster.webs().size()));
     Map<String, Runnable> work = new LinkedHashMap<>();
     work.put(
         "a deployment",
         () -> {
-          for (WebHost each : fleet.webs()) {
+          for (WebHost each : cluster.webs()) {
             each.installNext("200");
             each.restart(PATIENT).assertSucceeded();
           }
@@ -512,27 +512,27 @@ class RoutineWorkIT {
     work.put("a restart of serf-handler on all nodes", RoutineWorkIT::restartAllSerfHandlers);
     work.put(
         "a reload of serf-handler on all nodes",
-        () -> fleet.hosts().forEach(each -> each.agent().signal("HUP")));
+        () -> cluster.hosts().forEach(each -> each.agent().signal("HUP")));
     work.put("a reload of HAProxy", RoutineWorkIT::reloadHaproxy);
     work.put(
         "a new value in etcd",
-        () -> fleet.store().put("/shop/flags", "{\"n\": " + random.nextInt() + "}"));
-    work.put("a reboot of " + web.host().name(), () -> fleet.reboot(web, web.server(), () -> {}));
+        () -> cluster.store().put("/shop/flags", "{\"n\": " + random.nextInt() + "}"));
+    work.put("a reboot of " + web.host().name(), () -> cluster.reboot(web, web.server(), () -> {}));
     return work;
   }
 
   private static void removeServicesFromSettings() {
-    fleet.webs().forEach(web -> web.configureWithoutServices(""));
-    RoutineFleet.together(fleet.webs(), web -> web.host().agent().signal("HUP"));
+    cluster.webs().forEach(web -> web.configureWithoutServices(""));
+    RoutineCluster.together(cluster.webs(), web -> web.host().agent().signal("HUP"));
   }
 
   private static void returnServicesToSettings() {
-    fleet.webs().forEach(web -> web.configure(WebHost.PORT, ""));
-    RoutineFleet.together(fleet.webs(), web -> web.host().agent().signal("HUP"));
+    cluster.webs().forEach(web -> web.configure(WebHost.PORT, ""));
+    RoutineCluster.together(cluster.webs(), web -> web.host().agent().signal("HUP"));
   }
 
   private static void awaitAllAlive() {
-    List<Host> hosts = fleet.hosts();
+    List<Host> hosts = cluster.hosts();
     hosts.forEach(host -> host.awaitMembers("alive", hosts.size()));
   }
 }

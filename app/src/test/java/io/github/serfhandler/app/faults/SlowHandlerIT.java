@@ -7,7 +7,7 @@ import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.UserJar;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -124,11 +124,11 @@ class SlowHandlerIT {
       String line = "quick " + round;
       node.event("quick", line);
       Waiting.until(line, () -> assertThat(temp.resolve("quick")).content().contains(line + "\n"));
-      Update update = ConfigFleet.update("key", round, "text");
-      ConfigFleet.publish(node, update);
+      Update update = ConfigCluster.update("key", round, "text");
+      ConfigCluster.publish(node, update);
       Waiting.until(
           "version " + round,
-          () -> assertThat(conf.text("p/key.json")).isEqualTo(ConfigFleet.file(update)));
+          () -> assertThat(conf.text("p/key.json")).isEqualTo(ConfigCluster.file(update)));
       int port = 1000 + round;
       node.setTag("svc", "p/web:" + port);
       Waiting.until(

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.client.Payload;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
@@ -36,40 +36,40 @@ class StoppedIT {
   @Fault("SIGSTOP of serf-handler agent")
   void losesNothingWhenTheProgramIsStopped(Trial trial) {
     Random random = trial.random();
-    FaultFleet fleet = FaultFleet.quick(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start("a", "b", "c");
+    FaultCluster cluster = FaultCluster.quick(serf, programs, temp);
+    List<SerfNode> nodes = cluster.start("a", "b", "c");
     int stops = trial.rounds(6, 80);
-    try (FileWatch watch = fleet.watch()) {
+    try (FileWatch watch = cluster.watch()) {
       for (int i = 0; i < stops; i++) {
         // Sometimes all daemons are stopped at once. Their unread events are buffered.
         int first = random.nextInt(3);
         List<SerfNode> stopped = nodes.subList(first, first + 1 + random.nextInt(3 - first));
-        stopped.forEach(node -> signal(fleet, node, "STOP"));
+        stopped.forEach(node -> signal(cluster, node, "STOP"));
         for (int j = random.nextInt(5); j >= 0; j--) {
-          fleet.change(nodes.get(random.nextInt(3)), random);
+          cluster.change(nodes.get(random.nextInt(3)), random);
         }
         Moment.within(Duration.ofMillis(100), random);
-        stopped.forEach(node -> signal(fleet, node, "CONT"));
+        stopped.forEach(node -> signal(cluster, node, "CONT"));
         Moment.within(Duration.ofMillis(50), random);
       }
-      fleet.assertConverged();
+      cluster.assertConverged();
       watch.assertNoErrors();
       trial.report(
           "%d stops, %d updates, none lost; %d file versions read, none incomplete or older, no node"
               + " missing",
-          stops, fleet.updates(), watch.contents());
+          stops, cluster.updates(), watch.contents());
     }
   }
 
-  private static void signal(FaultFleet fleet, SerfNode node, String name) {
-    PackagedProgram ignored = fleet.program(node).signal(name);
+  private static void signal(FaultCluster cluster, SerfNode node, String name) {
+    PackagedProgram ignored = cluster.program(node).signal(name);
   }
 
   @Fault("a client that stops reading the event stream")
   void otherClientsContinueWhenOneStopsReading(Trial trial) {
     Random random = trial.random();
-    FaultFleet fleet = FaultFleet.quick(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start("a", "b");
+    FaultCluster cluster = FaultCluster.quick(serf, programs, temp);
+    List<SerfNode> nodes = cluster.start("a", "b");
     SerfNode node = nodes.get(0);
     ConfDir otherConf = new ConfDir(temp.resolve("other"));
     PackagedProgram other =
@@ -78,21 +78,21 @@ class StoppedIT {
             .awaitErr("listening to user events and queries");
     int rounds = trial.rounds(1, 3);
     long events = 0;
-    try (FileWatch watch = fleet.watch()) {
+    try (FileWatch watch = cluster.watch()) {
       for (int i = 0; i < rounds; i++) {
-        signal(fleet, node, "STOP");
+        signal(cluster, node, "STOP");
         events += flood(node, drops(node));
         // An event that the stopped client misses, and that all others receive at once.
-        Update update = fleet.next(random);
-        ConfigFleet.publish(node, update);
-        fleet.movePort(node);
+        Update update = cluster.next(random);
+        ConfigCluster.publish(node, update);
+        cluster.movePort(node);
         Waiting.until(
             "the other client",
             () ->
                 assertThat(otherConf.text("p/" + update.key().name() + ".json"))
-                    .isEqualTo(ConfigFleet.file(update)));
-        signal(fleet, node, "CONT");
-        fleet.assertConverged();
+                    .isEqualTo(ConfigCluster.file(update)));
+        signal(cluster, node, "CONT");
+        cluster.assertConverged();
       }
       watch.assertNoErrors();
       assertThat(node.isRunning()).isTrue();
@@ -100,7 +100,7 @@ class StoppedIT {
       trial.report(
           "%d stops, %d user events, of which Serf dropped %d for the client that did not read; the"
               + " Serf agent and its other client continued, %d updates, none lost",
-          rounds, events, drops(node), fleet.updates());
+          rounds, events, drops(node), cluster.updates());
     }
   }
 
@@ -130,20 +130,20 @@ class StoppedIT {
   @Fault("SIGSTOP of the Serf agent")
   void losesNothingWhenTheSerfAgentIsStopped(Trial trial) {
     Random random = trial.random();
-    FaultFleet fleet =
-        new FaultFleet(
+    FaultCluster cluster =
+        new FaultCluster(
             serf,
             programs,
             temp,
             "--config-sync-max=5s",
             "--poll-members-max=1s",
             "--rpc-timeout=200ms");
-    List<SerfNode> nodes = fleet.start("a", "b", "c");
+    List<SerfNode> nodes = cluster.start("a", "b", "c");
     SerfNode witness = nodes.get(2);
     int stops = trial.rounds(3, 12);
     int failures = 0;
-    try (FileWatch watch = fleet.watch()) {
-      fleet.allowMissing(watch, nodes.subList(0, 2));
+    try (FileWatch watch = cluster.watch()) {
+      cluster.allowMissing(watch, nodes.subList(0, 2));
       for (int i = 0; i < stops; i++) {
         SerfNode victim = nodes.get(random.nextInt(2));
         boolean untilFailed = trial.isFull() && i % 3 == 2;
@@ -153,7 +153,7 @@ class StoppedIT {
         }
         victim.pause();
         for (int j = random.nextInt(4); j >= 0; j--) {
-          fleet.change(witness, random);
+          cluster.change(witness, random);
         }
         if (untilFailed) {
           nodes.stream()
@@ -167,12 +167,12 @@ class StoppedIT {
         Moment.within(Duration.ofMillis(100), random);
       }
       serf.awaitAllAlive(nodes.toArray(SerfNode[]::new));
-      fleet.assertConverged();
+      cluster.assertConverged();
       watch.assertNoErrors();
       trial.report(
           "%d stops, %d of them until the other nodes marked it as failed; %d updates, none lost; %d"
               + " file versions read, none incomplete or older",
-          stops, failures, fleet.updates(), watch.contents());
+          stops, failures, cluster.updates(), watch.contents());
     }
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -35,48 +35,48 @@ class StormIT {
   @Fault("restart storm of all Serf agents")
   void allNodesAreInSyncAfterRestartsOfAllSerfAgents(Trial trial) throws Exception {
     Random random = trial.random();
-    FaultFleet fleet = FaultFleet.quick(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start(names(trial));
+    FaultCluster cluster = FaultCluster.quick(serf, programs, temp);
+    List<SerfNode> nodes = cluster.start(names(trial));
     int storms = trial.rounds(1, 12);
     int restarts = 0;
-    try (FileWatch watch = fleet.watch()) {
+    try (FileWatch watch = cluster.watch()) {
       watch.allowOldPorts();
-      fleet.allowMissing(watch, nodes);
+      cluster.allowMissing(watch, nodes);
       for (int i = 0; i < storms; i++) {
         List<SerfNode> order = new ArrayList<>(nodes);
         order.addAll(nodes.subList(0, random.nextInt(3)));
         Collections.shuffle(order, random);
         restarts += order.size();
         CompletableFuture<Void> storm = sideBySide(order, SerfNode::restart);
-        publishUntilOneHolds(fleet, nodes, random);
+        publishUntilOneHolds(cluster, nodes, random);
         storm.get();
         join(nodes);
         // A change made after the restarts shows that each daemon has reconnected to its Serf
         // agent.
-        nodes.forEach(fleet::movePort);
+        nodes.forEach(cluster::movePort);
         // Twice, so that all agents also learn what the first one received last. A few gossip
         // messages can miss a node, which then waits for the next full exchange.
         join(nodes);
         join(nodes);
-        publishUntilOneHolds(fleet, nodes, random);
-        fleet.assertConverged();
+        publishUntilOneHolds(cluster, nodes, random);
+        cluster.assertConverged();
       }
       watch.assertNoErrors();
       trial.report(
           "%d storms of %d restarts, %d updates in and after them, none lost; %d file versions read,"
               + " none incomplete; the same files on all nodes after each",
-          storms, restarts, fleet.updates(), watch.contents());
+          storms, restarts, cluster.updates(), watch.contents());
     }
   }
 
   @Fault("restart storm of all serf-handler daemons")
   void allNodesAreInSyncAfterRestartsOfAllPrograms(Trial trial) {
     Random random = trial.random();
-    FaultFleet fleet = FaultFleet.quick(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start(names(trial));
+    FaultCluster cluster = FaultCluster.quick(serf, programs, temp);
+    List<SerfNode> nodes = cluster.start(names(trial));
     int storms = trial.rounds(1, 12);
     int restarts = 0;
-    try (FileWatch watch = fleet.watch()) {
+    try (FileWatch watch = cluster.watch()) {
       for (int i = 0; i < storms; i++) {
         List<SerfNode> order = new ArrayList<>(nodes);
         order.addAll(nodes.subList(0, random.nextInt(3)));
@@ -84,32 +84,32 @@ class StormIT {
         for (SerfNode node : order) {
           restarts++;
           if (random.nextBoolean()) {
-            fleet.kill(node);
+            cluster.kill(node);
           } else {
-            PackagedProgram program = fleet.program(node);
+            PackagedProgram program = cluster.program(node);
             // A process that is still starting is killed by the signal itself, or the JVM fails to
             // initialize.
             if (program.terminate() != 1 || !program.out().contains("initialization of VM")) {
               assertThat(program.status()).isIn(0, 143);
             }
           }
-          PackagedProgram ignored = fleet.handle(node);
+          PackagedProgram ignored = cluster.handle(node);
           Moment.within(Duration.ofMillis(50), random);
           if (random.nextInt(3) == 0 && nodes.get(0).isRunning()) {
-            fleet.movePort(nodes.get(0));
+            cluster.movePort(nodes.get(0));
           }
         }
-        fleet.revive(watch);
-        publishUntilOneHolds(fleet, nodes, random);
+        cluster.revive(watch);
+        publishUntilOneHolds(cluster, nodes, random);
       }
-      fleet.revive(watch);
-      fleet.assertConverged();
+      cluster.revive(watch);
+      cluster.assertConverged();
       watch.assertNoErrors();
       trial.report(
           "%d storms of %d restarts, %d updates meanwhile, none lost; %d file versions read, none"
               + " incomplete or older, no node missing; the same files on all nodes; %d crashes of"
               + " Serf",
-          storms, restarts, fleet.updates(), watch.contents(), fleet.crashes());
+          storms, restarts, cluster.updates(), watch.contents(), cluster.crashes());
     }
   }
 
@@ -126,21 +126,23 @@ class StormIT {
    * Republishes an update until one node has applied it. An event that no node receives is lost,
    * but an update that one node has applied must reach all of them.
    */
-  private static void publishUntilOneHolds(FaultFleet fleet, List<SerfNode> nodes, Random random) {
-    Update update = fleet.next(random);
+  private static void publishUntilOneHolds(
+      FaultCluster cluster, List<SerfNode> nodes, Random random) {
+    Update update = cluster.next(random);
     Waiting.until(
         update.toString(),
         () -> {
           send(nodes.get(random.nextInt(nodes.size())), update);
           assertThat(nodes)
               .anyMatch(
-                  node -> ConfigFleet.file(update).equals(fleet.file(node, update.key().name())));
+                  node ->
+                      ConfigCluster.file(update).equals(cluster.file(node, update.key().name())));
         });
   }
 
   private static void send(SerfNode by, Update update) {
     try {
-      ConfigFleet.publish(by, update);
+      ConfigCluster.publish(by, update);
     } catch (SerfException e) {
       // This agent is down; the caller checks whether any node has the update, and sends it again.
       assertThat(e.getMessage()).contains(by.rpcAddr());

@@ -149,7 +149,7 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
       Waiting.until(
           file, () -> assertThat(folder.resolve(file)).content().contains(addresses(all())));
     }
-    balancer.write("haproxy.cfg", balancer.here(RoutineFleet.HAPROXY));
+    balancer.write("haproxy.cfg", balancer.here(RoutineCluster.HAPROXY));
     balancer.write("nginx.conf", balancer.here(NGINX));
     haproxy = startOnBalancer("haproxy -W -f FOLDER/haproxy.cfg -f FOLDER/serf.cfg");
     haproxy.awaitLog("Loading success");
@@ -311,7 +311,7 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
     /** Waits until every kind of client gets responses from exactly these web servers. */
     void awaitOnly(List<WebHost> webs) {
       String[] responses = webs.stream().map(WebHost::answer).toArray(String[]::new);
-      RoutineFleet.together(all(), requests -> requests.awaitOnly(responses));
+      RoutineCluster.together(all(), requests -> requests.awaitOnly(responses));
     }
 
     /** Stops the clients once their current requests have completed. */
@@ -334,7 +334,7 @@ final class TwoSites implements AfterAllCallback, TestExecutionExceptionHandler 
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
-    thrown.addSuppressed(new AssertionError(RoutineFleet.logs(hosts)));
+    thrown.addSuppressed(new AssertionError(RoutineCluster.logs(hosts)));
     throw thrown;
   }
 

@@ -283,8 +283,8 @@ class ServicesTypeTest {
     List<LocalService> services = fromDir(Map.of("web.json", text));
     assertThat(services).hasToString("[api:81, a, a, last:82]");
     assertThat(services.get(3).checks()).hasSize(1);
-    String place = ":2: services_dir: " + folder.resolve("consul.d/web.json") + ": ";
-    assertThat(settings.failures().stream().map(line -> line.split(place, 2)[1]))
+    String origin = ":2: services_dir: " + folder.resolve("consul.d/web.json") + ": ";
+    assertThat(settings.failures().stream().map(line -> line.split(origin, 2)[1]))
         .containsExactly(
             "service \"b\": Port: expected a number, found a string",
             "service \"a\": there is another service with the ID \"a\"; give one of them a different id",

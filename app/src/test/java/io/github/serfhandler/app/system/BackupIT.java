@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
-import io.github.serfhandler.app.commands.config.FakeFleet;
+import io.github.serfhandler.app.commands.config.FakeProductNodes;
 import io.github.serfhandler.testkit.SerfCluster;
 import java.io.IOException;
 import java.io.Writer;
@@ -128,8 +128,9 @@ class BackupIT {
     String entries = entry("tiny", array("{\"\":0}")) + "," + entry("deep", array(deep));
     Files.writeString(temp.resolve("big.json"), "[" + entries + "\n".repeat(62 * MIB) + "]");
     useDefaultHeap();
-    try (FakeFleet fleet = new FakeFleet().servingPeers().holds("node1", 1)) {
-      String command = "serf-handler config import --conf-dir=conf --products=p " + fleet.option();
+    try (FakeProductNodes cluster = new FakeProductNodes().servingPeers().holds("node1", 1)) {
+      String command =
+          "serf-handler config import --conf-dir=conf --products=p " + cluster.option();
       assertThat(done("cat big.json | " + command).out())
           .contains("published p/tiny version 3", "published p/deep version 3");
     }

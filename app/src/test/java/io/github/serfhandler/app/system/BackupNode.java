@@ -27,7 +27,7 @@ final class BackupNode {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   private final int port = FreePort.find();
-  private final ConfigFleet fleet;
+  private final ConfigCluster cluster;
   private final SerfNode node;
   private final Path settings;
 
@@ -45,10 +45,10 @@ final class BackupNode {
             %3$s
             """
                 .formatted(port, Files.writeString(temp.resolve("secret"), SECRET), more));
-    fleet =
-        new ConfigFleet(
+    cluster =
+        new ConfigCluster(
             serf, programs, temp, "--config=" + settings, "--peer-listen=HOST:" + FreePort.find());
-    node = fleet.start(name).get(0);
+    node = cluster.start(name).get(0);
     Waiting.until(
         "the peer port", () -> assertThat(node.cli(List.of("members"))).contains("config_peer="));
     Waiting.until(
@@ -58,7 +58,7 @@ final class BackupNode {
 
   /** Runs a {@code config} command in this process. */
   Run config(String words, String... more) {
-    return fleet.config(
+    return cluster.config(
         node,
         words,
         Stream.concat(Stream.of(more), Stream.of("--config=" + settings)).toArray(String[]::new));
@@ -70,7 +70,8 @@ final class BackupNode {
       Path file =
           Files.writeString(
               settings.resolveSibling(node.name() + "-child.yml"),
-              "conf_dir: %s\nrpc.addr: %s\n".formatted(fleet.conf(node).folder(), node.rpcAddr()));
+              "conf_dir: %s\nrpc.addr: %s\n"
+                  .formatted(cluster.conf(node).folder(), node.rpcAddr()));
       child.environment().put("SERF_HANDLER_CONFIG", file.toString());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -94,6 +95,6 @@ final class BackupNode {
 
   /** Returns the configuration files by key. */
   Map<String, String> files() {
-    return fleet.files(node);
+    return cluster.files(node);
   }
 }

@@ -34,7 +34,7 @@ class ChangeConfigIT {
 
   @TempDir static Path temp;
 
-  private static ConfigFleet fleet;
+  private static ConfigCluster cluster;
   private static List<SerfNode> nodes;
   private static Path settings;
 
@@ -46,8 +46,8 @@ class ChangeConfigIT {
     settings =
         Files.writeString(
             temp.resolve("conf.yml"), "config.rules: [{match: p/*, schema: " + schema + "}]\n");
-    fleet = new ConfigFleet(serf, programs, temp, "--config=" + settings);
-    nodes = fleet.start("a", "b");
+    cluster = new ConfigCluster(serf, programs, temp, "--config=" + settings);
+    nodes = cluster.start("a", "b");
   }
 
   private static String[] config(SerfNode node, String... words) {
@@ -55,7 +55,7 @@ class ChangeConfigIT {
     args.addAll(List.of(words));
     args.add("--rpc-addr=" + node.rpcAddr());
     args.add("--config=" + settings);
-    args.add(fleet.conf(node).option());
+    args.add(cluster.conf(node).option());
     return args.toArray(new String[0]);
   }
 
@@ -67,7 +67,7 @@ class ChangeConfigIT {
   }
 
   private static String shown(String key) {
-    return fleet.conf(nodes.get(1)).text("p/" + key + ".json");
+    return cluster.conf(nodes.get(1)).text("p/" + key + ".json");
   }
 
   @Test

@@ -41,7 +41,7 @@ class ConfigCommandsIT {
   @RegisterExtension static final Programs daemons = new Programs();
   @TempDir static Path shared;
 
-  private static ConfigFleet fleet;
+  private static ConfigCluster cluster;
   private static List<SerfNode> nodes = List.of();
   private static SerfNode a;
   private static SerfNode b;
@@ -54,8 +54,8 @@ class ConfigCommandsIT {
 
   @BeforeAll
   static void startCluster() {
-    fleet = new ConfigFleet(serf, daemons, shared);
-    nodes = fleet.start("a", "b", "c");
+    cluster = new ConfigCluster(serf, daemons, shared);
+    nodes = cluster.start("a", "b", "c");
     a = nodes.get(0);
     b = nodes.get(1);
   }
@@ -65,8 +65,8 @@ class ConfigCommandsIT {
     supervisors.stream().filter(PackagedProgram::isRunning).forEach(PackagedProgram::terminate);
     Set<String> keys = new TreeSet<>();
     for (SerfNode node : nodes) {
-      if (Files.isDirectory(fleet.conf(node).file("p"))) {
-        keys.addAll(fleet.files(node).keySet());
+      if (Files.isDirectory(cluster.conf(node).file("p"))) {
+        keys.addAll(cluster.files(node).keySet());
       }
     }
     for (String key : keys) {
@@ -76,7 +76,7 @@ class ConfigCommandsIT {
 
   /** Runs a {@code config} command that must succeed, and returns its output. */
   private static String done(SerfNode node, String words, String... more) {
-    return fleet.config(node, words, more).assertDone().out();
+    return cluster.config(node, words, more).assertDone().out();
   }
 
   private String content(String text) throws IOException {
@@ -104,7 +104,7 @@ class ConfigCommandsIT {
     Waiting.until(
         "version 2 everywhere",
         () ->
-            assertThat(fleet.config(b, "status p event --timeout=2s").out())
+            assertThat(cluster.config(b, "status p event --timeout=2s").out())
                 .containsPattern("a +2 .* newest\nb +2 .* newest\nc +2 .* newest\n"));
     // For a whole product a node reports its last check, which may be some seconds old.
     Waiting.until("the product to be in sync", () -> done(b, "status p"));
@@ -136,13 +136,13 @@ class ConfigCommandsIT {
     assertThat(done(a, "delete p gone --wait"))
         .startsWith("deleted p/gone version 3 (sent as a Serf query: ");
     for (SerfNode node : nodes) {
-      assertThat(fleet.files(node)).isEmpty();
+      assertThat(cluster.files(node)).isEmpty();
     }
     Waiting.until(
         "the deletion",
         () -> assertThat(done(b, "status p gone")).containsPattern("a +3 +- +deleted"));
     done(b, "rollback p gone --wait");
-    assertThat(fleet.files(nodes.get(2)).get("gone")).contains("\"_version\": 4");
+    assertThat(cluster.files(nodes.get(2)).get("gone")).contains("\"_version\": 4");
   }
 
   @Test
@@ -154,7 +154,7 @@ class ConfigCommandsIT {
         ",{\"product\":\"p\",\"key\":\"lost\",\"version\":7,\"content\":{\"z\":1,\"a\":2}}]";
     String backup = content(export.replace("\n]", lost));
 
-    Run imported = fleet.config(a, "import --wait", backup);
+    Run imported = cluster.config(a, "import --wait", backup);
     assertThat(imported.status()).isEqualTo(1);
     assertThat(imported.out()).startsWith("published p/lost version 7 (");
     assertThat(imported.err())
@@ -170,7 +170,7 @@ class ConfigCommandsIT {
   void rejectsATruncatedExport() throws IOException {
     publishTwoVersions("truncated");
     String export = done(a, "export");
-    fleet
+    cluster
         .config(a, "import", content(export.substring(0, export.length() - 3)))
         .assertFailed(1, "nothing was imported", "not in the format of config export");
   }
@@ -178,7 +178,7 @@ class ConfigCommandsIT {
   @Test
   void failsToExportAProductWithoutKeys() throws IOException {
     done(a, "publish p unrelated --wait", content("{}"));
-    fleet.config(b, "export q").assertFailed(1, "nothing was exported", "no keys of q");
+    cluster.config(b, "export q").assertFailed(1, "nothing was exported", "no keys of q");
   }
 
   @Test
@@ -194,7 +194,7 @@ class ConfigCommandsIT {
             "--wait",
             Waiting.PATIENT,
             "--rpc-addr=" + a.rpcAddr(),
-            fleet.conf(a).option());
+            cluster.conf(a).option());
     assertThat(program.status()).as(program.toString()).isZero();
     assertThat(program.out()).startsWith("published p/piped version 1 (");
   }
@@ -218,22 +218,24 @@ class ConfigCommandsIT {
   @Test
   void detectsAndRestoresAnEditedFile() throws IOException {
     done(a, "publish p local --wait", content("{\"port\": 5432}"));
-    Path file = fleet.conf(b).file("p/local.json");
+    Path file = cluster.conf(b).file("p/local.json");
     Files.writeString(file, Files.readString(file).replace("5432", "1"));
     Waiting.until(
         "the edited file to be noticed",
         () ->
-            assertThat(fleet.config(a, "status p local").out()).containsPattern("b +1 .* edited"));
+            assertThat(cluster.config(a, "status p local").out())
+                .containsPattern("b +1 .* edited"));
     Waiting.until(
         "the edited file in the status of all products",
         () -> {
-          Run status = fleet.config(a, "status");
+          Run status = cluster.config(a, "status");
           assertThat(status.status()).isEqualTo(1);
           assertThat(status.err())
               .isEqualTo("nodes that differ: 1 of 3; see: serf-handler config status p\n");
         });
     assertThat(done(b, "diff p local --file")).contains("+    \"port\": 1");
-    assertThat(fleet.config(b, "restore p local").out()).isEqualTo("restored p/local version 1\n");
+    assertThat(cluster.config(b, "restore p local").out())
+        .isEqualTo("restored p/local version 1\n");
     Waiting.until("the key to be in sync", () -> done(a, "status p local"));
   }
 
@@ -245,7 +247,7 @@ class ConfigCommandsIT {
     for (SerfNode node : nodes) {
       Waiting.until(
           "the key on " + node.name(),
-          () -> assertThat(fleet.files(node)).containsOnlyKeys("partial"));
+          () -> assertThat(cluster.files(node)).containsOnlyKeys("partial"));
     }
   }
 
@@ -287,14 +289,14 @@ class ConfigCommandsIT {
     Waiting.until(
         "the end of the rolling update",
         () ->
-            assertThat(fleet.conf(late).file(".serf-handler/run.json"))
+            assertThat(cluster.conf(late).file(".serf-handler/run.json"))
                 .content()
                 .doesNotContain("p/spread"));
     done(a, "set p spread port=3");
     Waiting.until(
         "the time slot",
         () ->
-            assertThat(fleet.config(a, "status p spread").out())
+            assertThat(cluster.config(a, "status p spread").out())
                 .contains("sh is waiting for its restart slot"));
     assertThat(run.terminate()).isEqualTo(5);
     assertThat(run.out()).endsWith("2 j\u00fcrgen\n");
@@ -318,7 +320,7 @@ class ConfigCommandsIT {
             "run",
             "p/" + key,
             "--spread=24h",
-            fleet.conf(node).option(),
+            cluster.conf(node).option(),
             "--",
             "sh",
             "-c",
@@ -328,7 +330,7 @@ class ConfigCommandsIT {
     Waiting.until(
         "the daemon to know the program",
         () ->
-            assertThat(fleet.config(a, "set p " + key + " port=2 --dry-run").out())
+            assertThat(cluster.config(a, "set p " + key + " port=2 --dry-run").out())
                 .containsPattern(node.name() + " +accepts +restarts sh"));
     return run;
   }
@@ -343,7 +345,7 @@ class ConfigCommandsIT {
         "--rolling",
         "--soak=1s",
         "--rpc-addr=" + a.rpcAddr(),
-        fleet.conf(a).option());
+        cluster.conf(a).option());
   }
 
   private static List<Member> members(SerfNode node) {

@@ -32,49 +32,49 @@ class ConfigConvergenceIT {
   private static Update[] burst(String prefix, long version) {
     Update[] updates = new Update[KEYS];
     for (int i = 0; i < KEYS; i++) {
-      updates[i] = ConfigFleet.update(prefix + i, version, "of version " + version);
+      updates[i] = ConfigCluster.update(prefix + i, version, "of version " + version);
     }
     return updates;
   }
 
   private static void add(Map<String, String> files, Update... updates) {
     for (Update update : updates) {
-      files.put(update.key().name(), ConfigFleet.file(update));
+      files.put(update.key().name(), ConfigCluster.file(update));
     }
   }
 
   @Test
   void allNodesGetABurstEvenIfKilledMeanwhile() {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config-sync-max=5s");
-    List<SerfNode> nodes = fleet.start("a", "b", "c", "d");
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config-sync-max=5s");
+    List<SerfNode> nodes = cluster.start("a", "b", "c", "d");
     Map<String, String> files = new TreeMap<>();
     Update[] first = burst("key", 1);
-    ConfigFleet.publish(nodes.get(0), first);
+    ConfigCluster.publish(nodes.get(0), first);
     add(files, first);
-    fleet.awaitFiles(nodes, files);
+    cluster.awaitFiles(nodes, files);
 
     // During the second burst a node and its agent are killed at the same time.
     Update[] second = burst("key", 2);
     SerfNode victim = nodes.get(3);
     for (int i = 0; i < KEYS; i++) {
       if (i == KEYS / 2) {
-        fleet.program(victim).process().destroyForcibly();
+        cluster.program(victim).process().destroyForcibly();
         victim.kill();
       }
-      ConfigFleet.publish(nodes.get(i % 3), second[i]);
+      ConfigCluster.publish(nodes.get(i % 3), second[i]);
     }
-    ConfigFleet.publish(nodes.get(1), Update.ofDeletion(new Key("p", "key7"), 3));
+    ConfigCluster.publish(nodes.get(1), Update.ofDeletion(new Key("p", "key7"), 3));
     add(files, second);
     files.remove("key7");
-    fleet.awaitFiles(nodes.subList(0, 3), files);
-    assertThat(fleet.program(victim).status()).isEqualTo(137);
-    assertThat(fleet.files(victim)).isNotEqualTo(files);
+    cluster.awaitFiles(nodes.subList(0, 3), files);
+    assertThat(cluster.program(victim).status()).isEqualTo(137);
+    assertThat(cluster.files(victim)).isNotEqualTo(files);
 
     victim.restart();
     victim.join(nodes.get(0));
     long back = System.nanoTime();
-    fleet.handle(victim);
-    fleet.awaitFiles(nodes, files);
+    cluster.handle(victim);
+    cluster.awaitFiles(nodes, files);
     System.getLogger("test")
         .log(
             System.Logger.Level.INFO,
@@ -83,54 +83,54 @@ class ConfigConvergenceIT {
 
   @Test
   void allNodesAreInSyncAfterAPartition() {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
-    List<SerfNode> left = fleet.start("a", "b");
-    List<SerfNode> right = fleet.start("c", "d");
-    ConfigFleet.publish(
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp);
+    List<SerfNode> left = cluster.start("a", "b");
+    List<SerfNode> right = cluster.start("c", "d");
+    ConfigCluster.publish(
         left.get(0),
-        ConfigFleet.update("both", 5, "left"),
-        ConfigFleet.update("left", 1, "left"),
-        ConfigFleet.update("newer", 2, "left"));
-    Update leftConflict = ConfigFleet.update("conflict", 9, "left");
-    ConfigFleet.publish(left.get(1), leftConflict);
-    ConfigFleet.publish(
+        ConfigCluster.update("both", 5, "left"),
+        ConfigCluster.update("left", 1, "left"),
+        ConfigCluster.update("newer", 2, "left"));
+    Update leftConflict = ConfigCluster.update("conflict", 9, "left");
+    ConfigCluster.publish(left.get(1), leftConflict);
+    ConfigCluster.publish(
         right.get(0),
-        ConfigFleet.update("both", 6, "right"),
-        ConfigFleet.update("right", 1, "right"),
+        ConfigCluster.update("both", 6, "right"),
+        ConfigCluster.update("right", 1, "right"),
         Update.ofDeletion(new Key("p", "newer"), 1));
-    Update rightConflict = ConfigFleet.update("conflict", 9, "right");
-    ConfigFleet.publish(right.get(1), rightConflict);
-    Waiting.until("left", () -> assertThat(fleet.files(left.get(0))).hasSize(4));
-    Waiting.until("right", () -> assertThat(fleet.files(right.get(0))).hasSize(3));
+    Update rightConflict = ConfigCluster.update("conflict", 9, "right");
+    ConfigCluster.publish(right.get(1), rightConflict);
+    Waiting.until("left", () -> assertThat(cluster.files(left.get(0))).hasSize(4));
+    Waiting.until("right", () -> assertThat(cluster.files(right.get(0))).hasSize(3));
 
     left.get(0).join(right.get(0));
     Map<String, String> files = new TreeMap<>();
     add(
         files,
-        ConfigFleet.update("both", 6, "right"),
-        ConfigFleet.update("left", 1, "left"),
-        ConfigFleet.update("right", 1, "right"),
-        ConfigFleet.update("newer", 2, "left"),
+        ConfigCluster.update("both", 6, "right"),
+        ConfigCluster.update("left", 1, "left"),
+        ConfigCluster.update("right", 1, "right"),
+        ConfigCluster.update("newer", 2, "left"),
         leftConflict.version().isNewerThan(rightConflict.version()) ? leftConflict : rightConflict);
-    fleet.awaitFiles(List.of(left.get(0), left.get(1), right.get(0), right.get(1)), files);
+    cluster.awaitFiles(List.of(left.get(0), left.get(1), right.get(0), right.get(1)), files);
   }
 
   @Test
   void aProductCanMoveToAnotherNode() {
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
-    SerfNode old = fleet.start("a").get(0);
-    Update update = ConfigFleet.update("db", 1, "moves");
-    ConfigFleet.publish(old, update);
-    fleet.awaitFiles(List.of(old), Map.of("db", ConfigFleet.file(update)));
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp);
+    SerfNode old = cluster.start("a").get(0);
+    Update update = ConfigCluster.update("db", 1, "moves");
+    ConfigCluster.publish(old, update);
+    cluster.awaitFiles(List.of(old), Map.of("db", ConfigCluster.file(update)));
     SerfNode next =
         serf.start(SerfOptions.named("b").withProfile("local").withTag("products", "q"));
     next.join(old);
-    var unused = fleet.handle(next).awaitErr("listening to user events and queries");
-    Path subscribed = fleet.conf(old).file(".serf-handler/subscribed.json");
+    var unused = cluster.handle(next).awaitErr("listening to user events and queries");
+    Path subscribed = cluster.conf(old).file(".serf-handler/subscribed.json");
     Waiting.until("the products of the old node", () -> assertThat(subscribed).exists());
     old.setTag("products", "q");
     next.setTag("products", "p");
-    fleet.awaitFiles(List.of(next), Map.of("db", ConfigFleet.file(update)));
+    cluster.awaitFiles(List.of(next), Map.of("db", ConfigCluster.file(update)));
   }
 
   @Test
@@ -147,14 +147,14 @@ class ConfigConvergenceIT {
                 .withTag("products", "p")
                 .withEventHandler("user=" + old)
                 .withEventHandler("user:config_digest=echo one >> " + other));
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp);
-    List<SerfNode> nodes = fleet.start("a", "b");
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp);
+    List<SerfNode> nodes = cluster.start("a", "b");
     original.join(nodes.get(0));
-    Update update = ConfigFleet.update("key", 7, "as ever");
-    ConfigFleet.publish(nodes.get(0), update);
+    Update update = ConfigCluster.update("key", 7, "as ever");
+    ConfigCluster.publish(nodes.get(0), update);
     Map<String, String> files = new TreeMap<>();
     add(files, update);
-    fleet.awaitFiles(nodes, files);
+    cluster.awaitFiles(nodes, files);
     Waiting.until(
         "the message that it knows",
         () ->

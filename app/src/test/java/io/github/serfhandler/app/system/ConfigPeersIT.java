@@ -33,17 +33,17 @@ class ConfigPeersIT {
   @RegisterExtension static final Programs programs = new Programs();
   @TempDir static Path temp;
 
-  private static ConfigFleet fleet;
+  private static ConfigCluster cluster;
   private static List<SerfNode> nodes = List.of();
   private static SerfNode a;
 
   @BeforeAll
   static void startCluster() throws IOException {
     Path secret = Files.writeString(temp.resolve("secret"), "a secret of many characters\n");
-    fleet =
-        new ConfigFleet(
+    cluster =
+        new ConfigCluster(
             serf, programs, temp, "--peer-secret-file=" + secret, "--peer-listen=HOST:7947");
-    nodes = fleet.start("a", "b", "c");
+    nodes = cluster.start("a", "b", "c");
     a = nodes.get(0);
     awaitPeerPorts();
   }
@@ -68,7 +68,7 @@ class ConfigPeersIT {
     List<String> args = new ArrayList<>(List.of("config", "publish", "p", key, file.toString()));
     args.addAll(List.of(options));
     args.add("--rpc-addr=" + a.rpcAddr());
-    args.add(fleet.conf(a).option());
+    args.add(cluster.conf(a).option());
     return args.toArray(String[]::new);
   }
 
@@ -78,7 +78,7 @@ class ConfigPeersIT {
     for (SerfNode node : nodes) {
       Waiting.until(
           key + " on " + node.name(),
-          () -> assertThat(fleet.files(node).get(key)).hasSizeGreaterThan(LARGE));
+          () -> assertThat(cluster.files(node).get(key)).hasSizeGreaterThan(LARGE));
     }
   }
 
@@ -93,7 +93,7 @@ class ConfigPeersIT {
     PackagedProgram rolled = programs.run(publishLarge("rolled", "y", "--rolling", "--soak=1s"));
     assertThat(rolled.out()).as(rolled.toString()).contains("healthy on 3 of 3 nodes");
     for (SerfNode node : nodes) {
-      assertThat(fleet.files(node).get("rolled")).as(node.name()).contains("yyy");
+      assertThat(cluster.files(node).get("rolled")).as(node.name()).contains("yyy");
     }
   }
 
@@ -105,22 +105,22 @@ class ConfigPeersIT {
     for (int burst = 0; burst < bursts; burst++) {
       Update[] updates = new Update[keysPerBurst];
       for (int i = 0; i < keysPerBurst; i++) {
-        updates[i] = ConfigFleet.update("many-" + burst + "-" + i, 1, "of version 1");
+        updates[i] = ConfigCluster.update("many-" + burst + "-" + i, 1, "of version 1");
       }
-      ConfigFleet.publish(nodes.get(1), updates);
+      ConfigCluster.publish(nodes.get(1), updates);
     }
     Waiting.until(
         "all keys",
         () ->
-            assertThat(fleet.files(a).keySet())
+            assertThat(cluster.files(a).keySet())
                 .filteredOn(key -> key.startsWith("many-"))
                 .hasSize(bursts * keysPerBurst + 1));
     SerfNode late =
         serf.start(SerfOptions.named("late").withProfile("local").withTag("products", "p"));
     late.join(nodes.toArray(SerfNode[]::new));
-    PackagedProgram daemon = fleet.handle(late);
+    PackagedProgram daemon = cluster.handle(late);
     try {
-      fleet.awaitFiles(List.of(late), fleet.files(a));
+      cluster.awaitFiles(List.of(late), cluster.files(a));
       daemon.awaitErr("compared with");
     } finally {
       daemon.process().destroyForcibly();
@@ -133,10 +133,10 @@ class ConfigPeersIT {
   @Test
   void aNodeAnnouncesItsPeerPortAndCatchesUpAfterSerfRestarts() {
     SerfNode restarted = nodes.get(2);
-    Update missed = ConfigFleet.update("missed", 1, "while it was down");
+    Update missed = ConfigCluster.update("missed", 1, "while it was down");
     restarted.kill();
     try {
-      ConfigFleet.publish(nodes.get(1), missed);
+      ConfigCluster.publish(nodes.get(1), missed);
     } finally {
       restarted.restart();
       restarted.join(a);
@@ -144,6 +144,8 @@ class ConfigPeersIT {
     awaitPeerPorts();
     Waiting.until(
         "the missed update",
-        () -> assertThat(fleet.files(restarted)).containsEntry("missed", ConfigFleet.file(missed)));
+        () ->
+            assertThat(cluster.files(restarted))
+                .containsEntry("missed", ConfigCluster.file(missed)));
   }
 }

@@ -27,14 +27,14 @@ class ConfigRulesIT {
 
   @TempDir Path temp;
 
-  private Run publish(ConfigFleet fleet, SerfNode by, String key, String json, String... more)
+  private Run publish(ConfigCluster cluster, SerfNode by, String key, String json, String... more)
       throws IOException {
     Path file = Files.writeString(temp.resolve("content.json"), json);
     List<String> args =
         new java.util.ArrayList<>(
             List.of("config", "publish", "p", key, file.toString(), "--wait", Waiting.PATIENT));
     args.add("--rpc-addr=" + by.rpcAddr());
-    args.add(fleet.conf(by).option());
+    args.add(cluster.conf(by).option());
     args.addAll(List.of(more));
     return Run.of(args.toArray(new String[0]));
   }
@@ -65,33 +65,33 @@ class ConfigRulesIT {
                   rolling: required
             """
                 .formatted(schema, check, reacted));
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config=" + config);
-    SerfNode node = fleet.start("a").get(0);
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config=" + config);
+    SerfNode node = cluster.start("a").get(0);
 
-    Run wrong = publish(fleet, node, "db", "{\"port\": \"hunter2\"}");
+    Run wrong = publish(cluster, node, "db", "{\"port\": \"hunter2\"}");
     assertThat(wrong.status()).isEqualTo(1);
     assertThat(wrong.out())
         .containsPattern("a +rejected +/port must be an integer, not a string \\(.*schema.json")
         .doesNotContain("hunter2");
-    Run unfit = publish(fleet, node, "db", "{\"port\": 0}");
+    Run unfit = publish(cluster, node, "db", "{\"port\": 0}");
     assertThat(unfit.out()).containsPattern("a +rejected +check failed \\(status 1\\)");
-    assertThat(fleet.conf(node).file("p/db.json")).doesNotExist();
-    assertThat(fleet.program(node).err()).doesNotContain("hunter2");
+    assertThat(cluster.conf(node).file("p/db.json")).doesNotExist();
+    assertThat(cluster.program(node).err()).doesNotContain("hunter2");
     Run status =
         Run.of("config", "status", "p", "db", Waiting.PATIENT, "--rpc-addr=" + node.rpcAddr());
     assertThat(status.out()).containsPattern("a +- +- +rejected 2");
 
-    Run right = publish(fleet, node, "db", "{\"port\": 5432}");
+    Run right = publish(cluster, node, "db", "{\"port\": 5432}");
     assertThat(right.status()).as(right.toString()).isZero();
-    assertThat(fleet.conf(node).text("p/db.json")).contains("5432");
+    assertThat(cluster.conf(node).text("p/db.json")).contains("5432");
     Waiting.until("the reaction", () -> assertThat(reacted).content().startsWith("db "));
-    Run sudden = publish(fleet, node, "other", "{\"port\": \"any\"}");
+    Run sudden = publish(cluster, node, "other", "{\"port\": \"any\"}");
     assertThat(sudden.status()).isEqualTo(1);
     assertThat(sudden.err()).contains("p/other", " --rolling");
-    assertThat(fleet.conf(node).file("p/other.json")).doesNotExist();
-    Run other = publish(fleet, node, "other", "{\"port\": \"any\"}", "--all-at-once");
+    assertThat(cluster.conf(node).file("p/other.json")).doesNotExist();
+    Run other = publish(cluster, node, "other", "{\"port\": \"any\"}", "--all-at-once");
     assertThat(other.status()).as(other.toString()).isZero();
-    assertThat(fleet.program(node).err())
+    assertThat(cluster.program(node).err())
         .contains("version 1 applied immediately, without a rolling update");
   }
 
@@ -99,13 +99,13 @@ class ConfigRulesIT {
   @Test
   void getsARejectedValueAfterTheReloadThatAllowsIt() throws IOException {
     Path settings = Files.writeString(temp.resolve("conf.yml"), "products: p\n");
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config=" + settings);
-    List<SerfNode> nodes = fleet.start("a", "b");
-    PackagedProgram strict = fleet.program(nodes.get(1));
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config=" + settings);
+    List<SerfNode> nodes = cluster.start("a", "b");
+    PackagedProgram strict = cluster.program(nodes.get(1));
     Files.writeString(
         settings, "products: p\nconfig.rules: [{match: p/*, check: [test, -e, /none]}]\n");
     strict.signal("HUP").awaitErr("settings reloaded (SIGHUP); changed: config.rules");
-    assertThat(publish(fleet, nodes.get(0), "db", "{\"x\": 1}").out())
+    assertThat(publish(cluster, nodes.get(0), "db", "{\"x\": 1}").out())
         .containsPattern("b +rejected +check failed");
     String repeated = "config_updated p/db version 1 rejected";
     Waiting.until(
@@ -119,7 +119,7 @@ class ConfigRulesIT {
         "the second reload",
         () -> assertThat(strict.err().split("settings reloaded", -1)).hasSize(3));
     Waiting.until(
-        "the value", () -> assertThat(fleet.conf(nodes.get(1)).file("p/db.json")).exists());
+        "the value", () -> assertThat(cluster.conf(nodes.get(1)).file("p/db.json")).exists());
   }
 
   /** The application may have started with the edited file. */
@@ -128,26 +128,26 @@ class ConfigRulesIT {
     Path reacted = temp.resolve("reacted");
     String rule = "config.rules: [{match: p/*, run: [tee, -a, %s], quiet: 10ms}]\n";
     Path settings = Files.writeString(temp.resolve("conf.yml"), rule.formatted(reacted));
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config=" + settings);
-    SerfNode node = fleet.start("a").get(0);
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config=" + settings);
+    SerfNode node = cluster.start("a").get(0);
     String content = "{\"port\": 5432}";
-    assertThat(publish(fleet, node, "db", content).status()).isZero();
+    assertThat(publish(cluster, node, "db", content).status()).isZero();
     assertThat(reacted).content().hasLineCount(1);
     for (int edits = 1; edits <= 2; edits++) {
       Files.writeString(
-          fleet.conf(node).file("p/db.json"), "{\"port\": 1, \"_version\": " + edits + "}");
+          cluster.conf(node).file("p/db.json"), "{\"port\": 1, \"_version\": " + edits + "}");
       int times = edits;
       Waiting.until(
           "the edit",
           () ->
-              assertThat(fleet.program(node).err().lines())
+              assertThat(cluster.program(node).err().lines())
                   .filteredOn(line -> line.contains("p/db.json was edited by hand"))
                   .hasSize(times));
       if (edits == 1) {
-        assertThat(publish(fleet, node, "db", content).status()).isZero();
+        assertThat(publish(cluster, node, "db", content).status()).isZero();
         assertThat(reacted).content().hasLineCount(2);
       } else {
-        Run unused = Run.of("config", "restore", "p", "db", fleet.conf(node).option());
+        Run unused = Run.of("config", "restore", "p", "db", cluster.conf(node).option());
         Waiting.until("the command", () -> assertThat(reacted).content().hasLineCount(3));
       }
     }
@@ -163,8 +163,8 @@ class ConfigRulesIT {
             config.rules: [{match: p/*, run: [test, -e, %s], quiet: 10ms}]
             """
                 .formatted(ready));
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp, "--config=" + config);
-    SerfNode node = fleet.start("a").get(0);
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp, "--config=" + config);
+    SerfNode node = cluster.start("a").get(0);
     Path file = Files.writeString(temp.resolve("content.json"), "{\"port\": 5432}");
     Waiting.until(
         "the reason",
@@ -179,7 +179,7 @@ class ConfigRulesIT {
                   "--wait",
                   "--timeout=2s",
                   "--rpc-addr=" + node.rpcAddr(),
-                  fleet.conf(node).option());
+                  cluster.conf(node).option());
           assertThat(waits.status()).isEqualTo(1);
           assertThat(waits.out()).containsPattern("a +stored +stored, but .*test");
         });
@@ -191,7 +191,7 @@ class ConfigRulesIT {
     assertThat(all.out())
         .containsPattern("a +p +1 .* not applied +db: .*test exited with status 1");
     Files.createFile(ready);
-    Run again = publish(fleet, node, "db", "{\"port\": 5432}");
+    Run again = publish(cluster, node, "db", "{\"port\": 5432}");
     assertThat(again.status()).as(again.toString()).isZero();
     assertThat(again.out()).startsWith("unchanged p/db version 1").containsPattern("a +applied");
   }

@@ -28,7 +28,7 @@ class ConfigSignaturesIT {
   @RegisterExtension static final Programs programs = new Programs();
   @TempDir static Path temp;
 
-  private static ConfigFleet fleet;
+  private static ConfigCluster cluster;
   private static List<SerfNode> nodes = List.of();
   private static SerfNode a;
   private static String file;
@@ -42,60 +42,60 @@ class ConfigSignaturesIT {
     Run keygen = Run.of("config", "keygen", "ops", "--out=" + key);
     assertThat(keygen.status()).isZero();
     signed = "--signing-key=" + key;
-    fleet = new ConfigFleet(serf, programs, temp, "--trusted=" + keygen.out().strip());
-    nodes = fleet.start("a", "b");
+    cluster = new ConfigCluster(serf, programs, temp, "--trusted=" + keygen.out().strip());
+    nodes = cluster.start("a", "b");
     a = nodes.get(0);
     file = Files.writeString(temp.resolve("db.json"), "{\"port\": 5432}").toString();
   }
 
   @Test
   void rejectsAnUnsignedUpdate() {
-    Run unsigned = fleet.config(a, "publish p unsigned --wait", file);
+    Run unsigned = cluster.config(a, "publish p unsigned --wait", file);
     assertThat(unsigned.status()).isEqualTo(1);
     assertThat(unsigned.out())
         .containsPattern("a, b +rejected +not signed, and this node accepts only");
     assertThat(unsigned.err()).startsWith("serf-handler: 2 of 2 ");
-    assertThat(fleet.conf(a).file("p/unsigned.json")).doesNotExist();
+    assertThat(cluster.conf(a).file("p/unsigned.json")).doesNotExist();
   }
 
   @Test
   void aDryRunPredictsWhetherTheNodesAcceptAnUpdate() {
-    Run refused = fleet.config(a, "publish p preview --dry-run", file);
+    Run refused = cluster.config(a, "publish p preview --dry-run", file);
     assertThat(refused.out()).containsPattern("a, b +rejects +not signed");
     assertThat(refused.status()).isEqualTo(1);
-    assertThat(fleet.config(a, "publish p preview --dry-run", signed, file).assertDone().out())
+    assertThat(cluster.config(a, "publish p preview --dry-run", signed, file).assertDone().out())
         .contains("+    \"port\": 5432\n", "would publish p/preview version 1")
         .containsPattern("a, b +accepts +nothing restarts");
-    assertThat(fleet.conf(a).file("p/preview.json")).doesNotExist();
+    assertThat(cluster.conf(a).file("p/preview.json")).doesNotExist();
   }
 
   @Test
   void rejectsAnUntrustedSignatureAndThenAcceptsATrustedOne() {
     Path otherKey = temp.resolve("mallory.key");
     assertThat(Run.of("config", "keygen", "mallory", "--out=" + otherKey).status()).isZero();
-    Run untrusted = fleet.config(a, "publish p untrusted --wait --signing-key=" + otherKey, file);
+    Run untrusted = cluster.config(a, "publish p untrusted --wait --signing-key=" + otherKey, file);
     assertThat(untrusted.status()).isEqualTo(1);
     assertThat(untrusted.out())
         .containsPattern("a, b +rejected +not signed by a key that this node");
 
-    fleet.config(a, "publish p untrusted --wait", signed, file).assertDone();
+    cluster.config(a, "publish p untrusted --wait", signed, file).assertDone();
   }
 
   @Test
   void acceptsATrustedSignatureAndRecordsTheSigner() {
-    fleet.config(a, "publish p trusted --wait", signed, file).assertDone();
+    cluster.config(a, "publish p trusted --wait", signed, file).assertDone();
     for (SerfNode node : nodes) {
-      assertThat(fleet.conf(node).text("p/trusted.json")).contains("\"port\": 5432");
-      assertThat(fleet.config(node, "history p trusted").out()).contains("signed by ops");
+      assertThat(cluster.conf(node).text("p/trusted.json")).contains("\"port\": 5432");
+      assertThat(cluster.config(node, "history p trusted").out()).contains("signed by ops");
     }
   }
 
   /** Any Serf member can send such an event. */
   @Test
   void rejectsAForgedDeletion() {
-    fleet.config(a, "publish p kept --wait", signed, file).assertDone();
-    ConfigFleet.publish(nodes.get(1), Update.ofDeletion(new Key("p", "kept"), 99));
-    fleet.program(a).awaitErr("config_deleted p/kept version 99 (deleted) rejected: not signed");
-    assertThat(fleet.conf(a).text("p/kept.json")).contains("\"port\": 5432");
+    cluster.config(a, "publish p kept --wait", signed, file).assertDone();
+    ConfigCluster.publish(nodes.get(1), Update.ofDeletion(new Key("p", "kept"), 99));
+    cluster.program(a).awaitErr("config_deleted p/kept version 99 (deleted) rejected: not signed");
+    assertThat(cluster.conf(a).text("p/kept.json")).contains("\"port\": 5432");
   }
 }

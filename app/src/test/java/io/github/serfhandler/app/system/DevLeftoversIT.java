@@ -27,8 +27,8 @@ class DevLeftoversIT {
 
   /** Uses its own folder for temporary files, because clusters of other tests would delete them. */
   private PackagedProgram start(String... args) {
-    String place = "-Djava.io.tmpdir=" + temp;
-    return programs.start(child -> child.command().add(1, place), args);
+    String option = "-Djava.io.tmpdir=" + temp;
+    return programs.start(child -> child.command().add(1, option), args);
   }
 
   @Test

@@ -95,22 +95,22 @@ class EtcdKeptAliveIT {
   @Test
   void supervisordRestartsThePipe() throws IOException {
     assumeThereIs("supervisord");
-    ConfigFleet fleet = new ConfigFleet(serf, programs, temp.resolve("nodes"));
-    SerfNode node = fleet.start("a").get(0);
+    ConfigCluster cluster = new ConfigCluster(serf, programs, temp.resolve("nodes"));
+    SerfNode node = cluster.start("a").get(0);
     writeSettings(node);
     try (EtcdNode etcd = EtcdNode.start(Files.createDirectory(temp.resolve("etcd")))) {
       PackagedProgram supervisord = supervisord("serf-handler-pipe.conf", etcd);
 
-      awaitPublished(etcd, 1, fleet, node, "first");
+      awaitPublished(etcd, 1, cluster, node, "first");
       ProcessHandle first = child(supervisord, "/etcdctl");
       assertThat(first.destroyForcibly()).isTrue();
       Waiting.until("its end", () -> assertThat(first.isAlive()).isFalse());
-      awaitPublished(etcd, 2, fleet, node, "killed");
+      awaitPublished(etcd, 2, cluster, node, "killed");
 
       ProcessHandle second = child(supervisord, "/etcdctl");
       etcd.put("/p/large", "{\"large\": \"" + "x".repeat(140_000) + "\"}");
       Waiting.until("its end by a large value", () -> assertThat(second.isAlive()).isFalse());
-      awaitPublished(etcd, 3, fleet, node, "large");
+      awaitPublished(etcd, 3, cluster, node, "large");
       awaitLogged("serf-handler-pipe.err", "argument list too long");
       assertThat(supervisord.terminate()).isZero();
     }
@@ -119,14 +119,14 @@ class EtcdKeptAliveIT {
   @Test
   void aRestartedWatcherPublishesChangesMadeMeanwhile() throws IOException {
     assumeThereIs("supervisord");
-    StoreFleet fleet = new StoreFleet(serf, programs, temp.resolve("nodes"));
-    writeSettings(fleet.start("a").get(0));
+    StoreCluster cluster = new StoreCluster(serf, programs, temp.resolve("nodes"));
+    writeSettings(cluster.start("a").get(0));
     try (EtcdNode etcd = EtcdNode.start(Files.createDirectory(temp.resolve("etcd")))) {
       etcd.put("/p/before", "{\"n\":0}");
       PackagedProgram supervisord = supervisord("serf-handler-watch.conf", etcd);
-      fleet.awaitContents(Map.of("before", "{\"n\":0}"));
+      cluster.awaitContents(Map.of("before", "{\"n\":0}"));
       etcd.put("/p/db", "{\"n\":1}");
-      fleet.awaitContents(Map.of("before", "{\"n\":0}", "db", "{\"n\":1}"));
+      cluster.awaitContents(Map.of("before", "{\"n\":0}", "db", "{\"n\":1}"));
 
       ProcessHandle first = child(supervisord, "/java");
       // Suspend supervisord, so that all of these changes happen while no watcher runs.
@@ -137,12 +137,12 @@ class EtcdKeptAliveIT {
       etcd.put("/p/large", "{\"large\":\"" + "x".repeat(140_000) + "\"}");
       etcd.put("/p/new", "{\"n\":4}");
       unused = supervisord.signal("CONT");
-      fleet.awaitContents(Map.of("before", "{\"n\":0}", "db", "{\"n\":3}", "new", "{\"n\":4}"));
+      cluster.awaitContents(Map.of("before", "{\"n\":0}", "db", "{\"n\":3}", "new", "{\"n\":4}"));
 
       ProcessHandle second = child(supervisord, "/java");
       assertThat(second.pid()).isNotEqualTo(first.pid());
       etcd.put("/p/db", "{\"n\":5}");
-      fleet.awaitContents(Map.of("before", "{\"n\":0}", "db", "{\"n\":5}", "new", "{\"n\":4}"));
+      cluster.awaitContents(Map.of("before", "{\"n\":0}", "db", "{\"n\":5}", "new", "{\"n\":4}"));
       assertThat(second.isAlive()).isTrue();
       awaitLogged("serf-handler-watch.err", "p/large is skipped");
       assertThat(supervisord.terminate()).isZero();
@@ -154,12 +154,12 @@ class EtcdKeptAliveIT {
    * are lost.
    */
   private static void awaitPublished(
-      EtcdNode etcd, int pipe, ConfigFleet fleet, SerfNode node, String text) {
+      EtcdNode etcd, int pipe, ConfigCluster cluster, SerfNode node, String text) {
     Waiting.until(
         "pipe " + pipe,
         () -> assertThat(metrics(etcd).lines()).contains(STREAMS + " " + pipe, WATCHERS + " 1"));
     etcd.put("/p/db", "{\"text\": \"" + text + "\"}");
-    Waiting.until(text, () -> assertThat(fleet.files(node).get("db")).contains(text));
+    Waiting.until(text, () -> assertThat(cluster.files(node).get("db")).contains(text));
   }
 
   private static String metrics(EtcdNode etcd) {

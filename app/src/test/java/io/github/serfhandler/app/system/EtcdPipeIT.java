@@ -49,15 +49,15 @@ class EtcdPipeIT {
   @TempDir Path temp;
 
   private EtcdNode etcd;
-  private ConfigFleet fleet;
+  private ConfigCluster cluster;
   private SerfNode node;
 
   @BeforeEach
   void start() throws IOException {
     etcd = EtcdNode.in(Files.createDirectory(temp.resolve("etcd")));
     etcd.start(EtcdOptions.DEFAULT.withV2());
-    fleet = new ConfigFleet(serf, programs, temp);
-    node = fleet.start("a").get(0);
+    cluster = new ConfigCluster(serf, programs, temp);
+    node = cluster.start("a").get(0);
   }
 
   @AfterEach
@@ -134,7 +134,7 @@ class EtcdPipeIT {
   private Update onNode(String key) {
     try {
       return Update.ofFile(
-          new Key("p", key), Files.readAllBytes(fleet.conf(node).file("p/" + key + ".json")));
+          new Key("p", key), Files.readAllBytes(cluster.conf(node).file("p/" + key + ".json")));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -175,7 +175,7 @@ class EtcdPipeIT {
     assertThat(pipe.err()).doesNotContain("hunter2");
     assertThat(temp.resolve("touched")).doesNotExist();
     etcd.delete("/p/web");
-    Waiting.until("the deletion", () -> assertThat(fleet.files(node)).doesNotContainKey("web"));
+    Waiting.until("the deletion", () -> assertThat(cluster.files(node)).doesNotContainKey("web"));
 
     // The agent is down.
     node.kill();
@@ -210,7 +210,7 @@ class EtcdPipeIT {
     assertThat(pipe.err()).contains("U+FFFD").doesNotContain("hunter2");
     assertThat(temp.resolve("touched")).doesNotExist();
     remove("/p/db");
-    Waiting.until("the deletion", () -> assertThat(fleet.files(node)).doesNotContainKey("db"));
+    Waiting.until("the deletion", () -> assertThat(cluster.files(node)).doesNotContainKey("db"));
 
     // etcdctl runs the commands for these changes concurrently.
     for (int i = 1; i <= 8; i++) {

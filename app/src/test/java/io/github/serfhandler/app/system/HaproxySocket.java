@@ -52,14 +52,14 @@ public record HaproxySocket(Path path) {
     for (String line : ask("show servers state " + backend).lines().toList()) {
       List<String> fields = Arrays.asList(line.split(" ", -1));
       if (fields.size() > 18 && fields.get(1).equals(backend)) {
-        String place = fields.get(4) + ":" + fields.get(18);
+        String endpoint = fields.get(4) + ":" + fields.get(18);
         int admin = Integer.parseInt(fields.get(6));
         String state =
             (admin & MAINT) != 0
                 ? "maint"
                 : (admin & DRAIN) != 0 ? "drain" : "weight " + fields.get(7);
-        if (!place.equals("127.0.0.1:1")) {
-          states.put(place, state);
+        if (!endpoint.equals("127.0.0.1:1")) {
+          states.put(endpoint, state);
         }
       }
     }
@@ -69,38 +69,38 @@ public record HaproxySocket(Path path) {
   /** Waits until a server has this state. */
   void await(String backend, WebApp app, String state) {
     Waiting.until(
-        app.place() + " to be at " + state,
-        () -> assertThat(servers(backend)).containsEntry(app.place(), state));
+        app.endpoint() + " to be at " + state,
+        () -> assertThat(servers(backend)).containsEntry(app.endpoint(), state));
   }
 
   /** Waits until exactly these servers are in rotation. */
   void awaitInUse(String backend, WebApp... apps) {
-    List<String> places = Arrays.stream(apps).map(WebApp::place).toList();
+    List<String> endpoints = Arrays.stream(apps).map(WebApp::endpoint).toList();
     Waiting.until(
         "the servers in use",
         () -> {
           List<String> inUse = new ArrayList<>();
           servers(backend)
               .forEach(
-                  (place, state) -> {
+                  (endpoint, state) -> {
                     if (state.startsWith("weight ") && !state.equals("weight 0")) {
-                      inUse.add(place);
+                      inUse.add(endpoint);
                     }
                   });
-          assertThat(inUse).containsExactlyInAnyOrderElementsOf(places);
+          assertThat(inUse).containsExactlyInAnyOrderElementsOf(endpoints);
         });
   }
 
   /** Waits until a server has no request in progress. */
   void awaitIdle(String backend, WebApp app) {
     Waiting.until(
-        "the last answer of " + app.place(),
+        "the last answer of " + app.endpoint(),
         () ->
             assertThat(
                     counter(
                         line ->
                             line.startsWith(backend + ",")
-                                && line.contains("," + app.place() + ","),
+                                && line.contains("," + app.endpoint() + ","),
                         "scur"))
                 .isEqualTo("0"));
   }

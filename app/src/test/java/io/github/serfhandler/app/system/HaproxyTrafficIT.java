@@ -184,7 +184,7 @@ class HaproxyTrafficIT {
   private static void awaitAsked(WebApp app) {
     long before = app.served();
     Waiting.until(
-        app.place() + " to be asked", () -> assertThat(app.served()).isGreaterThan(before));
+        app.endpoint() + " to be asked", () -> assertThat(app.served()).isGreaterThan(before));
   }
 
   @Test
@@ -229,7 +229,7 @@ class HaproxyTrafficIT {
       nodes.get(1).leave();
       socket.await(WEB, first, "drain");
       traffic.awaitMore(100);
-      assertThat(socket.servers(WEB)).containsEntry(first.place(), "drain");
+      assertThat(socket.servers(WEB)).containsEntry(first.endpoint(), "drain");
       held.run();
       socket.await(WEB, first, "maint");
       first.close();
@@ -312,7 +312,7 @@ class HaproxyTrafficIT {
       socket.await(WEB, first, "weight 9");
       socket.await(WEB, third, "weight 100");
       socket.await(WEB, second, "maint");
-      assertThat(Traffic.ask(port, "/")).isIn(first.place(), third.place());
+      assertThat(Traffic.ask(port, "/")).isIn(first.endpoint(), third.endpoint());
       assertThat(reloads()).isEqualTo(before);
     }
     assertThat(Files.readAllBytes(file)).isEqualTo(newer);
@@ -326,6 +326,6 @@ class HaproxyTrafficIT {
     socket.await(WEB, first, "weight 11");
     socket.awaitInUse(WEB, first, third);
     awaitRest();
-    assertThat(Traffic.ask(port, "/")).isIn(first.place(), third.place());
+    assertThat(Traffic.ask(port, "/")).isIn(first.endpoint(), third.endpoint());
   }
 }

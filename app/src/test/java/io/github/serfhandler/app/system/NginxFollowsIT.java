@@ -89,7 +89,7 @@ class NginxFollowsIT {
     Waiting.until(file, () -> assertThat(made.file(file)).as(agent.err()).exists());
     PackagedProgram unused =
         programs.shell(folder, "PATH=$PATH:/usr/sbin; exec nginx -e stderr -p . -c nginx.conf");
-    awaitAnswer(apps.get(0).place());
+    awaitAnswer(apps.get(0).endpoint());
     awaitStanding(made, "\"reloadPending\": false");
     return agent;
   }
@@ -122,22 +122,23 @@ class NginxFollowsIT {
                 + " server { listen 127.0.0.1:PORT; location / { proxy_pass http://shop_web; } }");
     PackagedProgram agent = startBoth(made, "up.conf");
     nodes.get(1).join(nodes.get(0));
-    awaitAnswer(apps.get(1).place());
-    awaitAnswer(apps.get(0).place());
+    awaitAnswer(apps.get(1).endpoint());
+    awaitAnswer(apps.get(0).endpoint());
 
     nodes.get(1).setTag("down", "shop/web");
     Waiting.until(
         "a server that is down",
         () ->
-            assertThat(made.text("up.conf")).contains("server " + apps.get(1).place() + " down;"));
+            assertThat(made.text("up.conf"))
+                .contains("server " + apps.get(1).endpoint() + " down;"));
     awaitStanding(made, "\"reloadPending\": false", "\"lastReload\": \"status 0\"");
     Waiting.until(
         "only the first",
         () ->
             assertThat(List.of(Traffic.ask(port, "/"), Traffic.ask(port, "/")))
-                .containsOnly(apps.get(0).place()));
+                .containsOnly(apps.get(0).endpoint()));
     nodes.get(1).deleteTag("down");
-    awaitAnswer(apps.get(1).place());
+    awaitAnswer(apps.get(1).endpoint());
 
     // This name differs only in case, which nginx ignores. It must not replace the other service.
     nodes.get(1).setTag("svc", "shop/WEB:" + apps.get(1).port());
@@ -150,7 +151,7 @@ class NginxFollowsIT {
         "only the first",
         () ->
             assertThat(List.of(Traffic.ask(port, "/"), Traffic.ask(port, "/")))
-                .containsOnly(apps.get(0).place()));
+                .containsOnly(apps.get(0).endpoint()));
 
     // The upstream is kept when the last instance leaves, so that nginx accepts the file.
     nodes.get(0).deleteTag("svc");
@@ -167,13 +168,13 @@ class NginxFollowsIT {
         "only the first",
         () ->
             assertThat(List.of(Traffic.ask(port, "/"), Traffic.ask(port, "/")))
-                .containsOnly(apps.get(0).place()));
+                .containsOnly(apps.get(0).endpoint()));
     assertThat(agent.terminate()).isZero();
   }
 
   @Test
   void keepsTheOldFileIfAHostileTagBreaksATemplate() throws Exception {
-    String place = apps.get(0).place();
+    String endpoint = apps.get(0).endpoint();
     RenderFolder made =
         write(
             """
@@ -188,7 +189,7 @@ class NginxFollowsIT {
             "server { listen 127.0.0.1:PORT;"
                 + " location /motto { return 200 \"{{ tags(self).motto | default('none') }}\"; }"
                 + " location / { proxy_pass http://"
-                + place
+                + endpoint
                 + "; } }");
     PackagedProgram agent = startBoth(made, "nginx.conf");
     assertThat(Traffic.get(port, "/motto")).isEqualTo("none");

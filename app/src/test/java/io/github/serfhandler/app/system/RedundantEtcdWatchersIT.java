@@ -31,7 +31,7 @@ class RedundantEtcdWatchersIT {
   @RegisterExtension static final Programs daemons = new Programs();
   @TempDir static Path sharedTemp;
 
-  private static StoreFleet shared;
+  private static StoreCluster shared;
   private static SerfNode a;
   private static List<SerfNode> coordinators = List.of();
 
@@ -39,14 +39,14 @@ class RedundantEtcdWatchersIT {
   @TempDir Path temp;
 
   private final Map<String, String> expected = new TreeMap<>();
-  private StoreFleet fleet;
+  private StoreCluster cluster;
   private EtcdNode etcd;
   private PackagedProgram first;
   private PackagedProgram second;
 
   @BeforeAll
   static void startCluster() {
-    shared = new StoreFleet(serf, daemons, sharedTemp, "--config-sync-max=5s");
+    shared = new StoreCluster(serf, daemons, sharedTemp, "--config-sync-max=5s");
     a = shared.start("a", "b").get(0);
     coordinators = List.of(shared.coordinator("w1"), shared.coordinator("w2"));
   }
@@ -54,7 +54,7 @@ class RedundantEtcdWatchersIT {
   @BeforeEach
   void startEtcd() throws IOException {
     etcd = EtcdNode.start(Files.createDirectory(temp.resolve("etcd")));
-    fleet = shared.forTest(programs, temp);
+    cluster = shared.forTest(programs, temp);
   }
 
   @AfterEach
@@ -63,7 +63,7 @@ class RedundantEtcdWatchersIT {
   }
 
   private PackagedProgram watch(SerfNode node) {
-    return fleet.watch(node, "etcd", "--endpoints=" + etcd.endpoint(), "--deletes=on");
+    return cluster.watch(node, "etcd", "--endpoints=" + etcd.endpoint(), "--deletes=on");
   }
 
   /** Writes this number of keys to etcd, and starts both watchers. */
@@ -80,17 +80,17 @@ class RedundantEtcdWatchersIT {
 
   private void putExpected() throws IOException, InterruptedException {
     Map<String, String> contents = new TreeMap<>();
-    expected.forEach((name, json) -> contents.put(fleet.key(name), json));
+    expected.forEach((name, json) -> contents.put(cluster.key(name), json));
     WatchEtcdIT.putAll(etcd, contents);
   }
 
   private void put(String name, String json) {
-    etcd.put("/p/" + fleet.key(name), json);
+    etcd.put("/p/" + cluster.key(name), json);
     expected.put(name, json);
   }
 
   private void delete(String name) {
-    etcd.delete("/p/" + fleet.key(name));
+    etcd.delete("/p/" + cluster.key(name));
     expected.remove(name);
   }
 
@@ -99,7 +99,7 @@ class RedundantEtcdWatchersIT {
       assertThat(watcher.isRunning()).isTrue();
       assertThat(watcher.err()).doesNotContain("ERROR");
     }
-    assertThat(fleet.leftovers()).isZero();
+    assertThat(cluster.leftovers()).isZero();
   }
 
   @Test
@@ -109,33 +109,33 @@ class RedundantEtcdWatchersIT {
       put("key" + i % 7, "{\"m\":" + i + "}");
     }
     delete("key9");
-    fleet.awaitContents(expected);
-    assertThat(fleet.version(a, "key5")).isLessThanOrEqualTo(etcd.revision());
+    cluster.awaitContents(expected);
+    assertThat(cluster.version(a, "key5")).isLessThanOrEqualTo(etcd.revision());
     assertWatchersAreHealthy();
   }
 
   @Test
   void keepsKeysThatAreAllDeletedAtOnce() throws Exception {
     watchKeys(6);
-    fleet.awaitContents(expected);
+    cluster.awaitContents(expected);
     String unused = etcd.ctl("del", "--prefix", "/p/");
     first.awaitErr("keys disappeared at once");
     second.awaitErr("keys disappeared at once");
-    fleet.awaitContents(expected);
+    cluster.awaitContents(expected);
 
     // After the keys are restored, changes and single deletions are published again.
     putExpected();
     put("key1", "{\"after\":\"the restore\"}");
-    fleet.awaitContents(expected);
+    cluster.awaitContents(expected);
     delete("key3");
-    fleet.awaitContents(expected);
+    cluster.awaitContents(expected);
     assertWatchersAreHealthy();
   }
 
   @Test
   void catchesUpAfterEtcdAndAWatcherWereKilledAndTheHistoryWasCompacted() throws Exception {
     watchKeys(6);
-    fleet.awaitContents(expected);
+    cluster.awaitContents(expected);
     assertThat(first.signal("KILL").status()).isEqualTo(137);
     etcd.kill();
     second.awaitErr("; retrying");
@@ -144,7 +144,7 @@ class RedundantEtcdWatchersIT {
     delete("key3");
     etcd.compact();
     first = watch(coordinators.get(0)).awaitErr("watching; ");
-    fleet.awaitContents(expected);
+    cluster.awaitContents(expected);
     assertWatchersAreHealthy();
   }
 
@@ -155,15 +155,15 @@ class RedundantEtcdWatchersIT {
     for (int i = 0; i < 5; i++) {
       put("key5", "{\"m\":" + i + "}");
     }
-    fleet.awaitContents(expected);
-    long version = fleet.version(a, "key5");
+    cluster.awaitContents(expected);
+    long version = cluster.version(a, "key5");
 
     etcd.rebuild();
     put("key5", "{\"of\":\"the new etcd\"}");
-    fleet.awaitContents(expected);
-    assertThat(fleet.version(a, "key5")).isGreaterThan(version);
+    cluster.awaitContents(expected);
+    assertThat(cluster.version(a, "key5")).isGreaterThan(version);
     put("key5", "{\"and\":\"one more\"}");
-    fleet.awaitContents(expected);
+    cluster.awaitContents(expected);
     second.awaitErr("the source was rebuilt");
     assertWatchersAreHealthy();
   }

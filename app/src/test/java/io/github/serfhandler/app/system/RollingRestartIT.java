@@ -87,7 +87,7 @@ class RollingRestartIT {
             .replace("8080", String.valueOf(app.port()))
             .replace("127.0.0.1", node.host())
             .replace("interval: 2s", "interval: 2s, timeout: 30s");
-    assertThat(services).contains("name: shop/web", app.place());
+    assertThat(services).contains("name: shop/web", app.endpoint());
     Path settings = Files.writeString(folder.resolve("services.yml"), services);
     PackagedProgram unused =
         programs.start(
@@ -160,7 +160,7 @@ class RollingRestartIT {
         for (int i = 0; i < 3; i++) {
           SerfNode node = nodes.get(i + 1);
           run(node, "ExecStop");
-          assertThat(socket.servers("shop_web")).containsEntry(apps.get(i).place(), "maint");
+          assertThat(socket.servers("shop_web")).containsEntry(apps.get(i).endpoint(), "maint");
           // Restarting any earlier would cut off a response.
           socket.awaitIdle("shop_web", apps.get(i));
           apps.set(i, apps.get(i).restart());

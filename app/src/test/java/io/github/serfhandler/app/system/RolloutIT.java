@@ -45,21 +45,21 @@ class RolloutIT {
   @TempDir static Path temp;
 
   private static Path signingKey = Path.of("");
-  private static ConfigFleet fleet = new ConfigFleet(SERF, PROGRAMS, Path.of(""));
+  private static ConfigCluster cluster = new ConfigCluster(SERF, PROGRAMS, Path.of(""));
   private static List<SerfNode> nodes = List.of();
 
   @BeforeAll
   static void start() {
     signingKey = temp.resolve("ops.key");
     Run keygen = Run.of("config", "keygen", "ops", "--out=" + signingKey);
-    fleet =
-        new ConfigFleet(
+    cluster =
+        new ConfigCluster(
             SERF,
             PROGRAMS,
             temp,
             ShortTimingAgent::substitute,
             "--trusted=" + keygen.out().strip());
-    nodes = fleet.start("a", "b", "c");
+    nodes = cluster.start("a", "b", "c");
   }
 
   @AfterEach
@@ -81,7 +81,7 @@ class RolloutIT {
       throws IOException {
     Path file = Files.writeString(temp.resolve(content + ".json"), json(content));
     List<String> more = new ArrayList<>(List.of(file.toString(), "--signing-key=" + signingKey));
-    more.add(fleet.conf(by).option());
+    more.add(cluster.conf(by).option());
     more.addAll(List.of(options));
     return config(by, "publish p " + key, more.toArray(new String[0]));
   }
@@ -89,7 +89,7 @@ class RolloutIT {
   /**
    * Starts a rolling update in a separate process, because the command installs signal handlers.
    */
-  private static PackagedProgram publishInTurns(
+  private static PackagedProgram publishRolling(
       SerfNode by, String key, String content, String soak) throws IOException {
     return PROGRAMS.start(publish(by, key, content, "--rolling", soak, PATIENT));
   }
@@ -111,8 +111,8 @@ class RolloutIT {
   /** Publishes the first version, and starts a rolling update to the next one. */
   private static PackagedProgram startRollout(String key, String soak) throws IOException {
     publishFirst(key);
-    PackagedProgram rollout = publishInTurns(nodes.get(0), key, "new", soak);
-    awaitFirstTurn(key, "new");
+    PackagedProgram rollout = publishRolling(nodes.get(0), key, "new", soak);
+    awaitFirstBatch(key, "new");
     return rollout;
   }
 
@@ -121,25 +121,25 @@ class RolloutIT {
     awaitEverywhere(key, "old");
   }
 
-  private static void awaitFirstTurn(String key, String content) {
+  private static void awaitFirstBatch(String key, String content) {
     Waiting.until(
         "the first turn",
         () ->
             assertThat(nodes)
-                .anyMatch(node -> fleet.files(node).getOrDefault(key, "").contains(content)));
+                .anyMatch(node -> cluster.files(node).getOrDefault(key, "").contains(content)));
   }
 
   private static PackagedProgram rollback(String key) {
     SerfNode by = nodes.get(1);
     String signed = "--signing-key=" + signingKey;
-    return PROGRAMS.start(config(by, "rollback p " + key, signed, fleet.conf(by).option()));
+    return PROGRAMS.start(config(by, "rollback p " + key, signed, cluster.conf(by).option()));
   }
 
   private static void awaitEverywhere(String key, String content) {
     for (SerfNode node : nodes) {
       Waiting.until(
           content + " on " + node.name(),
-          () -> assertThat(fleet.files(node).getOrDefault(key, "")).contains(content));
+          () -> assertThat(cluster.files(node).getOrDefault(key, "")).contains(content));
     }
   }
 
@@ -159,20 +159,20 @@ class RolloutIT {
   @Test
   void ofTwoAtOnceOneGoesOnUntilARollbackEndsIt() throws Exception {
     publishFirst("two");
-    PackagedProgram one = publishInTurns(nodes.get(0), "two", "one", LONG);
-    PackagedProgram other = publishInTurns(nodes.get(1), "two", "other", LONG);
+    PackagedProgram one = publishRolling(nodes.get(0), "two", "one", LONG);
+    PackagedProgram other = publishRolling(nodes.get(1), "two", "other", LONG);
     Waiting.until(
         "the end of one of them",
         () -> assertThat(List.of(one.isRunning(), other.isRunning())).contains(false));
     boolean isFirst = one.isRunning();
     assertNotPublished(isFirst ? other : one, "is in progress");
-    awaitFirstTurn("two", isFirst ? "one" : "other");
+    awaitFirstBatch("two", isFirst ? "one" : "other");
     PackagedProgram rollback = rollback("two");
     done(rollback);
     assertThat(rollback.out()).contains("version 2 was rolled back and its rolling update aborted");
     assertNotPublished(isFirst ? one : other, "another publisher has ");
     awaitEnd("two", "old");
-    String conf = fleet.conf(nodes.get(1)).option();
+    String conf = cluster.conf(nodes.get(1)).option();
     Waiting.until(
         "the history",
         () ->
@@ -202,14 +202,14 @@ class RolloutIT {
     SerfNode late =
         SERF.start(SerfOptions.named("late").withProfile("local").withTag("products", "p"));
     late.join(nodes.get(0));
-    PackagedProgram unused = fleet.handle(late);
+    PackagedProgram unused = cluster.handle(late);
     leaving.leave();
     done(rollout);
     leaving.restart();
     leaving.join(nodes.get(0));
     awaitEnd("nodes", "new");
     Waiting.until(
-        "the node that joined", () -> assertThat(fleet.files(late).get("nodes")).contains("new"));
+        "the node that joined", () -> assertThat(cluster.files(late).get("nodes")).contains("new"));
   }
 
   @Test
@@ -233,7 +233,7 @@ class RolloutIT {
                     || (Files.exists(received) && Files.readString(received).contains(version)));
     Waiting.until("the version", () -> assertThat(received).content().contains(version));
     for (SerfNode node : nodes) {
-      assertThat(fleet.program(node).err()).contains("staged p/older version 2 in batch");
+      assertThat(cluster.program(node).err()).contains("staged p/older version 2 in batch");
     }
     done(rollout);
     assertThat(rollout.out()).contains("healthy on 3 of 4 nodes");
@@ -249,7 +249,7 @@ class RolloutIT {
                 "publish p unsigned",
                 file.toString(),
                 "--rolling",
-                fleet.conf(nodes.get(0)).option()));
+                cluster.conf(nodes.get(0)).option()));
     assertNotPublished(rollout, "not signed");
   }
 }

@@ -127,17 +127,17 @@ class ValuesArriveIT {
     assertThat(command.out()).contains(way);
   }
 
-  private void watch(StoreFleet fleet, SerfNode by, String... args) {
+  private void watch(StoreCluster cluster, SerfNode by, String... args) {
     PackagedProgram unused =
-        fleet.watch(by, args[0], args[1], PEERS.replace("HOST", by.host()), secretOption);
+        cluster.watch(by, args[0], args[1], PEERS.replace("HOST", by.host()), secretOption);
   }
 
   @Test
   void valuesArriveAsTheyWereWritten() throws IOException {
     Path secret = Files.writeString(temp.resolve("secret"), "a secret of this test\n");
     secretOption = "--peer-secret-file=" + secret;
-    StoreFleet fleet = new StoreFleet(serf, programs, temp, PEERS, secretOption);
-    SerfNode node = fleet.start("a", "b").get(0);
+    StoreCluster cluster = new StoreCluster(serf, programs, temp, PEERS, secretOption);
+    SerfNode node = cluster.start("a", "b").get(0);
     Path tree = Files.createDirectories(temp.resolve("tree/p"));
     Files.writeString(tree.resolve("json.json"), value("json", 2000));
     Files.writeString(tree.resolve("yaml.yml"), yaml(value("yaml", 2000)));
@@ -145,12 +145,12 @@ class ValuesArriveIT {
     Waiting.until("the tag", () -> assertThat(node.cli(List.of("info"))).contains("config_peer"));
     try (EtcdNode etcd = EtcdNode.start(Files.createDirectory(temp.resolve("etcd")))) {
       etcd.put("/p/etcd", value("etcd", 1000));
-      watch(fleet, fleet.coordinator("w1"), "etcd", "--endpoints=" + etcd.endpoint());
-      watch(fleet, fleet.coordinator("w2"), "dir", temp.resolve("tree").toString());
+      watch(cluster, cluster.coordinator("w1"), "etcd", "--endpoints=" + etcd.endpoint());
+      watch(cluster, cluster.coordinator("w2"), "dir", temp.resolve("tree").toString());
       publish(node, "event", 200, "event");
       publish(node, "query", 600, "query");
       publish(node, "peer", 20_000, "peer");
-      fleet.awaitContents(expected);
+      cluster.awaitContents(expected);
     } catch (AssertionError e) {
       throw new AssertionError("random seed " + seed, e);
     }

@@ -35,29 +35,29 @@ class WatchDirIT {
   @RegisterExtension static final Programs daemons = new Programs();
   @TempDir static Path sharedTemp;
 
-  private static StoreFleet shared;
+  private static StoreCluster shared;
   private static SerfNode a;
   private static SerfNode coordinator;
 
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path temp;
 
-  private StoreFleet fleet;
+  private StoreCluster cluster;
 
   @BeforeAll
   static void startCluster() {
-    shared = new StoreFleet(serf, daemons, sharedTemp, "--config-sync-max=10s");
+    shared = new StoreCluster(serf, daemons, sharedTemp, "--config-sync-max=10s");
     a = shared.start("a", "b").get(0);
     coordinator = shared.coordinator("w");
   }
 
   @BeforeEach
   void createView() {
-    fleet = shared.forTest(programs, temp);
+    cluster = shared.forTest(programs, temp);
   }
 
   private Path file(String name) {
-    return temp.resolve("tree/p").resolve(fleet.key(name));
+    return temp.resolve("tree/p").resolve(cluster.key(name));
   }
 
   private void write(String name, String text) throws IOException {
@@ -68,14 +68,14 @@ class WatchDirIT {
   }
 
   private PackagedProgram watch() {
-    return fleet.watch(coordinator, "dir", temp.resolve("tree").toString(), "--deletes=on");
+    return cluster.watch(coordinator, "dir", temp.resolve("tree").toString(), "--deletes=on");
   }
 
   /** Starts a watcher, and waits until all nodes have version 1 of the only key. */
   private PackagedProgram watchOneKey() throws IOException {
     write("db.json", "{\"n\":1}");
     PackagedProgram watcher = watch();
-    fleet.awaitContents(Map.of("db", "{\"n\":1}"));
+    cluster.awaitContents(Map.of("db", "{\"n\":1}"));
     return watcher;
   }
 
@@ -85,10 +85,10 @@ class WatchDirIT {
     write("limits.yml", "rate: 5\nhosts: [a, b]\n");
     Files.writeString(Files.createDirectories(temp.resolve("tree/pp")).resolve("db.json"), "{}");
     PackagedProgram watcher = watch();
-    fleet.awaitContents(
+    cluster.awaitContents(
         Map.of("db", "{\"n\":1}", "limits", "{\"rate\":5,\"hosts\":[\"a\",\"b\"]}"));
     watcher.awaitErr("no node belongs to the product pp, so no node has its keys; check the name");
-    assertThat(fleet.version(a, "db")).isEqualTo(1);
+    assertThat(cluster.version(a, "db")).isEqualTo(1);
   }
 
   @Test
@@ -111,24 +111,24 @@ class WatchDirIT {
     write("db.json", "{\"n\":2}");
     write("bad.json", "{\"secret\":");
     write("new.json", "{}");
-    fleet.awaitContents(Map.of("db", "{\"n\":2}", "new", "{}"));
-    watcher.awaitErr("p/" + fleet.key("bad") + " is skipped: not JSON");
+    cluster.awaitContents(Map.of("db", "{\"n\":2}", "new", "{}"));
+    watcher.awaitErr("p/" + cluster.key("bad") + " is skipped: not JSON");
     assertThat(watcher.err()).doesNotContain("secret");
-    assertThat(fleet.version(a, "db")).isEqualTo(2);
+    assertThat(cluster.version(a, "db")).isEqualTo(2);
   }
 
   @Test
   void publishesTheChangesThatItMissedAfterItWasKilled() throws IOException {
     PackagedProgram watcher = watchOneKey();
     write("new.json", "{}");
-    fleet.awaitContents(Map.of("db", "{\"n\":1}", "new", "{}"));
+    cluster.awaitContents(Map.of("db", "{\"n\":1}", "new", "{}"));
     assertThat(watcher.signal("KILL").status()).isEqualTo(137);
 
     write("db.json", "{\"n\":2}");
     Files.delete(file("new.json"));
     PackagedProgram unused = watch();
-    fleet.awaitContents(Map.of("db", "{\"n\":2}"));
-    assertThat(fleet.version(a, "db")).isEqualTo(2);
+    cluster.awaitContents(Map.of("db", "{\"n\":2}"));
+    assertThat(cluster.version(a, "db")).isEqualTo(2);
   }
 
   @Test
@@ -136,14 +136,14 @@ class WatchDirIT {
     write("untouched.json", "{}");
     write("db.json", "{\"n\":1}");
     PackagedProgram watcher = watch();
-    fleet.awaitContents(Map.of("db", "{\"n\":1}", "untouched", "{}"));
+    cluster.awaitContents(Map.of("db", "{\"n\":1}", "untouched", "{}"));
 
     Path moved = Files.move(temp.resolve("tree"), temp.resolve("moved"));
     watcher.awaitErr("; retrying");
     Path unused = Files.move(moved, temp.resolve("tree"));
     write("db.json", "{\"n\":2}");
-    fleet.awaitContents(Map.of("db", "{\"n\":2}", "untouched", "{}"));
-    assertThat(fleet.version(a, "db")).isEqualTo(2);
+    cluster.awaitContents(Map.of("db", "{\"n\":2}", "untouched", "{}"));
+    assertThat(cluster.version(a, "db")).isEqualTo(2);
   }
 
   @Test
@@ -151,16 +151,16 @@ class WatchDirIT {
     PackagedProgram watcher = watchOneKey();
     for (int n = 2; n <= 4; n++) {
       write("db.json", "{\"n\":" + n + "}");
-      fleet.awaitContents(Map.of("db", "{\"n\":" + n + "}"));
+      cluster.awaitContents(Map.of("db", "{\"n\":" + n + "}"));
     }
-    assertThat(fleet.version(a, "db")).isEqualTo(4);
+    assertThat(cluster.version(a, "db")).isEqualTo(4);
     assertThat(watcher.terminate()).isZero();
 
     write("db.json", "{\"n\":\"newer\"}");
     PackagedProgram unused =
-        fleet.watch(fleet.coordinator("w2"), "dir", temp.resolve("tree").toString());
-    fleet.awaitContents(Map.of("db", "{\"n\":\"newer\"}"));
-    assertThat(fleet.version(a, "db")).isGreaterThan(4);
+        cluster.watch(cluster.coordinator("w2"), "dir", temp.resolve("tree").toString());
+    cluster.awaitContents(Map.of("db", "{\"n\":\"newer\"}"));
+    assertThat(cluster.version(a, "db")).isGreaterThan(4);
   }
 
   @Test
@@ -181,8 +181,8 @@ class WatchDirIT {
   void twoProcessesOfANodeAnnounceOnePeerPort() throws IOException {
     String secret = "--peer-secret=0123456789abcdef";
     // This node has other options, and does not join the shared cluster.
-    fleet = new StoreFleet(serf, programs, temp, secret, "--peer-listen=HOST:7947");
-    SerfNode node = fleet.start("single").get(0);
+    cluster = new StoreCluster(serf, programs, temp, secret, "--peer-listen=HOST:7947");
+    SerfNode node = cluster.start("single").get(0);
     Waiting.until(
         "the tag", () -> assertThat(node.cli(List.of("members"))).contains("config_peer=7947"));
     write("db.json", "{\"n\":1}");
@@ -197,7 +197,7 @@ class WatchDirIT {
             "--peer-listen=" + node.host() + ":7948");
     PackagedProgram unused =
         watcher.awaitErr("another serf-handler process on this node serves the peer port 7947");
-    fleet.awaitContents(Map.of("db", "{\"n\":1}"));
+    cluster.awaitContents(Map.of("db", "{\"n\":1}"));
     assertThat(node.cli(List.of("members"))).contains("config_peer=7947");
   }
 }

@@ -61,8 +61,8 @@ class WatchEtcdIT {
     Path unused =
         Files.writeString(
             Files.createDirectories(tree.resolve("p")).resolve("limits.yml"), "rate: 5\n");
-    ConfigFleet agents =
-        new ConfigFleet(
+    ConfigCluster agents =
+        new ConfigCluster(
             serf, programs, temp, "--endpoints=" + etcd.endpoint(), "--watch-dir=" + tree);
     SerfNode node = agents.start("a").get(0);
     PackagedProgram agent = agents.program(node).awaitErr("watching; ");
@@ -109,7 +109,7 @@ class WatchEtcdIT {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path key = Files.writeString(temp.resolve("ops.key"), pair.text());
     String trusted = "--trusted=" + pair.publicKey().text();
-    StoreFleet strict = new StoreFleet(serf, programs, temp, trusted);
+    StoreCluster strict = new StoreCluster(serf, programs, temp, trusted);
     strict.start("a");
     SerfNode coordinator = strict.coordinator("w");
     etcd.put("/p/db", "{\"n\":1}");
@@ -130,7 +130,7 @@ class WatchEtcdIT {
     int keys = 400;
     Path secret = Files.writeString(temp.resolve("secret"), "a secret of this test\n");
     String[] peers = {"--peer-listen=HOST:7947", "--peer-secret-file=" + secret};
-    StoreFleet many = new StoreFleet(serf, programs, temp, peers);
+    StoreCluster many = new StoreCluster(serf, programs, temp, peers);
     List<SerfNode> nodes = many.start("a", "b");
     SerfNode coordinator = many.coordinator("w");
     Map<String, String> expected = new TreeMap<>();

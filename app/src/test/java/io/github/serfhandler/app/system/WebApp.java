@@ -57,7 +57,7 @@ final class WebApp implements AutoCloseable {
    * Returns {@code ADDR:PORT}, which is both the server's response body and its name in load
    * balancers.
    */
-  String place() {
+  String endpoint() {
     return server.getAddress().getAddress().getHostAddress() + ":" + port();
   }
 
@@ -84,7 +84,7 @@ final class WebApp implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
-    byte[] body = place().getBytes(StandardCharsets.US_ASCII);
+    byte[] body = endpoint().getBytes(StandardCharsets.US_ASCII);
     try (exchange) {
       exchange.sendResponseHeaders(200, body.length);
       exchange.getResponseBody().write(body);

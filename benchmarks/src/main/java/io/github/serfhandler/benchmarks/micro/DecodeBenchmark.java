@@ -1,6 +1,6 @@
 package io.github.serfhandler.benchmarks.micro;
 
-import io.github.serfhandler.benchmarks.LocalFleet;
+import io.github.serfhandler.benchmarks.LocalCluster;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.internal.Replies;
@@ -23,7 +23,7 @@ public class DecodeBenchmark {
       MsgpackValues.encode(
           MsgpackValues.map(
               "Members",
-              IntStream.range(0, SIZE).mapToObj(i -> LocalFleet.member(i).toMap()).toList()));
+              IntStream.range(0, SIZE).mapToObj(i -> LocalCluster.member(i).toMap()).toList()));
   private final List<Member> members;
 
   /** Prepares the encoded response and the decoded members. */

@@ -44,12 +44,12 @@ public final class SimulatedNode {
     SortedMap<String, String> services = new TreeMap<>();
     for (int i = 0; i < SERVICES; i++) {
       String random = hex(name() + "/" + i);
-      boolean isInTags = svc.length() + place(i).length() < MAX_SVC_TAG;
+      boolean isInTags = svc.length() + endpoint(i).length() < MAX_SVC_TAG;
       if (isInTags) {
-        svc.add(place(i));
+        svc.add(endpoint(i));
       }
       services.put(
-          place(i),
+          endpoint(i),
           SERVICE.formatted(
               service(i) + "-" + random.substring(0, 12),
               service(i),
@@ -72,7 +72,7 @@ public final class SimulatedNode {
     return "orders-api-" + (number * SERVICES + index) % NAMES;
   }
 
-  private String place(int index) {
+  private String endpoint(int index) {
     return product + "/" + service(index) + ":" + (10_000 + index);
   }
 
@@ -91,8 +91,8 @@ public final class SimulatedNode {
   public byte[] fail(int index) {
     SortedMap<String, String> services = new TreeMap<>(record.services());
     services.computeIfPresent(
-        place(index),
-        (place, text) -> text.replace(WORKS, "\"reason\":\"timeout\",\"state\":\"fails\""));
+        endpoint(index),
+        (endpoint, text) -> text.replace(WORKS, "\"reason\":\"timeout\",\"state\":\"fails\""));
     NodeRecord before = record;
     String secret = String.valueOf(changes++);
     record = new NodeRecord(name(), NodeRecord.secretHash(String.valueOf(changes)), services);

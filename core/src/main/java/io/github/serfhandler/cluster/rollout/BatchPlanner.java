@@ -54,8 +54,8 @@ final class BatchPlanner {
 
   /** Creates a planner for the given participating nodes. */
   BatchPlanner(Collection<NodePosition> all) {
-    inUse = count(all.stream().flatMap(place -> place.services().stream()));
-    down = count(all.stream().flatMap(place -> place.down().stream()));
+    inUse = count(all.stream().flatMap(node -> node.services().stream()));
+    down = count(all.stream().flatMap(node -> node.down().stream()));
   }
 
   private static Map<String, Integer> count(Stream<String> services) {
@@ -65,30 +65,30 @@ final class BatchPlanner {
   }
 
   /** Returns how many instances of each service are unavailable while the node restarts. */
-  private Map<String, Integer> loss(NodePosition place) {
+  private Map<String, Integer> loss(NodePosition node) {
     return count(
         Stream.concat(
-            place.services().stream(),
-            place.down().stream().filter(service -> !inUse.containsKey(service))));
+            node.services().stream(),
+            node.down().stream().filter(service -> !inUse.containsKey(service))));
   }
 
   /**
    * Returns whether a node has the only instances of a service that are in rotation, while
    * instances on other nodes are down.
    */
-  boolean isLastInRotation(NodePosition place, String service) {
-    int own = Collections.frequency(place.services(), service);
+  boolean isLastInRotation(NodePosition node, String service) {
+    int own = Collections.frequency(node.services(), service);
     return own > 0
         && own == inUse.getOrDefault(service, 0)
-        && Collections.frequency(place.down(), service) < down.getOrDefault(service, 0);
+        && Collections.frequency(node.down(), service) < down.getOrDefault(service, 0);
   }
 
   /**
    * Returns whether a node has the last instances in rotation of any of its services, while others
    * are down.
    */
-  boolean isLastInRotation(NodePosition place) {
-    return place.services().stream().anyMatch(service -> isLastInRotation(place, service));
+  boolean isLastInRotation(NodePosition node) {
+    return node.services().stream().anyMatch(service -> isLastInRotation(node, service));
   }
 
   /**
@@ -102,24 +102,24 @@ final class BatchPlanner {
   }
 
   /**
-   * Returns the longest prefix of {@code places}, up to {@code most} nodes, that may restart
+   * Returns the longest prefix of {@code nodes}, up to {@code most} nodes, that may restart
    * together.
    */
-  List<NodePosition> first(List<NodePosition> places, int most) {
+  List<NodePosition> first(List<NodePosition> nodes, int most) {
     List<NodePosition> batch = new ArrayList<>();
     Map<String, Integer> taken = new HashMap<>();
-    for (NodePosition place : places) {
-      if (batch.size() >= most || !hasRoom(place, taken)) {
+    for (NodePosition node : nodes) {
+      if (batch.size() >= most || !hasRoom(node, taken)) {
         break;
       }
-      loss(place).forEach((service, count) -> taken.merge(service, count, Integer::sum));
-      batch.add(place);
+      loss(node).forEach((service, count) -> taken.merge(service, count, Integer::sum));
+      batch.add(node);
     }
     return batch;
   }
 
-  private boolean hasRoom(NodePosition place, Map<String, Integer> taken) {
-    for (Map.Entry<String, Integer> service : loss(place).entrySet()) {
+  private boolean hasRoom(NodePosition node, Map<String, Integer> taken) {
+    for (Map.Entry<String, Integer> service : loss(node).entrySet()) {
       int others = taken.getOrDefault(service.getKey(), 0);
       int all = inUse.getOrDefault(service.getKey(), down.getOrDefault(service.getKey(), 0));
       if (others > 0 && others + service.getValue() > all / UNAVAILABLE_DIVISOR) {

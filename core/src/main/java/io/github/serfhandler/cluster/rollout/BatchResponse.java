@@ -50,7 +50,7 @@ public record BatchResponse(
     REJECTED,
     /** The node has a newer version, or the rolling update of another version is in progress. */
     OTHER,
-    /** The node has staged the version. */
+    /** The node has staged the version. The name of the constant is part of the wire format. */
     LENT,
     /** The node has rolled the version back and will never stage it again. */
     RETURNED

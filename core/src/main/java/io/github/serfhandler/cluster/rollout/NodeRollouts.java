@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * whether each staged version is healthy and whether its publisher is still sending queries. That
  * check needs neither the Serf agent nor other nodes.
  */
-public final class NodeRollouts implements Replica.Turns, AutoCloseable {
+public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private static final long STEP_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
@@ -281,7 +281,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     this.stagesFrom = nanoTime.getAsLong() + stagingDelay.toNanos();
     this.log = log;
     synchronized (this) {
-      for (Map.Entry<Key, LentVersion> staged : replica.store().lent().entrySet()) {
+      for (Map.Entry<Key, LentVersion> staged : replica.store().staged().entrySet()) {
         restore(staged.getKey(), staged.getValue());
       }
       // Content left behind by an earlier process or by a command.
@@ -299,7 +299,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   private void restore(Key key, LentVersion staged) throws InterruptedException {
     KeyRollout known = new KeyRollout(new RolloutParticipant());
     long now = nanoTime.getAsLong();
-    long silent = Math.max(0, clock.millis() - replica.store().lentHeardMillis(key));
+    long silent = Math.max(0, clock.millis() - replica.store().stagedTouchMillis(key));
     known.heardAt = now - Duration.ofMillis(silent).toNanos();
     known.participant.restore(staged, known.heardAt, now);
     if (known.participant.isStaged() || known.participant.isRollingBack(now)) {
@@ -316,7 +316,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
   public byte[] answer(byte[] payload, String self) throws InterruptedException {
     BatchQuery.Signed message = BatchQuery.parse(payload);
     BatchQuery query = message.query();
-    replica.checkTurn(query.key(), query.version(), query.signedText(), message.signature());
+    replica.checkBatch(query.key(), query.version(), query.signedText(), message.signature());
     BatchResponse answer;
     synchronized (this) {
       boolean isFull = keys.size() >= MAX_KEYS;
@@ -388,17 +388,17 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     List<BatchQuery> parts = query.parts();
     Set<Key> together = parts.stream().map(BatchQuery::key).collect(Collectors.toSet());
     // The node comes earlier in the update order if it can verify a change of one of the keys.
-    String place =
+    String position =
         Window.position(self, query.key(), together.stream().anyMatch(effects::canVerify));
     if (parts.isEmpty()) { // This node has none of the versions.
       return query.mustFetchContent()
-          ? fetch(rollout(query.key()), query, place)
-          : new BatchResponse(State.READY, place.startsWith(Window.FIRST), 0, -1, "");
+          ? fetch(rollout(query.key()), query, position)
+          : new BatchResponse(State.READY, position.startsWith(Window.FIRST), 0, -1, "");
     }
     long ended = RollbackMarker.last(replica.store(), query.key(), query.version());
     Map<String, BatchResponse> answers = new TreeMap<>();
     for (BatchQuery part : parts) {
-      BatchResponse answer = answer(part, place, together, ended);
+      BatchResponse answer = answer(part, position, together, ended);
       if (answer != null) {
         answers.put(parts.size() == 1 ? "" : part.key().name(), answer);
       }
@@ -414,7 +414,8 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
    */
   @GuardedBy("this")
   private @Nullable BatchResponse answer(
-      BatchQuery query, String place, Set<Key> together, long ended) throws InterruptedException {
+      BatchQuery query, String position, Set<Key> together, long ended)
+      throws InterruptedException {
     KeyRollout known = rollout(query.key());
     known.participant.ended(
         Math.max(ended, RollbackMarker.last(replica.store(), query.key(), query.version())));
@@ -422,7 +423,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     boolean isKnown = known.participant.isStaged() || known.participant.hasFailed(query.version());
     String other = isKnown ? "" : other(query, together);
     if (!other.isEmpty()) {
-      return new BatchResponse(State.BUSY, place.startsWith(Window.FIRST), 0, -1, other);
+      return new BatchResponse(State.BUSY, position.startsWith(Window.FIRST), 0, -1, other);
     }
     known.progress = query.updatedNodes() > 0 ? query.progress() : null;
     known.heardAt = nanoTime.getAsLong();
@@ -434,12 +435,12 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       Optional<JsonObject> content = replica.store().content(query.key(), query.version());
       if (content.isPresent()) {
         known.fetchProblem = "";
-        answer = handle(known, query.withContent(content.get()), published, place, together);
+        answer = handle(known, query.withContent(content.get()), published, position, together);
       } else {
-        answer = fetch(known, query, place);
+        answer = fetch(known, query, position);
       }
     } else {
-      answer = handle(known, query, published, place, together);
+      answer = handle(known, query, published, position, together);
     }
     // New keys from a source may be published in quick succession, so they do not block other keys.
     if (isInitialQuery(query)
@@ -493,37 +494,37 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
       KeyRollout known,
       BatchQuery query,
       @Nullable Version published,
-      String place,
+      String position,
       Set<Key> together)
       throws InterruptedException {
     Action action =
         known.participant.onQuery(
-            query, published, place, rejection(known, query), nanoTime.getAsLong());
+            query, published, position, rejection(known, query), nanoTime.getAsLong());
     if (action == Action.TAKE
         && replica.requiresSignature()
         && nanoTime.getAsLong() - stagesFrom < 0) {
       String reason = "the node has just started and is still syncing with other nodes";
-      return new BatchResponse(State.FETCHING, place.startsWith(Window.FIRST), 0, -1, reason);
+      return new BatchResponse(State.FETCHING, position.startsWith(Window.FIRST), 0, -1, reason);
     } else if (action == Action.TAKE) {
       stage(known, query, together);
     } else if (action == Action.ROLL_BACK) {
       rollBack(query.key(), known);
     }
     if (known.participant.isStaged()) {
-      replica.store().heardOfLent(query.key());
+      replica.store().touchStaged(query.key());
     }
     return known.participant.answer(query, published, nanoTime.getAsLong());
   }
 
   /** Starts fetching the content. The publisher repeats its query until the content has arrived. */
-  private @Nullable BatchResponse fetch(KeyRollout known, BatchQuery query, String place) {
+  private @Nullable BatchResponse fetch(KeyRollout known, BatchQuery query, String position) {
     replica.fetchOffered(
         query.key(), query.version(), query.from(), problem -> known.fetchProblem = problem);
     String reason = known.fetchProblem;
-    return query.window().asks(place)
+    return query.window().asks(position)
         ? new BatchResponse(
             State.FETCHING,
-            place.startsWith(Window.FIRST),
+            position.startsWith(Window.FIRST),
             0,
             -1,
             reason.isEmpty() ? "no response from " + query.from() + " yet" : reason)
@@ -554,7 +555,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
     Key key = query.key();
     NodeEffects.Change change = effects.before(key);
     try {
-      replica.lend(query.update(), known.participant.next(query).after(change.brokenBefore()));
+      replica.stage(query.update(), known.participant.next(query).after(change.brokenBefore()));
       known.change = change;
       known.participant.onStaged(query, together.size() > 1, nanoTime.getAsLong());
       log.log(
@@ -626,7 +627,7 @@ public final class NodeRollouts implements Replica.Turns, AutoCloseable {
         observe(key, known, known.change);
       }
       if (known.progress != null) {
-        heard.add(known.progress.at(known.participant.place(known.progress.version())));
+        heard.add(known.progress.at(known.participant.nodeState(known.progress.version())));
       }
       known.addProblems(key, nanoTime.getAsLong(), found);
       isBusy |= !known.isOver();

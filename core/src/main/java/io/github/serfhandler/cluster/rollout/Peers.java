@@ -76,11 +76,11 @@ final class Peers {
       return answer != null && answer.state() == State.FETCHING;
     }
 
-    NodePosition place() {
-      return place(position);
+    NodePosition nodePosition() {
+      return nodePosition(position);
     }
 
-    NodePosition place(String position) {
+    NodePosition nodePosition(String position) {
       return new NodePosition(name, position, services, down);
     }
   }
@@ -129,9 +129,9 @@ final class Peers {
     return all.get(name);
   }
 
-  /** Returns the nodes for places that this object returned earlier. */
-  List<Peer> at(List<NodePosition> places) {
-    return places.stream().map(place -> Objects.requireNonNull(all.get(place.node()))).toList();
+  /** Returns the nodes at positions that this object returned earlier. */
+  List<Peer> at(List<NodePosition> positions) {
+    return positions.stream().map(at -> Objects.requireNonNull(all.get(at.node()))).toList();
   }
 
   /** Returns the silent nodes that have been queried fewer than {@code most} times. */
@@ -145,12 +145,12 @@ final class Peers {
     return all.values().stream().filter(Peer::takesPart).toList();
   }
 
-  List<NodePosition> places(Predicate<Peer> wanted) {
-    return participants().stream().filter(wanted).map(Peer::place).sorted(ORDER).toList();
+  List<NodePosition> positions(Predicate<Peer> wanted) {
+    return participants().stream().filter(wanted).map(Peer::nodePosition).sorted(ORDER).toList();
   }
 
   BatchPlanner planner() {
-    return new BatchPlanner(all.values().stream().map(Peer::place).toList());
+    return new BatchPlanner(all.values().stream().map(Peer::nodePosition).toList());
   }
 
   /** Returns the nodes that would receive the version only when it is published. */
@@ -177,13 +177,13 @@ final class Peers {
     if (isTooMany(missing)) {
       return Optional.of(describe(missing));
     }
-    List<NodePosition> waiting = places(peer -> peer.isAlive && !peer.isOffered);
+    List<NodePosition> waiting = positions(peer -> peer.isAlive && !peer.isOffered);
     BatchPlanner planner = planner();
     if (!isFinal && !waiting.stream().allMatch(planner::isLastInRotation)) {
       return Optional.empty();
     }
     return waiting.stream()
-        .flatMap(place -> place.services().stream().flatMap(s -> last(planner, place, s, isFinal)))
+        .flatMap(node -> node.services().stream().flatMap(s -> last(planner, node, s, isFinal)))
         .findFirst();
   }
 
@@ -192,20 +192,20 @@ final class Peers {
    * stream.
    */
   private Stream<String> last(
-      BatchPlanner planner, NodePosition place, String service, boolean isFinal) {
+      BatchPlanner planner, NodePosition node, String service, boolean isFinal) {
     List<Peer> others =
         all.values().stream()
-            .filter(peer -> peer.down.contains(service) && !peer.name.equals(place.node()))
+            .filter(peer -> peer.down.contains(service) && !peer.name.equals(node.node()))
             .toList();
     // The new version may fix an instance that is merely unhealthy, so that node is updated first.
-    if (!planner.isLastInRotation(place, service)
+    if (!planner.isLastInRotation(node, service)
         || (isFinal && others.stream().anyMatch(peer -> peer.isAlive && isRepairable(peer)))) {
       return Stream.empty();
     }
     return Stream.of(
         "only %s has %s in rotation, and the update would restart it; first return the service to rotation on %s"
             .formatted(
-                place.node(),
+                node.node(),
                 service,
                 others.stream().map(Peers::describeDown).collect(Collectors.joining(" or "))));
   }
@@ -229,20 +229,19 @@ final class Peers {
    * service in rotation waits for the others.
    */
   List<NodePosition> choose() {
-    List<NodePosition> waiting = new ArrayList<>(places(peer -> peer.isAlive && !peer.isOffered));
+    List<NodePosition> waiting =
+        new ArrayList<>(positions(peer -> peer.isAlive && !peer.isOffered));
     Set<String> known = waiting.stream().map(NodePosition::node).collect(Collectors.toSet());
-    waiting.addAll(silentPlaces());
+    waiting.addAll(silentPositions());
     BatchPlanner planner = planner();
     List<NodePosition> free =
         waiting.stream()
             .sorted(ORDER)
-            .dropWhile(place -> !known.contains(place.node()) || planner.isLastInRotation(place))
-            .takeWhile(place -> !planner.isLastInRotation(place))
+            .dropWhile(node -> !known.contains(node.node()) || planner.isLastInRotation(node))
+            .takeWhile(node -> !planner.isLastInRotation(node))
             .toList();
-    int having = places(peer -> peer.isOffered).size();
-    return planner.next(free, having).stream()
-        .filter(place -> known.contains(place.node()))
-        .toList();
+    int having = positions(peer -> peer.isOffered).size();
+    return planner.next(free, having).stream().filter(node -> known.contains(node.node())).toList();
   }
 
   /**
@@ -250,33 +249,33 @@ final class Peers {
    * fails and silent nodes stay silent.
    */
   int batchesLeft() {
-    List<NodePosition> waiting = new ArrayList<>(places(peer -> !peer.isOffered));
+    List<NodePosition> waiting = new ArrayList<>(positions(peer -> !peer.isOffered));
     Set<NodePosition> known = Set.copyOf(waiting);
-    waiting.addAll(silentPlaces());
+    waiting.addAll(silentPositions());
     waiting.sort(ORDER);
-    return planner().count(waiting, known::contains, places(peer -> peer.isOffered).size());
+    return planner().count(waiting, known::contains, positions(peer -> peer.isOffered).size());
   }
 
   /** Returns the possible positions of the nodes that have not responded. */
-  List<NodePosition> silentPlaces() {
-    List<NodePosition> places = new ArrayList<>();
+  List<NodePosition> silentPositions() {
+    List<NodePosition> positions = new ArrayList<>();
     for (Peer peer : all.values()) {
       if (peer.isSilent()) {
         for (boolean usesKey : List.of(true, false)) {
-          places.add(peer.place(Window.position(peer.name, key, usesKey)));
+          positions.add(peer.nodePosition(Window.position(peer.name, key, usesKey)));
         }
       }
     }
-    return places;
+    return positions;
   }
 
   /** Returns the position of the node that precedes the given one. */
-  String before(NodePosition place) {
-    List<NodePosition> all = silentPlaces();
-    all.addAll(places(peer -> true));
+  String before(NodePosition node) {
+    List<NodePosition> all = silentPositions();
+    all.addAll(positions(peer -> true));
     return all.stream()
         .map(NodePosition::position)
-        .filter(position -> position.compareTo(place.position()) < 0)
+        .filter(position -> position.compareTo(node.position()) < 0)
         .max(Comparator.naturalOrder())
         .orElse(Window.FIRST);
   }
@@ -288,7 +287,7 @@ final class Peers {
   BatchPlanner allInUse() {
     return new BatchPlanner(
         all.values().stream()
-            .map(peer -> peer.isOffered ? peer.place().inUse() : peer.place())
+            .map(peer -> peer.isOffered ? peer.nodePosition().inUse() : peer.nodePosition())
             .toList());
   }
 }

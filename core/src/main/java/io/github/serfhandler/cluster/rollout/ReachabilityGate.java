@@ -130,20 +130,20 @@ final class ReachabilityGate {
    * @param askedAt when the query was sent
    */
   void answered(String node, BatchResponse answer, long askedAt, Rollout rollout) {
-    boolean isLent = answer.state() == State.LENT && rollout.failure().isEmpty();
+    boolean isStaged = answer.state() == State.LENT && rollout.failure().isEmpty();
     StagedNode trial =
-        isLent
+        isStaged
             ? trials.computeIfAbsent(node, name -> new StagedNode(name, askedAt))
             : trials.get(node);
     long now = host.nanoTime();
     if (trial == null) {
       rollout.answered(node, answer, now);
-    } else if (isLent && answer.isHealthyFor(0)) {
+    } else if (isStaged && answer.isHealthyFor(0)) {
       trial.held = answer;
     } else {
       trial.held = null;
       trial.doubtedAt = null;
-      trial.isSlow |= isLent && now - trial.stagedAt >= SLOW_NANOS;
+      trial.isSlow |= isStaged && now - trial.stagedAt >= SLOW_NANOS;
       rollout.answered(node, trial.explain(answer, now), now);
     }
   }

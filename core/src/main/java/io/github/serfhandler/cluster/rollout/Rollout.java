@@ -265,7 +265,7 @@ public final class Rollout {
     current = current.stream().filter(peer -> peers.get(peer.name) != null).toList();
   }
 
-  /** Sets the members that run only Serf. They are not queried and get no place in a batch. */
+  /** Sets the members that run only Serf. They are not queried and belong to no batch. */
   void serfOnly(Set<String> names) {
     peers.all().forEach(peer -> peer.hasOnlySerf = peer.isNew && names.contains(peer.name));
   }
@@ -512,7 +512,7 @@ public final class Rollout {
 
   /** Returns the nodes on which the version may still be staged. */
   public List<String> stagedNodes() {
-    return peers.places(peer -> peer.isOffered).stream().map(NodePosition::node).toList();
+    return peers.positions(peer -> peer.isOffered).stream().map(NodePosition::node).toList();
   }
 
   /** Advances the state machine and returns the caller's next action. */
@@ -667,7 +667,7 @@ public final class Rollout {
       phase = Phase.ENDED;
       return;
     }
-    List<NodePosition> stagedNodes = peers.places(peer -> peer.isOffered);
+    List<NodePosition> stagedNodes = peers.positions(peer -> peer.isOffered);
     String last =
         stagedNodes.isEmpty() ? Window.FIRST : stagedNodes.get(stagedNodes.size() - 1).position();
     window = new Window(last, last, last);
@@ -822,11 +822,11 @@ public final class Rollout {
       }
     }
     current.forEach(peer -> peer.isOffered = false);
-    List<NodePosition> stagedNodes = new ArrayList<>(peers.places(peer -> peer.isOffered));
+    List<NodePosition> stagedNodes = new ArrayList<>(peers.positions(peer -> peer.isOffered));
     boolean hasBegun = !window.equals(Window.TAKEOVER);
     if (hasBegun || !stagedNodes.isEmpty()) { // Silent nodes may have staged the version too.
-      peers.silentPlaces().stream()
-          .filter(place -> place.position().compareTo(window.after()) <= 0)
+      peers.silentPositions().stream()
+          .filter(node -> node.position().compareTo(window.after()) <= 0)
           .forEach(stagedNodes::add);
     }
     if (stagedNodes.isEmpty()) {
@@ -836,7 +836,7 @@ public final class Rollout {
     stagedNodes.sort(Peers.ORDER.reversed());
     // Nodes on which the version is unhealthy roll back together, since that removes no capacity.
     List<NodePosition> broken =
-        stagedNodes.stream().takeWhile(place -> isBroken(place.node())).toList();
+        stagedNodes.stream().takeWhile(node -> isBroken(node.node())).toList();
     List<NodePosition> chosen =
         broken.isEmpty()
             ? peers
@@ -849,7 +849,7 @@ public final class Rollout {
             .filter(peer -> peer.isAlive && isBroken(peer.name) && !next.contains(peer.name))
             .toList();
     boolean isLast =
-        peers.places(peer -> next.contains(peer.name)).stream()
+        peers.positions(peer -> next.contains(peer.name)).stream()
             .anyMatch(peers.planner()::isLastInRotation);
     if (!isLate && (isLast || !others.isEmpty())) {
       return others;

@@ -2,7 +2,7 @@ package io.github.serfhandler.cluster.rollout;
 
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
 import io.github.serfhandler.config.LentVersion;
-import io.github.serfhandler.config.RolloutProgress.Place;
+import io.github.serfhandler.config.RolloutProgress.NodeState;
 import io.github.serfhandler.config.Version;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -149,12 +149,12 @@ public final class RolloutParticipant {
    * Returns this node's position and state in the rolling update of the given version number, for
    * display.
    */
-  Place place(long number) {
+  NodeState nodeState(long number) {
     return stagedVersion == null || stagedVersion.version().number() != number
-        ? new Place(position, Place.WAITS)
-        : new Place(
+        ? new NodeState(position, NodeState.WAITS)
+        : new NodeState(
             stagedVersion.position(),
-            stagedVersion.isReturned() ? Place.RETURNED : stagedVersion.turn());
+            stagedVersion.isReturned() ? NodeState.RETURNED : stagedVersion.batch());
   }
 
   /** Returns whether a version is currently staged. */
@@ -166,12 +166,12 @@ public final class RolloutParticipant {
    * Processes a query from a publisher.
    *
    * @param published the newest published version on this node; null if there is none
-   * @param place this node's {@link Window#position}; only the first value for a version is used,
+   * @param sortKey this node's {@link Window#position}; only the first value for a version is used,
    *     so that the order is stable
    * @param rejected why this node rejects the version; empty if it accepts it
    */
   public Action onQuery(
-      BatchQuery query, @Nullable Version published, String place, String rejected, long now) {
+      BatchQuery query, @Nullable Version published, String sortKey, String rejected, long now) {
     published(published);
     Version next = query.version();
     if (published != null && next.number() <= published.number()) {
@@ -196,7 +196,7 @@ public final class RolloutParticipant {
     }
     if (!next.equals(asked)) {
       asked = next;
-      position = place;
+      position = sortKey;
       rejection = rejected;
     } else if (!query.publisher().equals(askedBy)) {
       // Another publisher is retrying, and a validation rule may give a different result.
@@ -249,7 +249,7 @@ public final class RolloutParticipant {
    * requests and manual aborts belong to no batch.
    */
   private static boolean isOfEarlierBatch(BatchQuery query, LentVersion last) {
-    return !query.version().deleted() && query.batch() > 0 && query.batch() < last.turn();
+    return !query.version().deleted() && query.batch() > 0 && query.batch() < last.batch();
   }
 
   /** Clears the staged version if that version or a newer one has been published. */
@@ -342,11 +342,11 @@ public final class RolloutParticipant {
    * Returns the nanoseconds until the staged version must be rolled back unless a message arrives.
    */
   public long remaining(long now) {
-    int turn =
-        stagedVersion == null || healthySince == null ? 1 : Math.max(1, stagedVersion.turn());
+    int batch =
+        stagedVersion == null || healthySince == null ? 1 : Math.max(1, stagedVersion.batch());
     return heardAt
         + PUBLISHER_TIMEOUT.toNanos()
-        + (turn - 1) * Math.max(timeout, ROLLBACK_INTERVAL.toNanos())
+        + (batch - 1) * Math.max(timeout, ROLLBACK_INTERVAL.toNanos())
         - now;
   }
 
@@ -433,7 +433,7 @@ public final class RolloutParticipant {
         last != null && state != State.READY && state != State.REJECTED && state != State.OTHER;
     return last != null && isAboutLast
         ? new BatchResponse(
-            state, last.position().startsWith(Window.FIRST), last.turn(), seconds, why)
+            state, last.position().startsWith(Window.FIRST), last.batch(), seconds, why)
         : new BatchResponse(state, position.startsWith(Window.FIRST), 0, seconds, why);
   }
 }

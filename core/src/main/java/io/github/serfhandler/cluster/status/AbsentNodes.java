@@ -36,11 +36,11 @@ public final class AbsentNodes {
    * several alive nodes share is no evidence of a rename.
    */
   public static Set<String> renamed(Catalog catalog) {
-    Map<String, List<String>> places = alive(catalog);
+    Map<String, List<String>> byAddress = alive(catalog);
     Set<String> names = new HashSet<>();
     for (Node node : catalog.nodes()) {
       if (node.status() == MemberStatus.FAILED
-          && places.getOrDefault(KnownNodes.addressOf(node), List.of()).size() == 1) {
+          && byAddress.getOrDefault(KnownNodes.addressOf(node), List.of()).size() == 1) {
         names.add(node.name());
       }
     }
@@ -53,9 +53,9 @@ public final class AbsentNodes {
    */
   static Set<String> justRenamed(Catalog catalog, Set<String> silent) {
     Set<String> names = new HashSet<>();
-    for (List<String> place : alive(catalog).values()) {
-      if (place.size() == 2 && !silent.containsAll(place)) {
-        place.stream().filter(silent::contains).forEach(names::add);
+    for (List<String> sharing : alive(catalog).values()) {
+      if (sharing.size() == 2 && !silent.containsAll(sharing)) {
+        sharing.stream().filter(silent::contains).forEach(names::add);
       }
     }
     return names;
@@ -63,15 +63,15 @@ public final class AbsentNodes {
 
   /** Returns the names of the alive members, grouped by the address of their Serf agent. */
   private static Map<String, List<String>> alive(Catalog catalog) {
-    Map<String, List<String>> places = new HashMap<>();
+    Map<String, List<String>> byAddress = new HashMap<>();
     for (Node node : catalog.nodes()) {
       if (node.status() == MemberStatus.ALIVE && node.addr() != null) {
-        places
-            .computeIfAbsent(KnownNodes.addressOf(node), place -> new ArrayList<>(1))
+        byAddress
+            .computeIfAbsent(KnownNodes.addressOf(node), address -> new ArrayList<>(1))
             .add(node.name());
       }
     }
-    return places;
+    return byAddress;
   }
 
   /**

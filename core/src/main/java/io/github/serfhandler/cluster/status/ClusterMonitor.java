@@ -560,7 +560,7 @@ public final class ClusterMonitor
             seen.catalog(),
             nodes,
             own == null ? Map.of() : own.read(products),
-            own == null ? "" : own.fleet(products),
+            own == null ? "" : own.cluster(products),
             own == null ? List.of() : own.rollouts())
         .withObservations(!reach.uses().isEmpty(), problems.found())
         .payload();

@@ -96,18 +96,18 @@ public record ClusterStatus(
    * Returns the nodes whose {@code config.fleet} differs from that of the majority, so that they
    * accept different signed configuration.
    */
-  private Set<String> nodesOfOtherFleet() {
-    Map<String, Set<String>> fleets = new TreeMap<>();
+  private Set<String> nodesOfOtherCluster() {
+    Map<String, Set<String>> clusters = new TreeMap<>();
     answers.forEach(
         (node, status) -> {
-          if (!status.fleet().isEmpty()) {
-            fleets.computeIfAbsent(status.fleet(), of -> new TreeSet<>()).add(node);
+          if (!status.cluster().isEmpty()) {
+            clusters.computeIfAbsent(status.cluster(), of -> new TreeSet<>()).add(node);
           }
         });
     Set<String> most =
-        fleets.values().stream().max(Comparator.comparingInt(Set::size)).orElse(Set.of());
+        clusters.values().stream().max(Comparator.comparingInt(Set::size)).orElse(Set.of());
     Set<String> others = new TreeSet<>();
-    fleets.values().stream().filter(nodes -> !nodes.equals(most)).forEach(others::addAll);
+    clusters.values().stream().filter(nodes -> !nodes.equals(most)).forEach(others::addAll);
     return others;
   }
 
@@ -252,8 +252,8 @@ public record ClusterStatus(
               }
             });
     addForgotten(snapshot, problems);
-    Set<String> nodesOfOtherFleet = nodesOfOtherFleet();
-    if (!nodesOfOtherFleet.isEmpty()) {
+    Set<String> nodesOfOtherCluster = nodesOfOtherCluster();
+    if (!nodesOfOtherCluster.isEmpty()) {
       problems.add(
           Problem.critical(
                   ProblemCode.FLEET_MISMATCH,
@@ -262,7 +262,7 @@ public record ClusterStatus(
               .fix(
                   "set the same name on all nodes; if two clusters have joined by mistake, give each"
                       + " its own encrypt_key")
-              .on(nodesOfOtherFleet));
+              .on(nodesOfOtherCluster));
     }
     answers.forEach(
         (node, status) -> {

@@ -105,8 +105,8 @@ public final class ConfigFreshness implements Replica.Listener {
    * Returns the {@code config.fleet} identity whose signed configuration this node accepts; empty
    * if there is none.
    */
-  synchronized String fleet(Set<String> products) {
-    return status(products).flatMap(ConfigStatus::fleet).orElse("");
+  synchronized String cluster(Set<String> products) {
+    return status(products).flatMap(ConfigStatus::cluster).orElse("");
   }
 
   @GuardedBy("this")

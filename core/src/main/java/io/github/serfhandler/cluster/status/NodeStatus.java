@@ -38,8 +38,8 @@ import java.util.stream.Stream;
  * @param failed the members that the node sees as failed
  * @param keys a summary of the node's configuration by product; products that do not fit are
  *     omitted
- * @param fleet the {@code config.fleet} identity whose signed configuration the node accepts; empty
- *     if it accepts any
+ * @param cluster the {@code config.fleet} identity whose signed configuration the node accepts;
+ *     empty if it accepts any
  * @param rollouts the rolling updates in progress that the node knows of
  * @param isConsumer whether the node consumes services and therefore has a response to {@link
  *     ConsumerReports#QUERY}
@@ -52,7 +52,7 @@ public record NodeStatus(
     int omittedProblems,
     FailedMembers failed,
     Map<String, Keys> keys,
-    String fleet,
+    String cluster,
     List<RolloutProgress> rollouts,
     boolean isConsumer,
     Map<String, Long> found) {
@@ -136,7 +136,7 @@ public record NodeStatus(
       int omittedProblems,
       FailedMembers failed,
       Map<String, Keys> keys,
-      String fleet,
+      String cluster,
       List<RolloutProgress> rollouts) {
     this(
         version,
@@ -144,7 +144,7 @@ public record NodeStatus(
         omittedProblems,
         failed,
         keys,
-        fleet,
+        cluster,
         rollouts,
         /* isConsumer= */ false,
         Map.of());
@@ -161,7 +161,7 @@ public record NodeStatus(
       }
     }
     return new NodeStatus(
-        version, problems, omittedProblems, failed, keys, fleet, rollouts, usesServices, fitting);
+        version, problems, omittedProblems, failed, keys, cluster, rollouts, usesServices, fitting);
   }
 
   /**
@@ -175,7 +175,7 @@ public record NodeStatus(
       Catalog catalog,
       KnownNodes known,
       Map<String, Keys> keys,
-      String fleet,
+      String cluster,
       List<RolloutProgress> rollouts) {
     Map<String, Keys> fitting = new TreeMap<>();
     int room = MAX_KEYS_BYTES;
@@ -201,7 +201,7 @@ public record NodeStatus(
       }
     }
     NodeStatus none =
-        new NodeStatus(version, List.of(), problems.size(), failed, fitting, fleet, first);
+        new NodeStatus(version, List.of(), problems.size(), failed, fitting, cluster, first);
     for (int max = WHOLE_TEXT; max > MAX_TEXT; max -= MAX_TEXT) {
       NodeStatus all = none.with(problems, max);
       if (all.omittedProblems == 0) {
@@ -222,7 +222,7 @@ public record NodeStatus(
       List<Problem> more = new ArrayList<>(status.problems);
       more.add(shorten(problem, maxText));
       NodeStatus next =
-          new NodeStatus(version, more, all.size() - more.size(), failed, keys, fleet, rollouts);
+          new NodeStatus(version, more, all.size() - more.size(), failed, keys, cluster, rollouts);
       if (next.payload(0).length > MAX_BYTES) {
         break;
       }
@@ -284,8 +284,8 @@ public record NodeStatus(
     if (failed.more()) {
       json.put("more", true);
     }
-    if (!fleet.isEmpty()) {
-      json.put("fleet", fleet);
+    if (!cluster.isEmpty()) {
+      json.put("fleet", cluster);
     }
     if (!rollouts.isEmpty()) {
       json.put("rollouts", JsonArray.of(rollouts.stream().map(RolloutProgress::json).toList()));

@@ -159,10 +159,10 @@ public final class StatusQuery {
         // A person is waiting, and the silent nodes have already had the full timeout.
         again.removeAll(first.silent());
       }
-      Map<String, InetSocketAddress> places = known.socketAddresses(first.silent());
-      try (ConnectProbe<String> silent = new ConnectProbe<>(places)) {
+      Map<String, InetSocketAddress> endpoints = known.socketAddresses(first.silent());
+      try (ConnectProbe<String> silent = new ConnectProbe<>(endpoints)) {
         add(nodes.only(question, again));
-        found.putAll(ports(places.keySet(), silent.await(CONNECT_TIMEOUT)));
+        found.putAll(ports(endpoints.keySet(), silent.await(CONNECT_TIMEOUT)));
       }
       return status(found);
     }

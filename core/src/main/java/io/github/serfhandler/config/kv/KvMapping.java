@@ -73,14 +73,14 @@ public record KvMapping(Key key, JsonObject content) {
           "a key must have 1 to %d characters and must not start with a slash; rename %s"
               .formatted(PlainPair.MAX_NAME, SafeText.quote(name)));
     }
-    List<Key> places =
+    List<Key> candidates =
         Stream.concat(folderProduct(name, products).stream(), Stream.of(defaultProduct))
             .filter(product -> !product.isEmpty())
             .map(product -> PlainPair.key(product, name))
             .toList();
     Optional<Key> stored =
         Stream.concat(
-                places.stream(),
+                candidates.stream(),
                 products.stream().sorted().map(product -> PlainPair.key(product, name)))
             .filter(exists)
             .findFirst();
@@ -100,12 +100,12 @@ public record KvMapping(Key key, JsonObject content) {
         }
       }
     }
-    if (places.isEmpty()) {
+    if (candidates.isEmpty()) {
       throw new RejectedException(
           "this node has no product in which to store %s; set the products tag of its Serf agent"
               .formatted(SafeText.quote(name)));
     }
-    return new KvMapping(places.get(0), pair.content());
+    return new KvMapping(candidates.get(0), pair.content());
   }
 
   private static JsonObject configuration(PlainPair pair) {

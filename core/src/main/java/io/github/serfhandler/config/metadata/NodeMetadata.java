@@ -93,12 +93,12 @@ public record NodeMetadata(
 
   /** Returns the JSON form that {@link #of} reads. */
   public JsonObject content() {
-    JsonObject.Builder places = JsonObject.builder();
-    instances.forEach((instanceId, instance) -> places.put(instanceId, instance.content()));
+    JsonObject.Builder byId = JsonObject.builder();
+    instances.forEach((instanceId, instance) -> byId.put(instanceId, instance.content()));
     return JsonObject.builder()
         .put("node", node)
         .put("service", service)
-        .put("instances", places.build())
+        .put("instances", byId.build())
         .build();
   }
 
@@ -109,14 +109,14 @@ public record NodeMetadata(
   public static Optional<NodeMetadata> of(Key key, JsonObject content) {
     if (!(content.member("node").orElse(null) instanceof JsonText node)
         || !(content.member("service").orElse(null) instanceof JsonText service)
-        || !(content.member("instances").orElse(null) instanceof JsonObject places)
+        || !(content.member("instances").orElse(null) instanceof JsonObject byId)
         || !NameRules.isLegal(service.asText())
-        || places.size() > MAX_INSTANCES
+        || byId.size() > MAX_INSTANCES
         || !key(key.product(), node.asText(), service.asText()).equals(key)) {
       return Optional.empty();
     }
     SortedMap<String, InstanceMetadata> instances = new TreeMap<>();
-    for (Map.Entry<String, JsonValue> entry : places.members().entrySet()) {
+    for (Map.Entry<String, JsonValue> entry : byId.members().entrySet()) {
       if (entry.getValue() instanceof JsonObject instance) {
         instances.put(entry.getKey(), InstanceMetadata.of(instance));
       }

@@ -70,7 +70,7 @@ public final class LocalPublisher {
     if (known.isPresent() && known.get().hasContentOf(update) && replica.isAccepted(key)) {
       return true; // Nothing to change.
     }
-    if (replica.requiresTurns(key)) {
+    if (replica.requiresRollout(key)) {
       throw new RejectedException(
           "changes to %s require a rolling update (config.rolling); run: serf-handler config %s"
               .formatted(

@@ -1,6 +1,6 @@
 package io.github.serfhandler.config.publish;
 
-import io.github.serfhandler.config.FleetIdentity;
+import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
@@ -32,12 +32,12 @@ public final class SigningKey {
 
   private final String name;
   private final PrivateKey key;
-  private final String fleet;
+  private final String cluster;
 
-  private SigningKey(String name, PrivateKey key, String fleet) {
+  private SigningKey(String name, PrivateKey key, String cluster) {
     this.name = name;
     this.key = key;
-    this.fleet = fleet;
+    this.cluster = cluster;
   }
 
   /**
@@ -72,7 +72,7 @@ public final class SigningKey {
 
   /**
    * Parses the text of a private key. The key signs for a random cluster identity until {@link
-   * #forFleet} is used.
+   * #forCluster} is used.
    *
    * @throws IllegalArgumentException if the text is invalid; the message does not quote the text
    */
@@ -87,15 +87,15 @@ public final class SigningKey {
       byte[] encoded = Base64.getDecoder().decode(lines[1].substring(colon + 1).strip());
       KeyFactory factory = KeyFactory.getInstance("Ed25519");
       PrivateKey key = factory.generatePrivate(new PKCS8EncodedKeySpec(encoded));
-      return new SigningKey(name, key, FleetIdentity.random());
+      return new SigningKey(name, key, ClusterIdentity.random());
     } catch (GeneralSecurityException | IllegalArgumentException | RejectedException e) {
       // The cause is omitted because it may quote the secret.
       throw new IllegalArgumentException(RULE);
     }
   }
 
-  /** Returns a copy that signs updates for the cluster with the given {@link FleetIdentity}. */
-  public SigningKey forFleet(String identity) {
+  /** Returns a copy that signs updates for the cluster with the given {@link ClusterIdentity}. */
+  public SigningKey forCluster(String identity) {
     return new SigningKey(name, key, identity);
   }
 
@@ -103,8 +103,8 @@ public final class SigningKey {
    * Returns a copy that signs in the legacy format, which names no cluster. Nodes accept such
    * signatures as long as {@code config.fleet} is not set.
    */
-  public SigningKey withoutFleet() {
-    return new SigningKey(name, key, SignatureFormat.NO_FLEET);
+  public SigningKey withoutCluster() {
+    return new SigningKey(name, key, SignatureFormat.NO_CLUSTER);
   }
 
   /** Returns the update with a signature of this key. */
@@ -115,7 +115,7 @@ public final class SigningKey {
   /**
    * Returns the signature for a staged, unpublished version.
    *
-   * @param batchScope the nodes that may stage the version; see {@link Trust#checkTurn}
+   * @param batchScope the nodes that may stage the version; see {@link Trust#checkBatch}
    */
   public String signBatch(Key configKey, Version version, String batchScope) {
     return sign(configKey, version, batchScope);
@@ -125,8 +125,8 @@ public final class SigningKey {
     try {
       Signature signer = Signature.getInstance("Ed25519");
       signer.initSign(key);
-      signer.update(SignatureFormat.signedBytes(fleet, configKey, version, batchScope));
-      return SignatureFormat.format(fleet, signer.sign());
+      signer.update(SignatureFormat.signedBytes(cluster, configKey, version, batchScope));
+      return SignatureFormat.format(cluster, signer.sign());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("cannot sign with the key " + name, e);
     }

@@ -177,12 +177,12 @@ public final class PeerFetcher implements AutoCloseable {
   /** Returns the address of a member's peer port; null if it has none. */
   public static @Nullable InetSocketAddress address(Member member) {
     InetAddress own = member.addr();
-    Matcher place = ENDPOINT.matcher(member.tag(TAG));
-    if (own == null || !place.matches() || Integer.parseInt(place.group(2)) > Addresses.MAX_PORT) {
+    Matcher tag = ENDPOINT.matcher(member.tag(TAG));
+    if (own == null || !tag.matches() || Integer.parseInt(tag.group(2)) > Addresses.MAX_PORT) {
       return null;
     }
-    return place.group(1) == null || own.equals(Addresses.parse(place.group(1)))
-        ? new InetSocketAddress(own, Integer.parseInt(place.group(2)))
+    return tag.group(1) == null || own.equals(Addresses.parse(tag.group(1)))
+        ? new InetSocketAddress(own, Integer.parseInt(tag.group(2)))
         : null;
   }
 

@@ -120,7 +120,7 @@ public final class Rules implements UpdateValidator {
    * that serf-handler publishes never needs a rolling update, because no application reads it.
    */
   @Override
-  public boolean requiresTurns(Key key) {
+  public boolean requiresRollout(Key key) {
     for (Rule rule : rules) {
       if (rule.rolling().isPresent() && rule.match().matches(key)) {
         return rule.rolling().get() && !key.name().startsWith(SharedMetadata.KEY_PREFIX);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * requires: {@code /rate must be a number, not a string}. Immutable.
  */
 final class SchemaErrors {
-  private static final int MAX_PLACES = 3;
+  private static final int MAX_ERRORS = 3;
   private static final int MAX_LENGTH = 200;
   private static final int MAX_WANTED = 80;
 
@@ -110,18 +110,18 @@ final class SchemaErrors {
   }
 
   String line(List<Error> errors, JsonValue content) {
-    Set<String> places = new LinkedHashSet<>();
+    Set<String> messages = new LinkedHashSet<>();
     for (Error error : errors) {
       if (!SUMMARIES.contains(keyword(error))) {
-        places.add(describe(error, content));
+        messages.add(describe(error, content));
       }
     }
-    if (places.isEmpty()) {
-      places.add(describe(errors.get(0), content));
+    if (messages.isEmpty()) {
+      messages.add(describe(errors.get(0), content));
     }
-    String line = String.join("; ", places.stream().limit(MAX_PLACES).toList());
-    if (places.size() > MAX_PLACES) {
-      line += " and " + (places.size() - MAX_PLACES) + " more";
+    String line = String.join("; ", messages.stream().limit(MAX_ERRORS).toList());
+    if (messages.size() > MAX_ERRORS) {
+      line += " and " + (messages.size() - MAX_ERRORS) + " more";
     }
     return shortened(line, MAX_LENGTH);
   }

@@ -509,8 +509,8 @@ final class GroupCommand {
     if (reason.isEmpty()) {
       Long start = slot;
       long seconds = start == null ? 0 : (start - now()) / 1_000_000_000;
-      String turn = seconds > 0 ? ", which is scheduled on this node in " + seconds + " s" : "";
-      reason = Reason.of(Code.WAITING, "", this + turn);
+      String delay = seconds > 0 ? ", which is scheduled on this node in " + seconds + " s" : "";
+      reason = Reason.of(Code.WAITING, "", this + delay);
     }
     return last.progress.and(new Progress(Progress.Stage.UNDER_WAY, reason));
   }

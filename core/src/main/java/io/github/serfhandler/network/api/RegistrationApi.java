@@ -255,11 +255,11 @@ public final class RegistrationApi implements AutoCloseable {
     return names
         .resolveAddress(host, by(request))
         .thenApply(
-            place ->
+            resolved ->
                 withHttpErrors(
                     () -> {
                       RegistrationBody body = RegistrationBody.of(request.body());
-                      register(request.sender(), body, product, place, isReplacing);
+                      register(request.sender(), body, product, resolved, isReplacing);
                       reportUnknown(request, /* isCheck= */ false);
                       if (!host.isEmpty() && Addresses.parse(host) == null) {
                         names.startRefreshing();
@@ -272,11 +272,11 @@ public final class RegistrationApi implements AutoCloseable {
       Sender sender,
       RegistrationBody body,
       String product,
-      HostNames.ResolvedAddress place,
+      HostNames.ResolvedAddress resolved,
       boolean isReplacing) {
     synchronized (openAccess) {
-      LocalService registered = body.service(product, place.address());
-      if (!place.isKnown()) {
+      LocalService registered = body.service(product, resolved.address());
+      if (!resolved.isKnown()) {
         registered = atLastAddress(body, registered);
       }
       LocalService service =

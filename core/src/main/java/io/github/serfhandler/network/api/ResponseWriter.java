@@ -237,14 +237,14 @@ public final class ResponseWriter {
 
   /** Writes an instance's tagged addresses, if it has any. */
   private static void taggedAddresses(
-      Utf8Buffer out, String name, Map<String, TaggedAddress> places) {
-    if (!places.isEmpty()) {
+      Utf8Buffer out, String name, Map<String, TaggedAddress> addresses) {
+    if (!addresses.isEmpty()) {
       object(
           out.ascii(name),
-          places,
-          place -> {
-            out.ascii("{\"Address\":").quoted(place.address());
-            out.ascii(",\"Port\":").number(place.port()).ascii('}');
+          addresses,
+          tagged -> {
+            out.ascii("{\"Address\":").quoted(tagged.address());
+            out.ascii(",\"Port\":").number(tagged.port()).ascii('}');
           });
     }
   }

@@ -35,13 +35,13 @@ public final class Dashboard implements AutoCloseable {
   /**
    * The settings of the dashboard. Immutable.
    *
-   * @param fleet the name of the cluster; empty if it has none
+   * @param monitor the name of the cluster; empty if it has none
    * @param isSigned whether this node accepts only signed configuration
    * @param showsContents whether the page may show configuration values
    * @param plainFiles the files that are written without a check or a reload
    */
   public record Options(
-      String fleet, boolean isSigned, boolean showsContents, List<Path> plainFiles) {
+      String cluster, boolean isSigned, boolean showsContents, List<Path> plainFiles) {
     public Options {
       plainFiles = List.copyOf(plainFiles);
     }
@@ -66,7 +66,7 @@ public final class Dashboard implements AutoCloseable {
    * @param work supplies the status of this node's files, handlers, sources and rolling updates
    * @param services the services of this node
    * @param agent returns a new connection to the Serf agent
-   * @param fleet queries the other nodes
+   * @param monitor queries the other nodes
    */
   public Dashboard(
       Options options,
@@ -76,7 +76,7 @@ public final class Dashboard implements AutoCloseable {
       Supplier<LocalStatus> work,
       LocalServices services,
       Supplier<SerfClient> agent,
-      ClusterMonitor fleet,
+      ClusterMonitor monitor,
       History history,
       Clock clock,
       System.Logger log) {
@@ -86,12 +86,12 @@ public final class Dashboard implements AutoCloseable {
     this.others = new PeerQueries(agent, System::nanoTime);
     this.state =
         new PageState(
-            options.fleet(),
+            options.cluster(),
             options.isSigned(),
             StaticFiles.version(),
             new LocalSections(work, services, options.plainFiles()),
             problems,
-            fleet,
+            monitor,
             history,
             new HistoryFile(new FileStore(clock, notice -> {}), configuration.folder(), log),
             clock,

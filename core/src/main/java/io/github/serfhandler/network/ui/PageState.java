@@ -58,7 +58,7 @@ final class PageState implements AutoCloseable {
   private final boolean isSigned;
   private final String page;
   private final ProblemList problems;
-  private final ClusterMonitor fleet;
+  private final ClusterMonitor monitor;
   private final History changes;
   private final HistoryFile historyFile;
   private final Clock clock;
@@ -96,7 +96,7 @@ final class PageState implements AutoCloseable {
       String page,
       LocalSections local,
       ProblemList problems,
-      ClusterMonitor fleet,
+      ClusterMonitor monitor,
       History changes,
       HistoryFile historyFile,
       Clock clock,
@@ -106,7 +106,7 @@ final class PageState implements AutoCloseable {
     this.page = page;
     this.local = local;
     this.problems = problems;
-    this.fleet = fleet;
+    this.monitor = monitor;
     this.changes = changes;
     this.historyFile = historyFile;
     this.clock = clock;
@@ -116,7 +116,7 @@ final class PageState implements AutoCloseable {
     this.executor = WorkerThread.executor("dashboard", Integer.MAX_VALUE);
     this.data = new IndexedData<>(new Overview(Map.of()), started, executor);
     executor.execute(() -> historyFile.read().ifPresent(this::restore));
-    fleet.reasons().onChange(() -> executor.execute(this::update));
+    monitor.reasons().onChange(() -> executor.execute(this::update));
     changes.onChange(() -> executor.execute(this::update));
     problems.onEvaluated(() -> executor.execute(this::update));
   }
@@ -142,7 +142,7 @@ final class PageState implements AutoCloseable {
 
   /** Returns the sections that changed after the query's index, waiting until there are any. */
   CompletionStage<ServerResponse> await(BlockingQuery wait) {
-    fleet.requestStatus(/* isUrgent= */ true);
+    monitor.requestStatus(/* isUrgent= */ true);
     long known = data.known(wait.index());
     return data.await(ALL, wait).thenApply(version -> answer(version, known));
   }
@@ -215,10 +215,10 @@ final class PageState implements AutoCloseable {
 
     sections.put("agentLost", Section.of(JsonValue.of(agentLost)));
     sections.put("problems", Section.of(found, Problem::json));
-    sections.put("uses", ServiceSections.uses(fleet.uses()));
+    sections.put("uses", ServiceSections.uses(monitor.uses()));
     sections.putAll(local.collect());
     if (snapshot != null) {
-      DownReasons why = fleet.reasons().reasons(snapshot.catalog());
+      DownReasons why = monitor.reasons().reasons(snapshot.catalog());
 
       sections.put("reasons", new Section(why, out -> why.json(Reason::text).writeTo(out)));
       sections.put(

@@ -16,7 +16,7 @@ import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.config.RolloutProgress.Place;
+import io.github.serfhandler.config.RolloutProgress.NodeState;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.config.legacy.LegacyStatusFormat;
 import io.github.serfhandler.json.JsonArray;
@@ -103,8 +103,7 @@ final class PeerQueries {
    * Queries all nodes of a product for their position in its rolling update. A product has one
    * rolling update at a time, which may cover several keys.
    *
-   * @return {@code [NAME, TURN, POSITION]} for each node that reports its {@link Place} in time,
-   *     where TURN is its batch
+   * @return {@code [NAME, BATCH, POSITION]} for each node that reports its position in time
    */
   JsonValue rolloutPositions(Snapshot snapshot, Key key) {
     List<String> all = alive(snapshot);
@@ -120,24 +119,24 @@ final class PeerQueries {
       new ClusterQuery(client, all)
           .only(question, ofProduct(snapshot, key.product()))
           .decode(Queries.STATUS)
-          .forEach((name, status) -> place(status, key).ifPresent(at -> rows.add(turn(name, at))));
+          .forEach((name, status) -> state(status, key).ifPresent(at -> rows.add(row(name, at))));
     }
     return JsonArray.of(rows);
   }
 
-  private static JsonArray turn(String name, Place place) {
+  private static JsonArray row(String name, NodeState state) {
     return JsonArray.of(
-        JsonValue.of(name), JsonValue.of(place.turn()), JsonValue.of(place.position()));
+        JsonValue.of(name), JsonValue.of(state.batch()), JsonValue.of(state.position()));
   }
 
-  private static Optional<Place> place(NodeStatus status, Key key) {
+  private static Optional<NodeState> state(NodeStatus status, Key key) {
     return status.rollouts().stream()
         .filter(rollout -> rollout.key().product().equals(key.product()))
         // A response may not have room for all keys, and a key that was rolled back is still listed
         // briefly.
         .min(Comparator.comparing(rollout -> !rollout.key().equals(key)))
-        .map(RolloutProgress::place)
-        .filter(place -> !place.equals(Place.UNKNOWN));
+        .map(RolloutProgress::own)
+        .filter(state -> !state.equals(NodeState.UNKNOWN));
   }
 
   /** Returns the alive nodes of a product. */

@@ -40,7 +40,7 @@ public final class CheckProfiles {
 
   private static boolean hasPort(CheckSpec check, int port) {
     Probe probe = check.probe();
-    return probe != null && probe.place().getPort() == port;
+    return probe != null && probe.endpoint().getPort() == port;
   }
 
   /** Returns how long the slowest check needs to detect a failure, without its timeouts. */

@@ -348,7 +348,7 @@ public final class CheckRunner implements Closeable {
     }
 
     void start() {
-      String host = probe.place().getHostString();
+      String host = probe.endpoint().getHostString();
       InetAddress literal = Addresses.parse(host.replaceAll("^\\[|]$", ""));
       if (literal == null) {
         deadline = System.nanoTime() + spec.timeout().toNanos();
@@ -396,7 +396,7 @@ public final class CheckRunner implements Closeable {
       classify(failure);
       InetAddress address = addresses.poll();
       if (address == null && loopbackResult != null && failure instanceof ConnectException) {
-        end(CheckResult.of(HealthStatus.CRITICAL, refusal(probe.place())));
+        end(CheckResult.of(HealthStatus.CRITICAL, refusal(probe.endpoint())));
         return;
       } else if (address == null && lacksPorts) {
         end(
@@ -424,7 +424,7 @@ public final class CheckRunner implements Closeable {
         return;
       }
       link = opened;
-      int port = probe.place().getPort();
+      int port = probe.endpoint().getPort();
       boolean isLocal =
           address.isLoopbackAddress()
               || (advertised != null && address.equals(advertised.getAddress()));

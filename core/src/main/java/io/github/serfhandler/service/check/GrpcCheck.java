@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * which this class does not decode. See RFC 9113 for the frames and RFC 7541 for the static header
  * table.
  *
- * @param place the unresolved host and port
+ * @param endpoint the unresolved host and port
  * @param service the gRPC service to check; empty for the server as a whole
  */
-record GrpcCheck(InetSocketAddress place, String service, boolean tls) implements Probe {
+record GrpcCheck(InetSocketAddress endpoint, String service, boolean tls) implements Probe {
   private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
   private static final String PATH = "/grpc.health.v1.Health/Check";
   private static final int MAX_SERVICE = 255;
@@ -67,7 +67,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
 
   @Override
   public Link open(CheckOptions options) throws IOException {
-    return new ProbeConnection(request(), tls ? options.tlsAt(place, "h2") : null);
+    return new ProbeConnection(request(), tls ? options.tlsAt(endpoint, "h2") : null);
   }
 
   @Override
@@ -87,7 +87,7 @@ record GrpcCheck(InetSocketAddress place, String service, boolean tls) implement
     headers.write(0x04); // :path
     text(headers, PATH);
     headers.write(0x01); // :authority
-    text(headers, place.getHostString() + ":" + place.getPort());
+    text(headers, endpoint.getHostString() + ":" + endpoint.getPort());
     headers.writeBytes(new byte[] {0x0f, 0x10}); // content-type
     text(headers, "application/grpc");
     headers.write(0); // A literal header name, which is not in HPACK's static table.

@@ -110,7 +110,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
 
   @Override
   public Link open(CheckOptions options) throws IOException {
-    return new ProbeConnection(request(), isEncrypted() ? options.tlsAt(place(), "") : null);
+    return new ProbeConnection(request(), isEncrypted() ? options.tlsAt(endpoint(), "") : null);
   }
 
   @Override
@@ -157,7 +157,7 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     }
     try {
       URI uri = URI.create(escaped(url));
-      InetSocketAddress unused = place(uri);
+      InetSocketAddress unused = endpoint(uri);
       if ("http".equalsIgnoreCase(uri.getScheme()) || isEncrypted(uri)) {
         return uri;
       }
@@ -191,12 +191,12 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
   }
 
   @Override
-  public InetSocketAddress place() {
-    return place(uri);
+  public InetSocketAddress endpoint() {
+    return endpoint(uri);
   }
 
   /** Returns host and port of a URL. */
-  static InetSocketAddress place(URI uri) {
+  static InetSocketAddress endpoint(URI uri) {
     return HostPort.of(uri, isEncrypted(uri) ? 443 : 80);
   }
 
@@ -254,7 +254,8 @@ public record HttpCheck(URI uri, CheckOptions.Request details, int redirects) im
     }
     try {
       URI next = parse(uri.resolve(escaped(location)).toString());
-      boolean isSameServer = place(next).equals(place(uri)) && isEncrypted(next) == isEncrypted();
+      boolean isSameServer =
+          endpoint(next).equals(endpoint(uri)) && isEncrypted(next) == isEncrypted();
       boolean isRepeated = answer.status() == 307 || answer.status() == 308;
       return Optional.of(
           new HttpCheck(

@@ -56,7 +56,7 @@ public interface Probe {
   }
 
   /** Returns the unresolved host and port to probe. */
-  InetSocketAddress place();
+  InetSocketAddress endpoint();
 
   /**
    * Opens an unconnected socket for this probe. TCP-based probes return a {@link ProbeConnection}.

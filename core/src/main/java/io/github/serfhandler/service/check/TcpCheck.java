@@ -5,7 +5,7 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /** The probe of a tcp check, which passes if the port accepts a connection. Immutable. */
-record TcpCheck(InetSocketAddress place) implements Probe {
+record TcpCheck(InetSocketAddress endpoint) implements Probe {
   static TcpCheck of(String target, CheckOptions options) {
     return new TcpCheck(HostPort.parse(target));
   }

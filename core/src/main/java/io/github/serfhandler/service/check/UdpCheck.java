@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The probe of a udp check. As in Consul, it sends one datagram and fails if the port is reported
  * as unreachable. Any response passes, and so does a timeout. Immutable.
  */
-record UdpCheck(InetSocketAddress place) implements Probe {
+record UdpCheck(InetSocketAddress endpoint) implements Probe {
   static UdpCheck of(String target, CheckOptions options) {
     return new UdpCheck(HostPort.parse(target));
   }

@@ -44,12 +44,12 @@ public final class ServiceJson {
     details
         .taggedAddresses()
         .forEach(
-            (network, place) ->
+            (network, endpoint) ->
                 addresses.put(
                     network,
                     JsonObject.builder()
-                        .put("Address", place.address())
-                        .put("Port", place.port())
+                        .put("Address", endpoint.address())
+                        .put("Port", endpoint.port())
                         .build()));
     if (!details.taggedAddresses().isEmpty()) {
       json.put("TaggedAddresses", addresses.build());

@@ -442,7 +442,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
         Optional<SharedMetadata> shared, SortedMap<String, InstanceMetadata> own) {
       SortedMap<String, InstanceMetadata> shown = new TreeMap<>(registered);
       if (memory.failure != null) {
-        shown.replaceAll((place, metadata) -> InstanceMetadata.NONE);
+        shown.replaceAll((endpoint, metadata) -> InstanceMetadata.NONE);
       }
       return new MetadataPlan.State(shown, shared, own);
     }

@@ -128,16 +128,16 @@ final class AnnouncedTags {
    * Marks the entry for an endpoint as managed by serf-handler, so that it is withdrawn even if
    * someone else announced it.
    */
-  void withdraw(String place) {
-    own = own.withService(place);
+  void withdraw(String endpoint) {
+    own = own.withService(endpoint);
   }
 
   /**
    * Forgets that the service at an endpoint was down. Otherwise, if it registered again before the
    * tags change, it would inherit a failed check.
    */
-  void forgetDown(String place) {
-    knownAt.getOrDefault(place, List.of()).stream()
+  void forgetDown(String endpoint) {
+    knownAt.getOrDefault(endpoint, List.of()).stream()
         .filter(ServiceRegistration::down)
         .forEach(known::remove);
   }
@@ -263,9 +263,9 @@ final class AnnouncedTags {
   private static Stream<ServiceRegistration> takingPrecedence(
       Registration service, List<Registration> all) {
     Owner owner = service.owner();
-    int place = all.indexOf(service);
+    int index = all.indexOf(service);
     return IntStream.range(0, all.size())
-        .filter(i -> i < place || all.get(i).owner().mayChange(owner))
+        .filter(i -> i < index || all.get(i).owner().mayChange(owner))
         .mapToObj(all::get)
         .filter(other -> !owner.mayChange(other.owner()))
         .map(Registration::inCatalog);

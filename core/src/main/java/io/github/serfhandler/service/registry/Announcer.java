@@ -162,10 +162,10 @@ final class Announcer {
    */
   private Set<String> excluded(Map<Registration, TagPlan.State> states) {
     Set<Registration> guests = registrations.guests();
-    Set<String> places = new HashSet<>();
+    Set<String> endpoints = new HashSet<>();
     SharedAddress.byEndpoint(states, guests, drains::isInMaintenance)
         .forEach(
-            (place, address) -> {
+            (endpoint, address) -> {
               Registration last = address.representative();
               List<Registration> deciding =
                   (last.service.port() == 0 ? address.all() : List.of(last))
@@ -174,10 +174,10 @@ final class Announcer {
                           .filter(one -> !guests.contains(one))
                           .toList();
               if (!deciding.isEmpty() && deciding.stream().allMatch(failOpen::isExcluded)) {
-                places.add(place);
+                endpoints.add(endpoint);
               }
             });
-    return places;
+    return endpoints;
   }
 
   /**

@@ -152,11 +152,11 @@ public final class Drainer {
 
   /** Returns the endpoints to wait for, without those that other IDs keep in rotation. */
   private List<String> awaited(List<Registration> named, boolean inUse) {
-    List<String> places = new ArrayList<>(named.stream().map(Registration::endpoint).toList());
+    List<String> endpoints = new ArrayList<>(named.stream().map(Registration::endpoint).toList());
     registrations.effective().stream()
         .filter(one -> !inUse && drains.of(one).isEmpty())
-        .forEach(one -> places.removeIf(one.endpoint()::equals));
-    return places.stream().distinct().toList();
+        .forEach(one -> endpoints.removeIf(one.endpoint()::equals));
+    return endpoints.stream().distinct().toList();
   }
 
   /**

@@ -404,9 +404,9 @@ final class Drains {
         && (service.owner().mayChange(drain.owner()) || !isOfContainer(entryOf(service)));
   }
 
-  private void move(String before, String place) {
-    if (!before.equals(place) && drained.entries().contains(before)) {
-      change(present -> present.renamed(before, place));
+  private void move(String before, String endpoint) {
+    if (!before.equals(endpoint) && drained.entries().contains(before)) {
+      change(present -> present.renamed(before, endpoint));
     }
   }
 

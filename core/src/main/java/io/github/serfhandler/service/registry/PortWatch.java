@@ -107,9 +107,9 @@ final class PortWatch {
         continue;
       }
       hasCheck = true;
-      InetAddress host = localHost(probe.place().getHostString(), node);
-      if (host != null && (found == null || probe.place().getPort() == service.port())) {
-        found = new InetSocketAddress(host, probe.place().getPort());
+      InetAddress host = localHost(probe.endpoint().getHostString(), node);
+      if (host != null && (found == null || probe.endpoint().getPort() == service.port())) {
+        found = new InetSocketAddress(host, probe.endpoint().getPort());
       }
     }
     boolean isAtNode = service.addr() == null || service.addr().equals(node);

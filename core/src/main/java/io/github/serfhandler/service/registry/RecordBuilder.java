@@ -77,7 +77,7 @@ record RecordBuilder(
             registered
                 .computeIfAbsent(
                     found == null ? service.endpoint() : found.toString(),
-                    place -> new ArrayList<>())
+                    endpoint -> new ArrayList<>())
                 .add(service);
           }
         });
@@ -92,7 +92,7 @@ record RecordBuilder(
     }
 
     registered.forEach(
-        (place, all) -> {
+        (endpoint, all) -> {
           SharedAddress shared = SharedAddress.of(all, states, drains::isInMaintenance);
           Registration worst = shared.representative();
           ServiceRegistration found = inTags.get(worst.endpoint());
@@ -114,7 +114,7 @@ record RecordBuilder(
               drains.of(worst).isPresent()
                   && worst.checks.worst().compareTo(HealthStatus.WARNING) <= 0;
           boolean isStarting =
-              (wasStarting.test(place) && hasNotWorked && !isDrainedAndHealthy)
+              (wasStarting.test(endpoint) && hasNotWorked && !isDrainedAndHealthy)
                   || isNew
                   || excluded.contains(worst.endpoint());
           List<Registration> listed =
@@ -139,7 +139,8 @@ record RecordBuilder(
                   found != null,
                   metadata.with(listing).with(profile));
           services.put(
-              place, worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
+              endpoint,
+              worst.isWithoutToken() ? service.of("user " + worst.owner().user()) : service);
         });
     return Collections.unmodifiableSortedMap(services);
   }

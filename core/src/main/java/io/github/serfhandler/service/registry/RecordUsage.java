@@ -93,9 +93,9 @@ record RecordUsage(int instances, int mostIds, long bytes) {
         bytes += isListed ? node.size().checks() : 0;
       }
     }
-    for (String place : inTags) {
-      if (ids.putIfAbsent(place, 1) == null) {
-        bytes += RecordLimits.size(place, InstanceMetadata.NONE);
+    for (String endpoint : inTags) {
+      if (ids.putIfAbsent(endpoint, 1) == null) {
+        bytes += RecordLimits.size(endpoint, InstanceMetadata.NONE);
       }
     }
     return new RecordUsage(ids.size(), ids.values().stream().reduce(0, Math::max), bytes);

@@ -89,11 +89,11 @@ public final class Registrar {
       evictForSize(service, by);
       Optional<Registration> old = tags.announced(service.id());
       boolean isUnverified = !by.isTrusted() && ownProducts().isEmpty();
-      String place = registrations.resolved(service).toString();
+      String endpoint = registrations.resolved(service).toString();
       // The tags may still show the state of a deregistered service, or of another user's.
       boolean isLeftOver =
-          tags.own().services().contains(place)
-              && (registrations.index().at(place).isEmpty()
+          tags.own().services().contains(endpoint)
+              && (registrations.index().at(endpoint).isEmpty()
                   || registrations.isTakeover(service, by));
       List<Registration> replaced = registrations.replacedBy(service, by);
       Registration added = registrations.register(service, by, isUnverified);
@@ -407,18 +407,19 @@ public final class Registrar {
       if (removed == null) {
         return false;
       }
-      String place = removed.endpoint();
+      String endpoint = removed.endpoint();
       if (removed.isContainer()) {
         drains.suspend(removed);
       } else {
         drains.forget(removed);
       }
       boolean isLast =
-          registrations.at(place).stream().noneMatch(one -> one.owner().mayChange(removed.owner()));
+          registrations.at(endpoint).stream()
+              .noneMatch(one -> one.owner().mayChange(removed.owner()));
       if (removed.service.port() > 0 && isAnnounced && isLast) {
-        tags.forgetDown(place);
-        if (drains.now().entries().contains(place)) {
-          drains.change(now -> now.without(place::equals));
+        tags.forgetDown(endpoint);
+        if (drains.now().entries().contains(endpoint)) {
+          drains.change(now -> now.without(endpoint::equals));
         }
       }
       services.changedByRequest();

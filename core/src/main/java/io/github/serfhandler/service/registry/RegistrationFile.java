@@ -95,13 +95,13 @@ final class RegistrationFile {
    * @throws JsonException if it is not valid
    */
   static Entry read(JsonObject json) {
-    RegistrationBody place = new RegistrationBody(json);
+    RegistrationBody body = new RegistrationBody(json);
     RegistrationBody all = new RegistrationBody(json.member(ALL).orElse(json).asObject());
-    Owner owner = new Owner(!place.isSet(WITHOUT_TOKEN), place.text(USER));
+    Owner owner = new Owner(!body.isSet(WITHOUT_TOKEN), body.text(USER));
     LocalService service =
-        place.text("ID").equals(LocalService.NODE)
+        body.text("ID").equals(LocalService.NODE)
             ? LocalService.node(all.checks("", ""), owner)
-            : all.service(place.text(PRODUCT), Addresses.parse(place.text(ADDRESS)));
+            : all.service(body.text(PRODUCT), Addresses.parse(body.text(ADDRESS)));
     List<CheckSpec> checks = new ArrayList<>(service.checks());
     for (String member : List.of(ALIASES, NEWER)) {
       for (JsonValue check : json.member(member).orElse(JsonArray.EMPTY).asArray()) {
@@ -119,7 +119,7 @@ final class RegistrationFile {
     }
     service = service.with(checks);
     return new Entry(
-        place.isSet(UNRESOLVED) ? service.unresolved() : service, owner, place.isSet(UNVERIFIED));
+        body.isSet(UNRESOLVED) ? service.unresolved() : service, owner, body.isSet(UNVERIFIED));
   }
 
   private static JsonObject json(Entry one) {
@@ -204,8 +204,8 @@ final class RegistrationFile {
     Probe probe = check.probe();
     if (probe != null && (kind == CheckKind.GRPC || !request.equals(CheckOptions.Request.GET))) {
       kind = CheckKind.TCP;
-      InetSocketAddress place = probe.place();
-      target = place.getHostString() + ":" + place.getPort();
+      InetSocketAddress endpoint = probe.endpoint();
+      target = endpoint.getHostString() + ":" + endpoint.getPort();
     }
     long interval = Math.min(check.period().toNanos(), MAX_INTERVAL.toNanos());
     JsonObject.Builder json =

@@ -170,7 +170,7 @@ final class Registrations {
         all().stream()
             .filter(one -> one.service.product().isEmpty())
             .map(Registration::endpoint)
-            .filter(place -> !place.startsWith(names.get(0) + "/"))
+            .filter(endpoint -> !endpoint.startsWith(names.get(0) + "/"))
             .toList();
     if (isNew && !elsewhere.isEmpty()) {
       LOG.log(
@@ -295,8 +295,8 @@ final class Registrations {
   }
 
   /** Returns the services at an entry of the tag {@code svc}. */
-  List<Registration> at(String place) {
-    return services.at(place).stream().filter(one -> !one.isUnresolved()).toList();
+  List<Registration> at(String endpoint) {
+    return services.at(endpoint).stream().filter(one -> !one.isUnresolved()).toList();
   }
 
   /**
@@ -537,11 +537,11 @@ final class Registrations {
 
   /** Returns the registrations that a new one replaces. */
   List<Registration> replacedBy(LocalService service, Owner by) {
-    String place = resolved(service).toString();
+    String endpoint = resolved(service).toString();
     Registration known = services.find(service.id());
-    boolean isUpdate = known != null && known.endpoint().equals(place);
+    boolean isUpdate = known != null && known.endpoint().equals(endpoint);
     List<Registration> replaced = new ArrayList<>();
-    for (Registration other : services.at(place)) {
+    for (Registration other : services.at(endpoint)) {
       boolean isAtSameAddress =
           !other.service.configured()
               && unresolvedHost(other.service).equals(unresolvedHost(service))

@@ -50,11 +50,11 @@ record SharedAddress(
     Map<String, List<Registration>> groups = new LinkedHashMap<>();
     for (Registration one : states.keySet()) {
       if (one.service.port() == 0 || !guests.contains(one)) {
-        groups.computeIfAbsent(one.endpoint(), place -> new ArrayList<>(1)).add(one);
+        groups.computeIfAbsent(one.endpoint(), endpoint -> new ArrayList<>(1)).add(one);
       }
     }
     Map<String, SharedAddress> addresses = new LinkedHashMap<>();
-    groups.forEach((place, all) -> addresses.put(place, of(all, states, isInMaintenance)));
+    groups.forEach((endpoint, all) -> addresses.put(endpoint, of(all, states, isInMaintenance)));
     return addresses;
   }
 

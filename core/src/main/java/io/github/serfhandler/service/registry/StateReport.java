@@ -208,9 +208,9 @@ record StateReport(
 
   /** Returns the registered service that an entry of the tags describes; null if there is none. */
   private @Nullable ServiceState registered(ServiceRegistration service) {
-    List<String> places = ManagedTags.entries(service);
+    List<String> endpoints = ManagedTags.entries(service);
     return registrations.effective().stream()
-        .filter(one -> places.contains(one.endpoint()))
+        .filter(one -> endpoints.contains(one.endpoint()))
         .map(this::state)
         .max(Comparator.comparing(ServiceState::drained).thenComparing(ServiceState::status))
         .orElse(null);

@@ -21,8 +21,8 @@ final class CompressedServices {
   CompressedServices(SortedMap<String, String> services) {
     ByteArrayOutputStream plain = new ByteArrayOutputStream();
     services.forEach(
-        (place, service) -> {
-          write(place, plain);
+        (endpoint, service) -> {
+          write(endpoint, plain);
           write(service, plain);
         });
     this.length = plain.size();
@@ -61,8 +61,8 @@ final class CompressedServices {
     }
     SortedMap<String, String> services = new TreeMap<>();
     while (plain.hasRemaining()) {
-      String place = read(plain);
-      services.put(place, read(plain));
+      String endpoint = read(plain);
+      services.put(endpoint, read(plain));
     }
     return Collections.unmodifiableSortedMap(services);
   }

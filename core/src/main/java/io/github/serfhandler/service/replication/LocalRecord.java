@@ -97,7 +97,7 @@ public final class LocalRecord {
               SortedMap<String, RecordedService> services = new TreeMap<>();
               record
                   .services()
-                  .forEach((place, text) -> services.put(place, RecordedService.parse(text)));
+                  .forEach((endpoint, text) -> services.put(endpoint, RecordedService.parse(text)));
               present = new State(record, saved.required("secret").asText(), services);
               sent = present;
             });
@@ -213,19 +213,19 @@ public final class LocalRecord {
     // The previous texts are reused only if they include the reasons.
     State last = lacksReasons ? null : present;
     services.forEach(
-        (place, service) -> {
+        (endpoint, service) -> {
           String known =
-              last != null && service.equals(last.services.get(place))
-                  ? last.record.services().get(place)
+              last != null && service.equals(last.services.get(endpoint))
+                  ? last.record.services().get(endpoint)
                   : null;
-          texts.put(place, known == null ? service.text() : known);
+          texts.put(endpoint, known == null ? service.text() : known);
         });
     int size = size(texts);
     SortedMap<String, RecordedService> terse = new TreeMap<>();
     lacksReasons = size > NodeRecord.MAX_SIZE;
     if (lacksReasons) {
-      services.forEach((place, service) -> terse.put(place, RecordLimits.withoutReasons(service)));
-      terse.forEach((place, service) -> texts.put(place, service.text()));
+      services.forEach((key, service) -> terse.put(key, RecordLimits.withoutReasons(service)));
+      terse.forEach((key, service) -> texts.put(key, service.text()));
       size = size(texts);
     }
     boolean wasTooLong = isTooLong;
@@ -250,26 +250,26 @@ public final class LocalRecord {
 
   private static void shorten(
       SortedMap<String, RecordedService> services, SortedMap<String, String> texts, int surplus) {
-    record Cut(String place, String share, String text, int bytes) {}
+    record Cut(String endpoint, String share, String text, int bytes) {}
     List<Cut> cuts = new ArrayList<>();
     services.forEach(
-        (place, service) -> {
+        (endpoint, service) -> {
           String text = service.with(InstanceMetadata.NONE).text();
-          int saved = bytes(texts.getOrDefault(place, "")) - bytes(text);
-          cuts.add(new Cut(place, service.share(), text, saved));
+          int saved = bytes(texts.getOrDefault(endpoint, "")) - bytes(text);
+          cuts.add(new Cut(endpoint, service.share(), text, saved));
         });
     cuts.sort(Comparator.comparing(Cut::bytes));
     Map<String, Integer> shares = new HashMap<>();
     // For each service, the cumulative bytes of its user's services up to that size.
     Map<String, Integer> withShorter = new HashMap<>();
     cuts.forEach(
-        cut -> withShorter.put(cut.place, shares.merge(cut.share, cut.bytes, Integer::sum)));
+        cut -> withShorter.put(cut.endpoint, shares.merge(cut.share, cut.bytes, Integer::sum)));
     cuts.sort(
         Comparator.comparing((Cut cut) -> cut.share.isEmpty())
-            .thenComparing(cut -> -withShorter.getOrDefault(cut.place, 0)));
+            .thenComparing(cut -> -withShorter.getOrDefault(cut.endpoint, 0)));
     int left = surplus;
     for (int i = 0; i < cuts.size() && left > 0; i++) {
-      texts.put(cuts.get(i).place, cuts.get(i).text);
+      texts.put(cuts.get(i).endpoint, cuts.get(i).text);
       left -= cuts.get(i).bytes;
     }
   }
@@ -296,8 +296,8 @@ public final class LocalRecord {
   }
 
   /** Returns whether a service is new to the record or is recorded as starting. */
-  public synchronized boolean isStarting(String place) {
-    RecordedService service = present == null ? null : present.services.get(place);
+  public synchronized boolean isStarting(String endpoint) {
+    RecordedService service = present == null ? null : present.services.get(endpoint);
     return service == null || service.state() == RecordedService.State.STARTING;
   }
 

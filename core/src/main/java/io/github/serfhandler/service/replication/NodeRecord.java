@@ -173,7 +173,7 @@ final class NodeRecord {
    */
   String jsonText() {
     StringJoiner all = new StringJoiner(",");
-    services().forEach((place, service) -> all.add(quoted(place) + ":" + service));
+    services().forEach((endpoint, service) -> all.add(quoted(endpoint) + ":" + service));
     return "{\"next\":%s,\"node\":%s,\"services\":{%s}}".formatted(quoted(next), quoted(node), all);
   }
 
@@ -183,7 +183,7 @@ final class NodeRecord {
 
   private static JsonObject objects(Map<String, String> services) {
     JsonObject.Builder objects = JsonObject.builder();
-    services.forEach((place, service) -> objects.put(place, JsonValue.parse(service)));
+    services.forEach((endpoint, service) -> objects.put(endpoint, JsonValue.parse(service)));
     return objects.build();
   }
 
@@ -203,15 +203,15 @@ final class NodeRecord {
         .asObject()
         .members()
         .forEach(
-            (place, service) -> {
+            (endpoint, service) -> {
               // Otherwise one key could expand to thousands of services.
-              if (place.length() > MAX_SERVICE_KEY
-                  || place.indexOf(',') >= 0
-                  || place.indexOf('/') != place.lastIndexOf('/')) {
+              if (endpoint.length() > MAX_SERVICE_KEY
+                  || endpoint.indexOf(',') >= 0
+                  || endpoint.indexOf('/') != endpoint.lastIndexOf('/')) {
                 throw new IllegalArgumentException(
                     "an entry of the record does not describe exactly one instance");
               }
-              services.put(place, new String(service.asObject().canonical(), UTF_8));
+              services.put(endpoint, new String(service.asObject().canonical(), UTF_8));
             });
     NodeRecord record =
         new NodeRecord(json.required("node").asText(), json.required("next").asText(), services);
@@ -268,7 +268,7 @@ final class NodeRecord {
     SortedMap<String, String> all = new TreeMap<>(services());
     change
         .member("remove")
-        .ifPresent(removed -> removed.asArray().forEach(place -> all.remove(place.asText())));
+        .ifPresent(removed -> removed.asArray().forEach(endpoint -> all.remove(endpoint.asText())));
     NodeRecord later = read(change, all, change.required("set"));
     if (!later.hash.equals(change.required("hash").asText())) {
       throw new IllegalArgumentException(

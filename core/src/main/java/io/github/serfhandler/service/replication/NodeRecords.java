@@ -633,17 +633,17 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     copy.record
         .services()
         .forEach(
-            (place, text) -> {
+            (endpoint, text) -> {
               RecordedService service = known.computeIfAbsent(text, RecordedService::parse);
-              recorded.put(place, service);
+              recorded.put(endpoint, service);
               if (isNewer || !service.isInTags()) {
-                services.add(place);
+                services.add(endpoint);
                 if (service.state().isDown()) {
-                  down.add(place);
+                  down.add(endpoint);
                 }
               }
               if (service.state() == RecordedService.State.STARTING) {
-                starting.add(place);
+                starting.add(endpoint);
               }
             });
     Map<String, String> tags = new HashMap<>(node.tags());

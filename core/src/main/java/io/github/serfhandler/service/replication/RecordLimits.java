@@ -36,10 +36,10 @@ public final class RecordLimits {
   private RecordLimits() {}
 
   /** Returns the bytes that an instance needs in any state, without the reason for that state. */
-  public static int size(String place, InstanceMetadata metadata) {
+  public static int size(String endpoint, InstanceMetadata metadata) {
     RecordedService longest =
         new RecordedService(RecordedService.State.STARTING, true, "", 0, metadata);
-    return (place + longest.text()).getBytes(UTF_8).length;
+    return (endpoint + longest.text()).getBytes(UTF_8).length;
   }
 
   /**

@@ -215,7 +215,7 @@ final class SourceComparison {
       return decision;
     }
     if (settings.rollouts().isEmpty()) {
-      if (replica.requiresTurns(update.key())) {
+      if (replica.requiresRollout(update.key())) {
         throw new RejectedException(
             "it requires rolling updates (config.rolling); set watch.rolling to on for this node");
       }

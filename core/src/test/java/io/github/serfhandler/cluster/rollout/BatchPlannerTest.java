@@ -21,37 +21,37 @@ import org.junit.jupiter.api.Test;
 class BatchPlannerTest {
   private static final Key KEY = new Key("shop", "db");
 
-  private static NodePosition place(int number, String... services) {
+  private static NodePosition node(int number, String... services) {
     String node = "web" + number;
     return new NodePosition(node, Window.position(node, KEY, true), List.of(services), List.of());
   }
 
-  private static List<List<NodePosition>> turns(List<NodePosition> places) {
+  private static List<List<NodePosition>> batches(List<NodePosition> positions) {
     List<List<NodePosition>> all = new ArrayList<>();
-    BatchPlanner turns = new BatchPlanner(places);
-    for (int done = 0; done < places.size(); done += all.get(all.size() - 1).size()) {
-      all.add(turns.next(places.subList(done, places.size()), done));
+    BatchPlanner planner = new BatchPlanner(positions);
+    for (int done = 0; done < positions.size(); done += all.get(all.size() - 1).size()) {
+      all.add(planner.next(positions.subList(done, positions.size()), done));
     }
-    assertThat(turns.count(places, place -> true, 0)).isEqualTo(all.size());
+    assertThat(planner.count(positions, node -> true, 0)).isEqualTo(all.size());
     return all;
   }
 
   @Test
   void aBatchAtMostDoublesAndStopsAtAQuarter() {
-    List<NodePosition> places = IntStream.range(0, 20).mapToObj(i -> place(i, "web")).toList();
-    assertThat(turns(places)).extracting(List::size).containsExactly(1, 2, 4, 5, 5, 3);
+    List<NodePosition> positions = IntStream.range(0, 20).mapToObj(i -> node(i, "web")).toList();
+    assertThat(batches(positions)).extracting(List::size).containsExactly(1, 2, 4, 5, 5, 3);
   }
 
   @Test
   void nodesWithoutServicesOnlyDouble() {
-    List<NodePosition> places = IntStream.range(0, 20).mapToObj(i -> place(i)).toList();
-    assertThat(turns(places)).extracting(List::size).containsExactly(1, 2, 4, 8, 5);
+    List<NodePosition> positions = IntStream.range(0, 20).mapToObj(i -> node(i)).toList();
+    assertThat(batches(positions)).extracting(List::size).containsExactly(1, 2, 4, 8, 5);
   }
 
   @Test
   void aNodeWithManyInstancesComesAlone() {
-    List<NodePosition> places = List.of(place(1, "web"), place(2, "web", "web"), place(3, "web"));
-    assertThat(turns(places)).extracting(List::size).containsExactly(1, 1, 1);
+    List<NodePosition> positions = List.of(node(1, "web"), node(2, "web", "web"), node(3, "web"));
+    assertThat(batches(positions)).extracting(List::size).containsExactly(1, 1, 1);
   }
 
   @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
@@ -60,26 +60,26 @@ class BatchPlannerTest {
       @ForAll @IntRange(min = 1, max = 60) int nodes,
       @ForAll @IntRange(min = 1, max = 12) int services) {
     Random random = new Random(seed);
-    List<NodePosition> places = new ArrayList<>();
+    List<NodePosition> positions = new ArrayList<>();
     for (int i = 0; i < nodes; i++) {
       String[] own = new String[random.nextInt(4)];
       for (int s = 0; s < own.length; s++) {
         own[s] = "service" + random.nextInt(services);
       }
-      places.add(place(i, own));
+      positions.add(node(i, own));
     }
     // All nodes compute the same order, however they learned of the others.
-    Collections.shuffle(places, random);
-    places.sort(Comparator.comparing(NodePosition::position));
-    Map<String, Integer> all = instances(places);
+    Collections.shuffle(positions, random);
+    positions.sort(Comparator.comparing(NodePosition::position));
+    Map<String, Integer> all = instances(positions);
     int before = 0;
-    for (List<NodePosition> turn : turns(places)) {
-      assertThat(turn.size()).isBetween(1, before + 1);
-      before += turn.size();
-      instances(turn)
+    for (List<NodePosition> batch : batches(positions)) {
+      assertThat(batch.size()).isBetween(1, before + 1);
+      before += batch.size();
+      instances(batch)
           .forEach(
               (service, taken) -> {
-                long on = turn.stream().filter(p -> p.services().contains(service)).count();
+                long on = batch.stream().filter(p -> p.services().contains(service)).count();
                 assertThat(on == 1 || taken <= all.getOrDefault(service, 0) / 4)
                     .as("%d of %d instances of %s", taken, all.get(service), service)
                     .isTrue();
@@ -88,9 +88,10 @@ class BatchPlannerTest {
     assertThat(before).isEqualTo(nodes);
   }
 
-  private static Map<String, Integer> instances(List<NodePosition> places) {
+  private static Map<String, Integer> instances(List<NodePosition> positions) {
     Map<String, Integer> instances = new HashMap<>();
-    places.forEach(p -> p.services().forEach(service -> instances.merge(service, 1, Integer::sum)));
+    positions.forEach(
+        p -> p.services().forEach(service -> instances.merge(service, 1, Integer::sum)));
     return instances;
   }
 }

@@ -82,7 +82,7 @@ class FrozenRolloutMessagesTest {
     BatchQuery.Signed signed =
         BatchQuery.parse(release.find(BatchQuery.NAME, "query", "\"n\":1").bytes());
     BatchQuery query = signed.query();
-    trust.checkTurn(query.key(), query.version(), query.signedText(), signed.signature());
+    trust.checkBatch(query.key(), query.version(), query.signedText(), signed.signature());
   }
 
   @Test

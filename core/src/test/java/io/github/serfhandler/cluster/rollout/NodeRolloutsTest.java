@@ -14,7 +14,7 @@ import io.github.serfhandler.config.PublicKey;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.config.RolloutProgress.Place;
+import io.github.serfhandler.config.RolloutProgress.NodeState;
 import io.github.serfhandler.config.Trust;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
@@ -294,15 +294,15 @@ class NodeRolloutsTest {
   @Test
   void reportsItsOwnPartInARollout() throws Exception {
     sendProgress(2, OTHERS, 7);
-    Place waiting = node.progress().get(0).place();
-    assertThat(waiting.turn()).isEqualTo(Place.WAITS);
+    NodeState waiting = node.progress().get(0).own();
+    assertThat(waiting.batch()).isEqualTo(NodeState.WAITS);
     assertThat(waiting.position())
         .isIn(Window.position("web1", KEY, true), Window.position("web1", KEY, false));
     sendProgress(2, ALL, 8);
-    assertThat(node.progress().get(0).place()).isEqualTo(new Place(waiting.position(), 1));
+    assertThat(node.progress().get(0).own()).isEqualTo(new NodeState(waiting.position(), 1));
     sendProgress(2, NOBODY, 3);
     RolloutProgress back = node.progress().get(0);
-    assertThat(back.place()).isEqualTo(new Place(waiting.position(), Place.RETURNED));
+    assertThat(back.own()).isEqualTo(new NodeState(waiting.position(), NodeState.RETURNED));
     assertThat(RolloutProgress.parse(back.json())).isEqualTo(back);
   }
 
@@ -606,9 +606,9 @@ class NodeRolloutsTest {
     assertShows(1);
 
     // The node must first learn which versions were rolled back.
-    BatchQuery lend = query(2, ALL);
+    BatchQuery stage = query(2, ALL);
     byte[] signed =
-        lend.payload(Optional.of(signer.signBatch(KEY, lend.version(), lend.signedText())));
+        stage.payload(Optional.of(signer.signBatch(KEY, stage.version(), stage.signedText())));
     assertThat(BatchResponse.parse(node.answer(signed, "web1")).state()).isEqualTo(State.FETCHING);
     assertShows(1);
     clock.advance(Duration.ofSeconds(10));

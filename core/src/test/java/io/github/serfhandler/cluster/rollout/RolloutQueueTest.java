@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RolloutQueueTest {
   @TempDir Path folder;
 
-  private final SimulatedRollout fleet = new SimulatedRollout(5, 1, 1);
+  private final SimulatedRollout cluster = new SimulatedRollout(5, 1, 1);
   private final List<Follower> followers = new ArrayList<>();
   private Optional<SigningKey> signer = Optional.empty();
 
@@ -54,7 +54,7 @@ class RolloutQueueTest {
     private long next;
 
     Follower(String name) {
-      host = new SimulatedHost(name, fleet);
+      host = new SimulatedHost(name, cluster);
       ConfigStore store =
           new ConfigStore(
               folder.resolve(name),
@@ -79,28 +79,28 @@ class RolloutQueueTest {
 
     private void finds(Update update, boolean isFirst) {
       queue.add(update, isFirst, this);
-      next = fleet.now;
+      next = cluster.now;
     }
 
     void step() throws InterruptedException {
-      if (fleet.now >= next) {
+      if (cluster.now >= next) {
         long pause = queue.step();
-        next = pause > 60 * SECOND ? Long.MAX_VALUE : fleet.now + pause;
+        next = pause > 60 * SECOND ? Long.MAX_VALUE : cluster.now + pause;
       }
     }
 
     @Override
     public void succeeded(Update update) {
       results.add("published " + update.version().number());
-      fleet.nodes.forEach(node -> node.publish(update.version()));
+      cluster.nodes.forEach(node -> node.publish(update.version()));
     }
 
     @Override
     public void ended(Update update, FailureKind how, String reason) {
       results.add(how + " " + reason);
       if (how != FailureKind.FAILED) {
-        fleet.at(
-            fleet.now + (how == FailureKind.BUSY ? 20 : 60) * SECOND, () -> finds(update, false));
+        cluster.at(
+            cluster.now + (how == FailureKind.BUSY ? 20 : 60) * SECOND, () -> finds(update, false));
       }
     }
   }
@@ -110,18 +110,18 @@ class RolloutQueueTest {
   }
 
   private void runFor(int seconds) throws InterruptedException {
-    long end = fleet.now + seconds * SECOND;
-    while (fleet.now < end) {
+    long end = cluster.now + seconds * SECOND;
+    while (cluster.now < end) {
       for (Follower follower : List.copyOf(followers)) {
         follower.step();
       }
-      fleet.runTo(fleet.now + SECOND / 4);
+      cluster.runTo(cluster.now + SECOND / 4);
     }
-    assertThat(fleet.violations).isEmpty();
+    assertThat(cluster.violations).isEmpty();
   }
 
   private void assertShown(Version version) {
-    assertThat(fleet.nodes)
+    assertThat(cluster.nodes)
         .allSatisfy(node -> assertThat(node.shown().hasContentOf(version)).isTrue())
         .noneMatch(SimulatedNode::isTrying);
   }
@@ -131,7 +131,7 @@ class RolloutQueueTest {
     leader.host.users =
         query -> {
           Map<String, List<UnconfirmedTarget>> answers = new HashMap<>();
-          fleet.nodes.forEach(node -> answers.put(node.name, List.of()));
+          cluster.nodes.forEach(node -> answers.put(node.name, List.of()));
           answers.put(
               "node0",
               query.seconds().keySet().stream().flatMap(n -> doubts.apply(n).stream()).toList());
@@ -146,7 +146,7 @@ class RolloutQueueTest {
     usersSay(
         web1,
         node -> {
-          long seconds = (fleet.now - since.computeIfAbsent(node, first -> fleet.now)) / SECOND;
+          long seconds = (cluster.now - since.computeIfAbsent(node, first -> cluster.now)) / SECOND;
           return List.of(
               new UnconfirmedTarget(
                   node, LegacyReasons.readDoubt("shop/web: no answer"), seconds, seconds >= 20));
@@ -163,7 +163,7 @@ class RolloutQueueTest {
 
   @Test
   void addsWhatUsersSayToTheFailureOfANode() throws Exception {
-    fleet.bad = node -> true;
+    cluster.bad = node -> true;
     Follower web1 = new Follower("web1");
     usersSay(
         web1,
@@ -220,7 +220,7 @@ class RolloutQueueTest {
   @Test
   void waitsForNoNodeThatHasOnlySerf() throws Exception {
     Follower web1 = new Follower("web1");
-    SimulatedNode plain = fleet.nodes.get(3);
+    SimulatedNode plain = cluster.nodes.get(3);
     plain.isUp = false;
     web1.host.serfOnly.add(plain.name);
     web1.host.users = query -> Map.of();
@@ -255,7 +255,7 @@ class RolloutQueueTest {
     web1.host.busy.clear();
     runFor(200);
     assertThat(web1.results).containsExactly("published 13");
-    assertThat(fleet.tried).hasSize(5);
+    assertThat(cluster.tried).hasSize(5);
     assertShown(update("new").version());
   }
 
@@ -279,22 +279,25 @@ class RolloutQueueTest {
     web1.finds("new");
     runFor(second);
     SimulatedNode ended =
-        fleet.nodes.stream().filter(node -> !fleet.tried.contains(node)).findAny().orElseThrow();
+        cluster.nodes.stream()
+            .filter(node -> !cluster.tried.contains(node))
+            .findAny()
+            .orElseThrow();
     ended.stop(); // Its Serf agent keeps running.
     runFor(120);
     assertThat(web1.results).containsExactly("published 13");
-    assertThat(fleet.tried).hasSize(4).doesNotContain(ended);
+    assertThat(cluster.tried).hasSize(4).doesNotContain(ended);
   }
 
   @ParameterizedTest
   // If all instances are drained, consumers fail open and keep using all of them.
   @ValueSource(ints = {1, 2})
   void aQuarterOfTheInstancesInRotationRestartsTogether(int drained) throws Exception {
-    while (fleet.nodes.size() < 16) {
-      SimulatedNode unused = fleet.join();
+    while (cluster.nodes.size() < 16) {
+      SimulatedNode unused = cluster.join();
     }
-    for (int i = 0; i < fleet.nodes.size(); i += drained) {
-      fleet.nodes.get(i).isDrained = true;
+    for (int i = 0; i < cluster.nodes.size(); i += drained) {
+      cluster.nodes.get(i).isDrained = true;
     }
     Follower web1 = new Follower("web1");
     web1.finds("new");
@@ -335,7 +338,7 @@ class RolloutQueueTest {
     }
     runFor(200);
     assertThat(first.results).containsExactly("published 13");
-    assertThat(fleet.tried).hasSize(5);
+    assertThat(cluster.tried).hasSize(5);
   }
 
   @Test
@@ -343,7 +346,7 @@ class RolloutQueueTest {
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(40);
-    assertThat(fleet.tried).hasSizeBetween(1, 4);
+    assertThat(cluster.tried).hasSizeBetween(1, 4);
     web1.finds("newer");
     runFor(300);
     assertThat(web1.results).containsExactly("published 14");
@@ -367,7 +370,7 @@ class RolloutQueueTest {
   void publishesASignedRollbackMarker(boolean succeeded) throws Exception {
     SigningKey.Pair pair = SigningKey.generate("admin");
     signer = Optional.of(SigningKey.parse(pair.text()));
-    fleet.bad = node -> !succeeded;
+    cluster.bad = node -> !succeeded;
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(200);
@@ -386,7 +389,7 @@ class RolloutQueueTest {
 
   @Test
   void nobodyTriesAgainWhatDidNotWork() throws Exception {
-    fleet.bad = node -> true;
+    cluster.bad = node -> true;
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(200);
@@ -398,7 +401,7 @@ class RolloutQueueTest {
     web2.finds("new");
     runFor(200);
     assertThat(web2.results).isEqualTo(web1.results);
-    assertThat(fleet.tried).hasSize(1);
+    assertThat(cluster.tried).hasSize(1);
     assertShown(OLD);
     web2.finds("better");
     runFor(300);
@@ -410,7 +413,7 @@ class RolloutQueueTest {
     Follower web1 = new Follower("web1");
     web1.finds("new");
     runFor(40);
-    int unused = fleet.takeBack();
+    int unused = cluster.takeBack();
     runFor(200);
     assertThat(web1.results).last().asString().startsWith("FAILED");
     Follower web2 = new Follower("web2");
@@ -440,7 +443,7 @@ class RolloutQueueTest {
         .noneMatch(UpdateResult::isError);
     runFor(10);
     assertThat(web1.results).containsExactly("BUSY ");
-    assertThat(fleet.tried).isEmpty();
+    assertThat(cluster.tried).isEmpty();
   }
 
   @ParameterizedTest
@@ -465,12 +468,12 @@ class RolloutQueueTest {
   void theNextCoordinatorRollsBackAFailedVersion() throws Exception {
     Follower killed = new Follower("web1");
     killed.finds("new");
-    while (fleet.tried.isEmpty()) {
+    while (cluster.tried.isEmpty()) {
       runFor(1);
     }
-    SimulatedNode first = fleet.tried.iterator().next();
-    fleet.bad = node -> !node.equals(first);
-    while (fleet.tried.stream().allMatch(SimulatedNode::isTrying)) {
+    SimulatedNode first = cluster.tried.iterator().next();
+    cluster.bad = node -> !node.equals(first);
+    while (cluster.tried.stream().allMatch(SimulatedNode::isTrying)) {
       runFor(1);
     }
     followers.remove(killed);
@@ -488,22 +491,22 @@ class RolloutQueueTest {
   void theOthersGoOnWithoutALeaderThatEndsOnceItHasTheVersion(int seconds) throws Exception {
     Follower leader = new Follower("web1");
     leader.finds("new");
-    while (fleet.tried.isEmpty()) {
+    while (cluster.tried.isEmpty()) {
       runFor(1);
     }
     followers.remove(leader);
     Follower web2 = new Follower("web2");
     web2.finds("new");
     runFor(seconds); // Until it is stopped, the coordinator's node may still respond.
-    fleet.tried.iterator().next().stop();
+    cluster.tried.iterator().next().stop();
     runFor(600);
     assertThat(web2.results).last().asString().startsWith("published");
   }
 
   @Test
   void newKeysOfANewSourceNeedNoRollingUpdate() throws Exception {
-    fleet.nodes.forEach(node -> node.published = Version.ofDeletion(1));
-    fleet.mayOverlap = true;
+    cluster.nodes.forEach(node -> node.published = Version.ofDeletion(1));
+    cluster.mayOverlap = true;
     Follower web1 = new Follower("web1");
     web1.finds(update("new"), true);
     runFor(2);
@@ -516,7 +519,7 @@ class RolloutQueueTest {
     Follower follower = new Follower("node0");
     follower.finds("new");
     runFor(4);
-    fleet.tried.forEach(SimulatedNode::stop); // Serf still lists the node as alive.
+    cluster.tried.forEach(SimulatedNode::stop); // Serf still lists the node as alive.
     runFor(6);
     int before = follower.host.queries;
     runFor(40);

@@ -14,7 +14,7 @@ import java.util.Locale;
  * node has one of up to 20 services, each batch must stay healthy for 10 s, and the application
  * needs 2 to 6 s to restart. Immutable.
  *
- * @param turns the number of batches that a good version needs
+ * @param batches the number of batches that a good version needs
  * @param seconds the times until all nodes have a good version, sorted
  * @param lossy the times until all nodes have a good version if each message is lost with a
  *     probability of 20 %
@@ -23,7 +23,7 @@ import java.util.Locale;
  * @param tried the largest number of nodes that received a version which fails everywhere
  */
 record RolloutSize(
-    int nodes, int turns, List<Long> seconds, List<Long> lossy, long back, int tried) {
+    int nodes, int batches, List<Long> seconds, List<Long> lossy, long back, int tried) {
   /** The columns of {@link #line}. */
   static final String COLUMNS =
       "nodes,turns,seconds_median,seconds_worst,lossy_seconds_median,lossy_seconds_worst"
@@ -37,18 +37,18 @@ record RolloutSize(
     int runs = nodes > 500 ? 5 : 11;
     List<Long> seconds = new ArrayList<>();
     List<Long> lossy = new ArrayList<>();
-    int turns = 0;
+    int batches = 0;
     long back = 0;
     int tried = 0;
     for (int run = 0; run < runs; run++) {
-      SimulatedRollout good = fleet(nodes, run);
+      SimulatedRollout good = cluster(nodes, run);
       seconds.add(end(good));
-      turns = Math.max(turns, good.turns);
-      SimulatedRollout loss = fleet(nodes, run);
+      batches = Math.max(batches, good.batches);
+      SimulatedRollout loss = cluster(nodes, run);
       loss.gossip = LOSSY;
       lossy.add(end(loss));
 
-      SimulatedRollout killed = fleet(nodes, run);
+      SimulatedRollout killed = cluster(nodes, run);
       killed.gossip = LOSSY;
       int publisher = killed.publish(SOAK);
       long moment = (run + 1) * seconds.get(run) * SECOND / (runs + 1);
@@ -56,7 +56,7 @@ record RolloutSize(
       killed.kill(publisher);
       back = Math.max(back, settle(killed) - moment / SECOND);
 
-      SimulatedRollout broken = fleet(nodes, run);
+      SimulatedRollout broken = cluster(nodes, run);
       broken.gossip = LOSSY;
       broken.bad = node -> true;
       long unused = end(broken);
@@ -64,27 +64,27 @@ record RolloutSize(
     }
     Collections.sort(seconds);
     Collections.sort(lossy);
-    return new RolloutSize(nodes, turns, seconds, lossy, back, tried);
+    return new RolloutSize(nodes, batches, seconds, lossy, back, tried);
   }
 
-  private static SimulatedRollout fleet(int nodes, int run) {
+  private static SimulatedRollout cluster(int nodes, int run) {
     return new SimulatedRollout(nodes, Math.max(1, Math.min(20, nodes / 10)), 1000L * nodes + run);
   }
 
-  private static long end(SimulatedRollout fleet) {
-    int unused = fleet.publish(SOAK);
-    return settle(fleet);
+  private static long end(SimulatedRollout cluster) {
+    int unused = cluster.publish(SOAK);
+    return settle(cluster);
   }
 
   /**
    * Returns the time in seconds at which all nodes have the same version. Fails if a guarantee is
    * violated.
    */
-  private static long settle(SimulatedRollout fleet) {
-    if (!fleet.runUntil(fleet::isSettled, LIMIT) || !fleet.violations.isEmpty()) {
-      throw new AssertionError("%d nodes: %s".formatted(fleet.nodes.size(), fleet.violations));
+  private static long settle(SimulatedRollout cluster) {
+    if (!cluster.runUntil(cluster::isSettled, LIMIT) || !cluster.violations.isEmpty()) {
+      throw new AssertionError("%d nodes: %s".formatted(cluster.nodes.size(), cluster.violations));
     }
-    return fleet.now / SECOND;
+    return cluster.now / SECOND;
   }
 
   /** Returns the figures as a line of the file, without the line end. */
@@ -93,7 +93,7 @@ record RolloutSize(
         Locale.ROOT,
         "%d,%d,%d,%d,%d,%d,%d,%d",
         nodes,
-        turns,
+        batches,
         seconds.get(seconds.size() / 2),
         seconds.get(seconds.size() - 1),
         lossy.get(lossy.size() / 2),

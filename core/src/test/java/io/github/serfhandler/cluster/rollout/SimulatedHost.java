@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 final class SimulatedHost implements RolloutCoordinator.Host {
   private final String name;
-  private final SimulatedRollout fleet;
+  private final SimulatedRollout cluster;
 
   /** The nodes that respond as busy because their handler is still running. */
   final Set<String> busy = new HashSet<>();
@@ -55,9 +55,9 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   /** Adds the contents of the nodes' service records to the catalog. */
   UnaryOperator<Catalog> records = UnaryOperator.identity();
 
-  SimulatedHost(String name, SimulatedRollout fleet) {
+  SimulatedHost(String name, SimulatedRollout cluster) {
     this.name = name;
-    this.fleet = fleet;
+    this.cluster = cluster;
   }
 
   @Override
@@ -79,7 +79,7 @@ final class SimulatedHost implements RolloutCoordinator.Host {
   }
 
   private Stream<SimulatedNode> known() {
-    return fleet.nodes.stream().filter(node -> !isAlone || node.name.equals(name));
+    return cluster.nodes.stream().filter(node -> !isAlone || node.name.equals(name));
   }
 
   private static Member member(SimulatedNode node) {
@@ -143,6 +143,6 @@ final class SimulatedHost implements RolloutCoordinator.Host {
 
   @Override
   public long nanoTime() {
-    return fleet.now;
+    return cluster.now;
   }
 }

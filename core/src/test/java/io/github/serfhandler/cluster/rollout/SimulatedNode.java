@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedNode {
   final String name;
   final List<String> services;
-  private final SimulatedRollout fleet;
+  private final SimulatedRollout cluster;
 
   /** The published version, which is stored on disk. */
   Version published;
 
-  private RolloutParticipant turn;
+  private RolloutParticipant participant;
   private long heardAt;
 
   /** Whether the node runs an older release that supports only published versions. */
@@ -48,25 +48,25 @@ final class SimulatedNode {
   boolean wasInUse;
 
   /** The batch in which this node last received a version. */
-  int lastTurn;
+  int lastBatch;
 
-  SimulatedNode(String name, List<String> services, Version published, SimulatedRollout fleet) {
+  SimulatedNode(String name, List<String> services, Version published, SimulatedRollout cluster) {
     this.name = name;
     this.services = services;
     this.published = published;
     this.running = published;
-    this.fleet = fleet;
-    this.turn = new RolloutParticipant();
+    this.cluster = cluster;
+    this.participant = new RolloutParticipant();
   }
 
   boolean isTrying() {
-    return turn.isStaged();
+    return participant.isStaged();
   }
 
   /** Returns the version that its files show. */
   Version shown() {
-    var lent = turn.stagedVersion();
-    return lent == null || lent.isReturned() ? published : lent.version();
+    var staged = participant.stagedVersion();
+    return staged == null || staged.isReturned() ? published : staged.version();
   }
 
   /** Returns whether the tags say that its services are down. */
@@ -75,20 +75,20 @@ final class SimulatedNode {
   }
 
   boolean isRestarting() {
-    return fleet.now < restartsUntil;
+    return cluster.now < restartsUntil;
   }
 
   boolean works() {
     return !isRestarting()
-        && !fleet.isBadOn(running, this)
+        && !cluster.isBadOn(running, this)
         && !(isBrokenByOld && running.equals(SimulatedRollout.OLD));
   }
 
   private void show(Version version) {
     if (!version.hasContentOf(running)) {
       wasInUse = !isDown() || (isRestarting() && wasInUse);
-      restartsUntil = fleet.now + fleet.restartTime();
-      fleet.restarts(this);
+      restartsUntil = cluster.now + cluster.restartTime();
+      cluster.restarts(this);
     }
     running = version;
   }
@@ -98,25 +98,25 @@ final class SimulatedNode {
       return null;
     }
     if (query.version().number() > published.number()) {
-      heardAt = fleet.now;
+      heardAt = cluster.now;
     }
     Action action =
-        turn.onQuery(
-            query, published, Window.position(name, SimulatedRollout.KEY, true), "", fleet.now);
+        participant.onQuery(
+            query, published, Window.position(name, SimulatedRollout.KEY, true), "", cluster.now);
     if (action == Action.TAKE) {
-      turn.onStaged(query, /* joint= */ false, fleet.now);
-      lastTurn = query.batch();
-      fleet.lent(this);
+      participant.onStaged(query, /* joint= */ false, cluster.now);
+      lastBatch = query.batch();
+      cluster.staged(this);
       show(query.version());
     }
     giveBack(action);
-    BatchResponse answer = turn.answer(query, published, fleet.now);
+    BatchResponse answer = participant.answer(query, published, cluster.now);
     return answer == null ? null : answer.withDrained(isDrained ? "it is drained" : "");
   }
 
   private void giveBack(Action action) {
     if (action == Action.ROLL_BACK) {
-      turn.onRolledBack(fleet.now);
+      participant.onRolledBack(cluster.now);
       show(published);
     }
   }
@@ -124,17 +124,19 @@ final class SimulatedNode {
   void publish(Version version) {
     if (version.isNewerThan(published)) {
       published = version;
-      turn.published(version);
+      participant.published(version);
       show(shown());
     }
   }
 
   /** Runs the node's periodic work. Called once per simulated second. */
   void tick() {
-    boolean isBad = fleet.isBadOn(running, this);
+    boolean isBad = cluster.isBadOn(running, this);
     Effects effects = works() ? Effects.WORK : Effects.PENDING;
-    giveBack(turn.observe(effects, isBad ? "shop/web:8080 is critical" : "restarting", fleet.now));
-    giveBack(turn.due(fleet.now));
+    giveBack(
+        participant.observe(
+            effects, isBad ? "shop/web:8080 is critical" : "restarting", cluster.now));
+    giveBack(participant.due(cluster.now));
   }
 
   void stop() {
@@ -144,17 +146,17 @@ final class SimulatedNode {
   /** Starts the node again, with what is on its disk. */
   void start() {
     isUp = true;
-    var left = turn.stagedVersion();
-    turn = new RolloutParticipant();
+    var left = participant.stagedVersion();
+    participant = new RolloutParticipant();
     if (left != null) {
-      turn.restore(left, heardAt, fleet.now);
+      participant.restore(left, heardAt, cluster.now);
     }
-    restartsUntil = fleet.now + fleet.restartTime();
+    restartsUntil = cluster.now + cluster.restartTime();
   }
 
   /** Replaces this node with one that has the same name and an empty disk. */
   void replace() {
-    turn = new RolloutParticipant();
+    participant = new RolloutParticipant();
     show(published);
   }
 }

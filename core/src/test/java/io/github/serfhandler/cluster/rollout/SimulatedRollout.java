@@ -88,7 +88,7 @@ final class SimulatedRollout {
   int publisherPart;
 
   /** The number of batches so far. */
-  int turns;
+  int batches;
 
   /** The nodes that have ever staged the version. */
   final Set<SimulatedNode> tried = new HashSet<>();
@@ -149,13 +149,13 @@ final class SimulatedRollout {
     return version.equals(NEW) && bad.test(node);
   }
 
-  void lent(SimulatedNode node) {
+  void staged(SimulatedNode node) {
     tried.add(node);
     if (!mayOverlap
-        && nodes.stream().anyMatch(n -> n.isRestarting() && n.lastTurn != node.lastTurn)) {
+        && nodes.stream().anyMatch(n -> n.isRestarting() && n.lastBatch != node.lastBatch)) {
       violations.add(
           "turn %d begins before another one works, at %d s"
-              .formatted(node.lastTurn, now / SECOND));
+              .formatted(node.lastBatch, now / SECOND));
     }
     trace.accept("lent " + node.name + node.services);
   }
@@ -235,7 +235,7 @@ final class SimulatedRollout {
     Step step = rollout.step(now);
     trace.accept(number + " " + step + rollout.failure());
     if (step.kind() == Kind.ASK) {
-      turns = Math.max(turns, step.batch());
+      batches = Math.max(batches, step.batch());
       BatchQuery query =
           new BatchQuery(
               KEY,

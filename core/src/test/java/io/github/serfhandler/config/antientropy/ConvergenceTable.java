@@ -23,10 +23,10 @@ final class ConvergenceTable {
     Lost one = new Lost();
     Lost many = new Lost();
     for (int seed = 1; seed <= runs; seed++) {
-      SimulatedFleet fleet = SimulatedFleet.settled(nodes, 8, seed);
-      settled += fleet.digestsPerImax(10) / runs;
-      one.add(fleet.lose(1), runs);
-      many.add(fleet.lose(Math.max(1, nodes * 3 / 10)), runs);
+      SimulatedCluster cluster = SimulatedCluster.settled(nodes, 8, seed);
+      settled += cluster.digestsPerImax(10) / runs;
+      one.add(cluster.lose(1), runs);
+      many.add(cluster.lose(Math.max(1, nodes * 3 / 10)), runs);
     }
     ResponseDelays delays = ResponseDelays.of(AntiEntropySettings.DEFAULT, nodes, new Random());
     // Subtract ten minutes of idle traffic, because nodes that are in sync still send digests.
@@ -54,7 +54,7 @@ final class ConvergenceTable {
     double repairs;
     double digests;
 
-    void add(SimulatedFleet.Healed healed, int runs) {
+    void add(SimulatedCluster.Healed healed, int runs) {
       seconds += healed.seconds() / runs;
       worst = Math.max(worst, healed.seconds());
       repairs += (double) healed.repairs() / runs;

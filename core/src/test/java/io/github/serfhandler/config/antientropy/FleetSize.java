@@ -55,11 +55,11 @@ record FleetSize(int nodes, double round, List<Run> runs) {
   }
 
   private static Run run(int nodes, int number) {
-    SimulatedFleet fleet = SimulatedFleet.settled(nodes, 8, 1000L * nodes + number);
-    Simulation simulation = fleet.simulation;
-    double idle = fleet.digestsPerImax(MINUTES);
+    SimulatedCluster cluster = SimulatedCluster.settled(nodes, 8, 1000L * nodes + number);
+    Simulation simulation = cluster.simulation;
+    double idle = cluster.digestsPerImax(MINUTES);
     simulation.gossip = LOSSY;
-    double idleLossy = fleet.digestsPerImax(MINUTES);
+    double idleLossy = cluster.digestsPerImax(MINUTES);
 
     long start = simulation.now;
     for (SimNode away : simulation.nodes.subList(nodes - Math.max(1, nodes / 20), nodes)) {

@@ -119,9 +119,9 @@ class GossipOverloadTest {
   @ParameterizedTest
   @ValueSource(ints = {60, 1000})
   void staysWithinTheBudgetEvenIfSerfReportsNoOverload(int nodes) {
-    SimulatedFleet fleet = SimulatedFleet.settled(nodes, 8, 1);
-    fleet.simulation.gossip = new Gossip(1, 0);
-    assertThat(fleet.digestsPerImax(10)).isBetween(1.0, 1.1 * 60 * CLUSTER_RATE);
+    SimulatedCluster cluster = SimulatedCluster.settled(nodes, 8, 1);
+    cluster.simulation.gossip = new Gossip(1, 0);
+    assertThat(cluster.digestsPerImax(10)).isBetween(1.0, 1.1 * 60 * CLUSTER_RATE);
   }
 
   private static LoadedCluster stopped(int nodes) {

@@ -47,7 +47,7 @@ class HostileDigestTest {
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 30) int liesASecond) {
     Rig rig = new Rig(seed);
     for (int k = 0; k < 500; k++) {
-      rig.convergence.stored(PRODUCT, "key" + k, SimulatedFleet.REVISIONS[k], rig.now);
+      rig.convergence.stored(PRODUCT, "key" + k, SimulatedCluster.REVISIONS[k], rig.now);
     }
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 60 * liesASecond; i++) {

@@ -34,7 +34,7 @@ final class LoadedCluster {
       SimNode node = simulation.add(servesPulls);
       node.up = false;
       for (int k = 0; k < KEYS; k++) {
-        simulation.store(node, PRODUCT, "key" + k, SimulatedFleet.REVISIONS[k]);
+        simulation.store(node, PRODUCT, "key" + k, SimulatedCluster.REVISIONS[k]);
       }
     }
     simulation.limitCapacity();

@@ -19,7 +19,7 @@ class ManyKeysTest {
   @Test
   @Tag("slow")
   void anEmptyNodeGetsAllKeysByGossip() {
-    Simulation simulation = fleet(10, false);
+    Simulation simulation = cluster(10, false);
     simulation.gossip = new Gossip(0.05, 0.05);
     SimNode empty = simulation.add(false);
     simulation.start(empty);
@@ -48,7 +48,7 @@ class ManyKeysTest {
 
   @Test
   void aNodeThatCanPullSavesGossip() {
-    Simulation simulation = fleet(10, true);
+    Simulation simulation = cluster(10, true);
     SimNode empty = simulation.add(true);
     simulation.start(empty);
     long repairs = simulation.repairs;
@@ -60,7 +60,7 @@ class ManyKeysTest {
 
   @Test
   void gossipRepairsANodeThatCannotPull() {
-    Simulation simulation = fleet(10, true);
+    Simulation simulation = cluster(10, true);
     simulation.pullsFail = true;
     SimNode empty = simulation.add(true);
     simulation.start(empty);
@@ -71,7 +71,7 @@ class ManyKeysTest {
   @Test
   @Tag("slow")
   void findsOneDifferentKeyWithFewMessages() {
-    Simulation simulation = fleet(50, false);
+    Simulation simulation = cluster(50, false);
     simulation.runTo(simulation.now + 300 * SECOND);
     long messages = simulation.messages();
     long start = simulation.now;
@@ -85,12 +85,12 @@ class ManyKeysTest {
     assertThat(simulation.messages() - messages).isLessThan(40);
   }
 
-  private static Simulation fleet(int nodes, boolean pulls) {
+  private static Simulation cluster(int nodes, boolean pulls) {
     Simulation simulation = new Simulation(nodes, Set.of(PRODUCT));
     for (int i = 0; i < nodes; i++) {
       SimNode node = simulation.add(pulls);
       for (int k = 0; k < KEYS; k++) {
-        simulation.store(node, PRODUCT, "key" + k, SimulatedFleet.REVISIONS[k]);
+        simulation.store(node, PRODUCT, "key" + k, SimulatedCluster.REVISIONS[k]);
       }
     }
     simulation.startAll();

@@ -49,28 +49,28 @@ class PersistentConflictsTest {
   @CsvSource({"3, 8", "100, 8", "100, 200"})
   @Tag("slow")
   void aRejectedVersionCausesLittleTrafficUntilItIsAccepted(int nodes, int keys) {
-    SimulatedFleet fleet = SimulatedFleet.settled(nodes, keys, nodes);
-    fleet.simulation.nodes.get(1).refuses = true;
-    fleet.publish(10);
-    assertThat(fleet.digestsPerImax(10)).isBetween(1.0, 40.0);
-    fleet.simulation.nodes.get(1).refuses = false;
-    assertThat(fleet.agrees(3)).isTrue();
+    SimulatedCluster cluster = SimulatedCluster.settled(nodes, keys, nodes);
+    cluster.simulation.nodes.get(1).refuses = true;
+    cluster.publish(10);
+    assertThat(cluster.digestsPerImax(10)).isBetween(1.0, 40.0);
+    cluster.simulation.nodes.get(1).refuses = false;
+    assertThat(cluster.agrees(3)).isTrue();
   }
 
   @Test
   void aNodeThatCannotStoreReceivesEachKeyLessAndLessOften() {
-    SimulatedFleet fleet = SimulatedFleet.settled(3, 14, 1);
-    SimNode broken = fleet.simulation.add(false);
+    SimulatedCluster cluster = SimulatedCluster.settled(3, 14, 1);
+    SimNode broken = cluster.simulation.add(false);
     broken.storesNothing = true;
-    long before = fleet.simulation.repairs;
-    fleet.simulation.start(broken);
-    fleet.simulation.runTo(fleet.simulation.now + 120 * Simulation.SECOND);
+    long before = cluster.simulation.repairs;
+    cluster.simulation.start(broken);
+    cluster.simulation.runTo(cluster.simulation.now + 120 * Simulation.SECOND);
     // The broken node is treated as newly started for its first three digests.
-    assertThat(fleet.simulation.repairs - before).isBetween(14L, 8L * 14);
-    before = fleet.simulation.repairs;
-    fleet.simulation.runTo(fleet.simulation.now + 120 * Simulation.SECOND);
-    assertThat(fleet.simulation.repairs - before).isLessThanOrEqualTo(3L * 14);
+    assertThat(cluster.simulation.repairs - before).isBetween(14L, 8L * 14);
+    before = cluster.simulation.repairs;
+    cluster.simulation.runTo(cluster.simulation.now + 120 * Simulation.SECOND);
+    assertThat(cluster.simulation.repairs - before).isLessThanOrEqualTo(3L * 14);
     broken.storesNothing = false;
-    assertThat(fleet.agrees(3)).isTrue();
+    assertThat(cluster.agrees(3)).isTrue();
   }
 }

@@ -100,10 +100,10 @@ final class SimNode implements GossipNetwork {
   }
 
   /** Starts the node: discards all in-memory state and loads the keys from its disk. */
-  void start(Set<String> products, int fleet, long now) {
+  void start(Set<String> products, int cluster, long now) {
     convergence = fresh();
     budget = freshBudget();
-    convergence.clusterSize(fleet);
+    convergence.clusterSize(cluster);
     convergence.subscribe(products, now);
     disk.forEach(
         (product, keys) ->

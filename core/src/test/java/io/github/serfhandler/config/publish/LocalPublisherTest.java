@@ -142,7 +142,7 @@ class LocalPublisherTest {
   @Test
   void signsWhereTheNodesDemandIt() throws Exception {
     SigningKey.Pair pair = SigningKey.generate("ops");
-    SigningKey key = SigningKey.parse(pair.text()).withoutFleet();
+    SigningKey key = SigningKey.parse(pair.text()).withoutCluster();
     assertThat(publish("{\"a\": 1}")).isTrue();
     replica = replica(Trust.of(List.of(pair.publicKey())));
     publisher = publisher(replica, UnaryOperator.identity());

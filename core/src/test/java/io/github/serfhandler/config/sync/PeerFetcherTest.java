@@ -209,7 +209,7 @@ class PeerFetcherTest {
   }
 
   @Test
-  void acceptsThePlaceAsNodesOfTheFirstFormatWriteIt() {
+  void acceptsTheEndpointAsNodesOfTheFirstFormatWriteIt() {
     for (String tag : new String[] {"7947", "127.0.0.1:7947"}) {
       assertThat(PeerFetcher.address(PeerNode.member("a", tag)))
           .isEqualTo(new InetSocketAddress("127.0.0.1", 7947));

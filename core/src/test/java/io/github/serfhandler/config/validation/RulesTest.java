@@ -28,26 +28,26 @@ class RulesTest {
         rolling);
   }
 
-  private static boolean requiresTurns(String key, Rule... rules) {
+  private static boolean requiresRollout(String key, Rule... rules) {
     return new Rules(List.of(rules), Path.of("unused"), new RecordingLog())
-        .requiresTurns(Key.parse(key));
+        .requiresRollout(Key.parse(key));
   }
 
   @Test
   void theFirstRuleThatSetsRollingTakesPrecedence() {
     Rule flags = rolling("shop/flags", false);
-    assertThat(requiresTurns("shop/db")).isFalse();
-    assertThat(requiresTurns("shop/db", flags)).isFalse();
-    assertThat(requiresTurns("shop/db", flags, Rule.ofRolling())).isTrue();
-    assertThat(requiresTurns("shop/flags", flags, Rule.ofRolling())).isFalse();
-    assertThat(requiresTurns("shop/flags", rolling("shop/*", true), flags)).isTrue();
-    assertThat(requiresTurns("blog/db", rolling("shop/*", true))).isFalse();
+    assertThat(requiresRollout("shop/db")).isFalse();
+    assertThat(requiresRollout("shop/db", flags)).isFalse();
+    assertThat(requiresRollout("shop/db", flags, Rule.ofRolling())).isTrue();
+    assertThat(requiresRollout("shop/flags", flags, Rule.ofRolling())).isFalse();
+    assertThat(requiresRollout("shop/flags", rolling("shop/*", true), flags)).isTrue();
+    assertThat(requiresRollout("blog/db", rolling("shop/*", true))).isFalse();
   }
 
   @Test
   void applicationsCanAlwaysRegisterTheirServices() {
-    assertThat(requiresTurns("shop/service.web", Rule.ofRolling())).isFalse();
-    assertThat(requiresTurns("shop/service.web", rolling("shop/service.*", true))).isFalse();
+    assertThat(requiresRollout("shop/service.web", Rule.ofRolling())).isFalse();
+    assertThat(requiresRollout("shop/service.web", rolling("shop/service.*", true))).isFalse();
   }
 
   @Test

@@ -21,7 +21,7 @@ class EventRelayTest {
     return new Member("n" + number, InetAddress.getLoopbackAddress(), 7946, Map.of(), status);
   }
 
-  private static List<Node> fleet(int size) {
+  private static List<Node> cluster(int size) {
     return Catalog.of(
             IntStream.range(0, size).mapToObj(i -> member(i, MemberStatus.ALIVE)).toList())
         .nodes();
@@ -35,11 +35,11 @@ class EventRelayTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5, 20, 100})
   void reachesAllNodesFromAnyInFewSteps(int size) {
-    List<Node> fleet = fleet(size);
+    List<Node> cluster = cluster(size);
     int steps = Integer.SIZE - Integer.numberOfLeadingZeros(size - 1);
     Map<String, List<String>> next = new HashMap<>();
-    fleet.forEach(node -> next.put(node.name(), after(node.name(), fleet)));
-    for (Node first : fleet) {
+    cluster.forEach(node -> next.put(node.name(), after(node.name(), cluster)));
+    for (Node first : cluster) {
       List<String> reached = List.of(first.name());
       for (int step = 0; step < steps; step++) {
         reached =

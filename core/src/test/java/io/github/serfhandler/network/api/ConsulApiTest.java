@@ -959,7 +959,7 @@ class ConsulApiTest {
     await().until(() -> get("/v1/kv/shop/limits?raw").body().contains("5"));
     Update next =
         Update.of(new Key("shop", "limits"), 2, JsonValue.parse("{\"rate\":6}").asObject());
-    store.lend(next, new LentVersion(next.version(), 1, "0abc", "web1"));
+    store.stage(next, new LentVersion(next.version(), 1, "0abc", "web1"));
     api.configurationChanged();
     await().until(() -> get("/v1/kv/shop/limits?raw").body().contains("6"));
     long index = index(get("/v1/kv/shop/limits"));

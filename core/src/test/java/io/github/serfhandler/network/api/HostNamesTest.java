@@ -41,7 +41,7 @@ class HostNamesTest {
     return InetAddress.getByAddress(new byte[] {10, 7, 7, 7});
   }
 
-  private CompletableFuture<HostNames.ResolvedAddress> place(String host, Owner user) {
+  private CompletableFuture<HostNames.ResolvedAddress> resolve(String host, Owner user) {
     return names.resolveAddress(host, user).toCompletableFuture();
   }
 
@@ -55,30 +55,30 @@ class HostNamesTest {
   void aFullQueueRejectsOnlyItsUser() {
     List<CompletableFuture<HostNames.ResolvedAddress>> waiting = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
-      waiting.add(place("slow", ALICE));
+      waiting.add(resolve("slow", ALICE));
     }
-    assertThatThrownBy(() -> place("db", ALICE).join())
+    assertThatThrownBy(() -> resolve("db", ALICE).join())
         .isInstanceOfSatisfying(HttpException.class, e -> assertThat(e.status()).isEqualTo(503));
-    assertThat(place("10.1.1.1", ALICE).join().isKnown()).isTrue();
+    assertThat(resolve("10.1.1.1", ALICE).join().isKnown()).isTrue();
     for (Owner other : List.of(BOB, ROOT, Owner.ANYBODY, Owner.TRUSTED)) {
-      assertThat(place("db", other).join().isKnown()).isTrue();
+      assertThat(resolve("db", other).join().isKnown()).isTrue();
     }
     isBack.complete(true);
     assertThat(waiting).noneMatch(one -> one.join().isKnown());
-    assertThat(place("db", ALICE).join().isKnown()).isTrue();
+    assertThat(resolve("db", ALICE).join().isKnown()).isTrue();
   }
 
   @Test
   void manyUsersCannotBlockATrustedOne() {
     List<CompletableFuture<HostNames.ResolvedAddress>> waiting = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      waiting.add(place("slow", new Owner(false, "user" + i)));
+      waiting.add(resolve("slow", new Owner(false, "user" + i)));
     }
-    assertThatThrownBy(() -> place("db", BOB).join()).isInstanceOf(HttpException.class);
-    assertThat(place("db", ROOT).join().isKnown()).isTrue();
+    assertThatThrownBy(() -> resolve("db", BOB).join()).isInstanceOf(HttpException.class);
+    assertThat(resolve("db", ROOT).join().isKnown()).isTrue();
     isBack.complete(true);
     assertThat(waiting).noneMatch(one -> one.join().isKnown());
-    assertThat(place("db", BOB).join().isKnown()).isTrue();
+    assertThat(resolve("db", BOB).join().isKnown()).isTrue();
   }
 
   @Test
@@ -90,7 +90,7 @@ class HostNamesTest {
     names.refresh().join();
 
     assertThat(services.service("b").orElseThrow().service()).hasToString("b:10.7.7.7:80");
-    assertThat(place("db", ALICE).join().isKnown()).isTrue();
+    assertThat(resolve("db", ALICE).join().isKnown()).isTrue();
     assertThat(hanging).isNotDone();
   }
 

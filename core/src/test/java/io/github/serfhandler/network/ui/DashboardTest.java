@@ -20,7 +20,7 @@ import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.config.RolloutProgress.Place;
+import io.github.serfhandler.config.RolloutProgress.NodeState;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
@@ -84,7 +84,7 @@ class DashboardTest {
   private ConfigStore store;
   private ConsulApi api;
   private Dashboard dashboard;
-  private ClusterMonitor fleet;
+  private ClusterMonitor cluster;
   private HttpServer server;
   private final FakeAgent agent = FakeAgent.start();
   private final ProblemList problems = new ProblemList(Clock.systemUTC());
@@ -103,7 +103,7 @@ class DashboardTest {
     store = new ConfigStore(folder, files, Clock.systemUTC(), 5, notice -> {});
     Supplier<SerfClient> clients =
         () -> SerfClient.open(SerfClientOptions.builder().address(agent.address()).build());
-    fleet =
+    cluster =
         new ClusterMonitor(
             clients,
             Budgets.unlimited(),
@@ -117,7 +117,7 @@ class DashboardTest {
             false,
             new ConfigIndex(store, Clock.systemUTC()),
             true,
-            fleet.reasons(),
+            cluster.reasons(),
             new RecordingLog());
     problems.own("test", () -> found);
     dashboard =
@@ -129,7 +129,7 @@ class DashboardTest {
             () -> work,
             services,
             clients,
-            fleet,
+            cluster,
             history,
             Clock.systemUTC(),
             new RecordingLog());
@@ -142,7 +142,7 @@ class DashboardTest {
     history.close();
     api.close();
     dashboard.close();
-    fleet.close();
+    cluster.close();
     server.close();
     agent.close();
   }
@@ -174,7 +174,7 @@ class DashboardTest {
 
   private void show(Catalog catalog) {
     Snapshot snapshot = new Snapshot("a", catalog, View.EMPTY, Map.of());
-    fleet.passed(
+    cluster.passed(
         new PassResult(snapshot, List.of(), List.of(), List.of(), List.of(), Optional.empty()));
     dashboard.show(snapshot);
   }
@@ -454,7 +454,7 @@ class DashboardTest {
 
     api.close();
     dashboard.close();
-    fleet.close();
+    cluster.close();
     server.close();
     start();
     show(member("a", ALIVE), member("b", FAILED, WEB), member("c", ALIVE, down));
@@ -466,7 +466,7 @@ class DashboardTest {
   void showsTheHistoryAndMovesTheChangesOfAnEarlierReleaseIntoIt() throws Exception {
     api.close();
     dashboard.close();
-    fleet.close();
+    cluster.close();
     server.close();
     Path file = folder.resolve(".serf-handler/dashboard.json");
     Files.createDirectories(file.getParent());
@@ -566,10 +566,10 @@ class DashboardTest {
         Map.of(
             "a",
                 status.formatted(
-                    other.at(new Place("0A", 7)).json().compact()
+                    other.at(new NodeState("0A", 7)).json().compact()
                         + ","
-                        + db.at(new Place("1A", Place.WAITS)).json().compact()),
-            "b", status.formatted(db.at(new Place("0Z", 1)).json().compact()),
+                        + db.at(new NodeState("1A", NodeState.WAITS)).json().compact()),
+            "b", status.formatted(db.at(new NodeState("0Z", 1)).json().compact()),
             // Node c runs an older release.
             "c", status.formatted("[\"shop/db\",13,1,4,\"a\",false]"),
             "d", "not JSON"));

@@ -98,7 +98,7 @@ class CheckRunnerIT {
   })
   void judgesAnHttpStatus(String line, HealthStatus status, String output) throws Exception {
     try (RawServer server = new RawServer(RawServer.status(line))) {
-      assertThat(run(CheckKind.HTTP, "http://" + server.place() + "/health?a=b%20c"))
+      assertThat(run(CheckKind.HTTP, "http://" + server.endpoint() + "/health?a=b%20c"))
           .isEqualTo(CheckResult.of(status, output));
       assertThat(server.path()).isEqualTo("/health?a=b%20c");
     }
@@ -116,7 +116,7 @@ class CheckRunnerIT {
           never.await();
         };
     try (RawServer server = new RawServer(open)) {
-      assertThat(run(CheckKind.HTTP, "http://" + server.place()))
+      assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()))
           .isEqualTo(CheckResult.of(HealthStatus.PASSING, "200 OK"));
     }
   }
@@ -131,7 +131,7 @@ class CheckRunnerIT {
           }
         };
     try (RawServer server = new RawServer(endless)) {
-      CheckResult result = run(CheckKind.HTTP, "http://" + server.place());
+      CheckResult result = run(CheckKind.HTTP, "http://" + server.endpoint());
       assertThat(result).isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "500 Error:"));
     }
   }
@@ -141,16 +141,16 @@ class CheckRunnerIT {
     RawServer.Answer redirect = RawServer.text("HTTP/1.1 302 Found\r\nLocation: a/b\r\n\r\n");
     try (RawServer target = new RawServer(RawServer.status("200 OK"));
         RawServer server = new RawServer(redirect)) {
-      assertThat(run(CheckKind.HTTP, "http://" + server.place() + "/x/").output())
+      assertThat(run(CheckKind.HTTP, "http://" + server.endpoint() + "/x/").output())
           .isEqualTo("more than 5 redirects");
       assertThat(server.path()).isEqualTo("/x/a/a/a/a/a/b");
       server.answer(
-          RawServer.text("HTTP/1.1 301 a\r\nlocation: http://" + target.place() + "/y\r\n\r\n"));
-      assertThat(run(CheckKind.HTTP, "http://" + server.place()).status())
+          RawServer.text("HTTP/1.1 301 a\r\nlocation: http://" + target.endpoint() + "/y\r\n\r\n"));
+      assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()).status())
           .isEqualTo(HealthStatus.PASSING);
       assertThat(target.path()).isEqualTo("/y");
       server.answer(RawServer.text("HTTP/1.1 301 a\r\nLocation: file:///etc/passwd\r\n\r\n"));
-      assertThat(run(CheckKind.HTTP, "http://" + server.place()).output())
+      assertThat(run(CheckKind.HTTP, "http://" + server.endpoint()).output())
           .startsWith("redirect to \"file:///etc/passwd\" is not a URL");
     }
   }
@@ -158,7 +158,7 @@ class CheckRunnerIT {
   @Test
   void reportsWhatIsNotHttp() throws Exception {
     try (RawServer server = new RawServer(RawServer.text("220 smtp\u001b[31m\r\n"))) {
-      CheckResult result = run(CheckKind.HTTP, "http://" + server.place());
+      CheckResult result = run(CheckKind.HTTP, "http://" + server.endpoint());
       assertThat(result)
           .isEqualTo(
               CheckResult.of(HealthStatus.CRITICAL, "the response is not HTTP: 220 smtp [31m"));
@@ -173,7 +173,7 @@ class CheckRunnerIT {
             .getServerSocketFactory()
             .createServerSocket(0, 50, InetAddress.getLoopbackAddress());
     try (RawServer server = new RawServer(socket, RawServer.status("200 OK"))) {
-      assertThat(run(CheckKind.HTTP, "https://" + server.place() + "/"))
+      assertThat(run(CheckKind.HTTP, "https://" + server.endpoint() + "/"))
           .isEqualTo(CheckResult.of(HealthStatus.PASSING, "200 OK"));
     }
   }
@@ -181,9 +181,9 @@ class CheckRunnerIT {
   @Test
   void connectsToAPort() throws Exception {
     try (RawServer server = new RawServer(RawServer.text(""))) {
-      String place = server.place();
-      assertThat(run(CheckKind.TCP, place).status()).isEqualTo(HealthStatus.PASSING);
-      String port = place.substring(place.indexOf(':'));
+      String endpoint = server.endpoint();
+      assertThat(run(CheckKind.TCP, endpoint).status()).isEqualTo(HealthStatus.PASSING);
+      String port = endpoint.substring(endpoint.indexOf(':'));
       for (String host : List.of("localhost", "")) {
         assertThat(run(CheckKind.TCP, host + port).status()).isEqualTo(HealthStatus.PASSING);
       }
@@ -228,7 +228,7 @@ class CheckRunnerIT {
         assertThat(run(CheckKind.TCP, "127.0.0.1:" + port).output()).isEqualTo("connected");
         announced = new InetSocketAddress(other, 1);
         assertThat(run(CheckKind.TCP, "127.0.0.1:" + port).output()).isEqualTo("connected");
-        assertThat(server.place()).isNotEmpty();
+        assertThat(server.endpoint()).isNotEmpty();
       }
     }
   }
@@ -243,9 +243,9 @@ class CheckRunnerIT {
           end.await();
         };
     try (RawServer server = new RawServer(answer)) {
-      assertThat(run(CheckKind.GRPC, server.place()).output()).isEqualTo("SERVING");
-      announced = new InetSocketAddress("127.0.0.2", HostPort.parse(server.place()).getPort());
-      assertThat(run(CheckKind.GRPC, server.place()).output())
+      assertThat(run(CheckKind.GRPC, server.endpoint()).output()).isEqualTo("SERVING");
+      announced = new InetSocketAddress("127.0.0.2", HostPort.parse(server.endpoint()).getPort());
+      assertThat(run(CheckKind.GRPC, server.endpoint()).output())
           .startsWith("the service listens only on localhost");
     } finally {
       end.countDown();
@@ -257,16 +257,16 @@ class CheckRunnerIT {
     InetAddress local = InetAddress.getByName("127.0.0.1");
     try (DatagramSocket server = new DatagramSocket(0, local)) {
       int port = server.getLocalPort();
-      String place = "127.0.0.1:" + port;
+      String endpoint = "127.0.0.1:" + port;
       for (int length : List.of(0, 1000)) {
-        CompletableFuture<CheckResult> result = start(Duration.ofHours(1), CheckKind.UDP, place);
+        CompletableFuture<CheckResult> result = start(Duration.ofHours(1), CheckKind.UDP, endpoint);
         DatagramPacket asked = new DatagramPacket(new byte[10], 10);
         server.receive(asked);
         assertThat(asked.getLength()).isEqualTo(1);
         server.send(new DatagramPacket(new byte[length], length, asked.getSocketAddress()));
         assertThat(await(result)).isEqualTo(CheckResult.of(HealthStatus.PASSING, "answered"));
       }
-      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place))
+      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, endpoint))
           .isEqualTo(
               CheckResult.of(
                   HealthStatus.PASSING,
@@ -274,11 +274,11 @@ class CheckRunnerIT {
       assertThat(run(CheckKind.UDP, "127.0.0.2:" + port))
           .isEqualTo(CheckResult.of(HealthStatus.CRITICAL, "port unreachable"));
       announced = new InetSocketAddress("127.0.0.2", port);
-      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place).output())
+      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, endpoint).output())
           .startsWith("the service listens only on localhost");
       // The service does not listen for TCP on that port.
       announced = new InetSocketAddress(local, port);
-      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, place).status())
+      assertThat(run(Duration.ofMillis(50), CheckKind.UDP, endpoint).status())
           .isEqualTo(HealthStatus.PASSING);
     }
   }
@@ -307,9 +307,9 @@ class CheckRunnerIT {
     "http://[::1]:81/, [::1], 81",
   })
   void findsHostAndPort(String url, String host, int port) {
-    InetSocketAddress place = HttpCheck.place(HttpCheck.parse(url));
-    assertThat(place.getHostString()).isEqualTo(host);
-    assertThat(place.getPort()).isEqualTo(port);
+    InetSocketAddress endpoint = HttpCheck.endpoint(HttpCheck.parse(url));
+    assertThat(endpoint.getHostString()).isEqualTo(host);
+    assertThat(endpoint.getPort()).isEqualTo(port);
   }
 
   @ParameterizedTest
@@ -373,15 +373,15 @@ class CheckRunnerIT {
         RawServer healthy = new RawServer(RawServer.status("200 OK"))) {
       List<CompletableFuture<CheckResult>> waiting = new ArrayList<>();
       for (int i = 0; i < 256; i++) {
-        waiting.add(start(hour, CheckKind.HTTP, "http://" + hanging.place()));
-        waiting.add(start(hour, CheckKind.HTTP, "https://" + hanging.place()));
+        waiting.add(start(hour, CheckKind.HTTP, "http://" + hanging.endpoint()));
+        waiting.add(start(hour, CheckKind.HTTP, "https://" + hanging.endpoint()));
       }
       for (int i = 0; i < 64; i++) {
         waiting.add(start(hour, CheckKind.RUN, "/bin/sleep", "1000"));
       }
-      assertThat(run(CheckKind.HTTP, "http://" + healthy.place()).status())
+      assertThat(run(CheckKind.HTTP, "http://" + healthy.endpoint()).status())
           .isEqualTo(HealthStatus.PASSING);
-      assertThat(run(CheckKind.TCP, healthy.place()).status()).isEqualTo(HealthStatus.PASSING);
+      assertThat(run(CheckKind.TCP, healthy.endpoint()).status()).isEqualTo(HealthStatus.PASSING);
       assertThat(run(CheckKind.RUN, "/bin/true").status()).isEqualTo(HealthStatus.PASSING);
       assertThat(waiting).noneMatch(CompletableFuture::isDone);
     }
@@ -405,7 +405,7 @@ class CheckRunnerIT {
               return List.of(InetAddress.getLoopbackAddress());
             });
     try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
-      String port = server.place().substring(server.place().indexOf(':'));
+      String port = server.endpoint().substring(server.endpoint().indexOf(':'));
       Duration hour = Duration.ofHours(1);
       CompletableFuture<CheckResult> first = start(hour, CheckKind.TCP, "slow" + port);
       assertThat(run(CheckKind.HTTP, "http://other" + port).status())
@@ -429,15 +429,15 @@ class CheckRunnerIT {
       owner = new Owner(false, "alice");
       List<CompletableFuture<CheckResult>> waiting = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
-        waiting.add(start(hour, CheckKind.HTTP, "http://" + hanging.place()));
+        waiting.add(start(hour, CheckKind.HTTP, "http://" + hanging.endpoint()));
       }
-      CompletableFuture<CheckResult> queued = start(hour, CheckKind.TCP, healthy.place());
+      CompletableFuture<CheckResult> queued = start(hour, CheckKind.TCP, healthy.endpoint());
       interval = Duration.ofSeconds(1);
-      assertThat(run(CheckKind.TCP, healthy.place()).problem())
+      assertThat(run(CheckKind.TCP, healthy.endpoint()).problem())
           .startsWith("2 other checks of the same user are in progress");
       for (Owner other : List.of(new Owner(false, "bob"), Owner.ANYBODY, Owner.OPERATOR)) {
         owner = other;
-        assertThat(run(CheckKind.TCP, healthy.place()).status()).isEqualTo(HealthStatus.PASSING);
+        assertThat(run(CheckKind.TCP, healthy.endpoint()).status()).isEqualTo(HealthStatus.PASSING);
       }
       assertThat(waiting).noneMatch(CompletableFuture::isDone);
       assertThat(queued).isNotDone();
@@ -457,7 +457,7 @@ class CheckRunnerIT {
                     ? List.of()
                     : List.of(InetAddress.getLoopbackAddress()));
     try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
-      String port = server.place().substring(server.place().indexOf(':'));
+      String port = server.endpoint().substring(server.endpoint().indexOf(':'));
       owner = new Owner(false, "alice");
       for (int i = 0; i < 300; i++) {
         assertThat(run(Duration.ofMillis(1), CheckKind.TCP, "slow" + i + port).problem())
@@ -483,7 +483,7 @@ class CheckRunnerIT {
     names.put("web", List.of(InetAddress.getLoopbackAddress()));
     runner = new CheckRunner(host -> names.getOrDefault(host, List.of()));
     try (RawServer server = new RawServer(RawServer.status("200 OK"))) {
-      String target = "web" + server.place().substring(server.place().indexOf(':'));
+      String target = "web" + server.endpoint().substring(server.endpoint().indexOf(':'));
       assertThat(run(CheckKind.TCP, target).status()).isEqualTo(HealthStatus.PASSING);
       names.clear();
       assertThat(run(CheckKind.TCP, target).status()).isEqualTo(HealthStatus.PASSING);

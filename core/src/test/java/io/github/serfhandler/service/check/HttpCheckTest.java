@@ -69,7 +69,7 @@ class HttpCheckTest {
   @Test
   void aPortAloneIsOneOfThisMachine() {
     HttpCheck check = new HttpCheck(HttpCheck.parse("http://:81/a"), CheckOptions.Request.GET, 0);
-    assertThat(HttpCheck.place(check.uri()))
+    assertThat(HttpCheck.endpoint(check.uri()))
         .isEqualTo(InetSocketAddress.createUnresolved("localhost", 81));
     assertThat(new String(check.request(), ISO_8859_1)).contains("\r\nHost: localhost:81\r\n");
   }

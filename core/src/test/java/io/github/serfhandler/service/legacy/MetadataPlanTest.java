@@ -25,7 +25,7 @@ class MetadataPlanTest {
    * message reaches each node at a different time, and the newest version of a key wins on every
    * node.
    */
-  private static final class Fleet {
+  private static final class Cluster {
     /**
      * A version of a key. The writer breaks ties, so that all nodes choose the same of two equal
      * versions.
@@ -42,7 +42,7 @@ class MetadataPlanTest {
     final List<List<Entry>> inbox = new ArrayList<>();
     int messages;
 
-    Fleet(long seed) {
+    Cluster(long seed) {
       random = new java.util.Random(seed);
     }
 
@@ -153,54 +153,55 @@ class MetadataPlanTest {
   @Property(tries = 300)
   void everyInstanceShowsWhatItRegistered(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 7) int nodes) {
-    Fleet fleet = new Fleet(seed);
-    if (fleet.random.nextBoolean()) { // An older release has already published shared metadata.
-      fleet.add();
-      fleet.publish(0, "shared", new SharedMetadata(metadata("replica"), false));
+    Cluster cluster = new Cluster(seed);
+    if (cluster.random.nextBoolean()) { // An older release has already published shared metadata.
+      cluster.add();
+      cluster.publish(0, "shared", new SharedMetadata(metadata("replica"), false));
     }
-    while (fleet.copies.size() < nodes) {
-      fleet.add();
-      for (int i = fleet.random.nextInt(10); i > 0; i--) {
-        int node = fleet.random.nextInt(fleet.copies.size());
-        switch (fleet.random.nextInt(4)) {
-          case 0 -> fleet.register(node);
-          case 1 -> fleet.step(node, fleet.random.nextBoolean());
-          default -> fleet.receive(node);
+    while (cluster.copies.size() < nodes) {
+      cluster.add();
+      for (int i = cluster.random.nextInt(10); i > 0; i--) {
+        int node = cluster.random.nextInt(cluster.copies.size());
+        switch (cluster.random.nextInt(4)) {
+          case 0 -> cluster.register(node);
+          case 1 -> cluster.step(node, cluster.random.nextBoolean());
+          default -> cluster.receive(node);
         }
       }
     }
-    assertThat(fleet.settle(true)).isTrue();
+    assertThat(cluster.settle(true)).isTrue();
     for (int at = 0; at < nodes; at++) {
       for (int node = 0; node < nodes; node++) {
-        InstanceMetadata registered = fleet.registered.get(node);
+        InstanceMetadata registered = cluster.registered.get(node);
         boolean follows =
-            registered.isEmpty() && fleet.shared(at).filter(one -> !one.isRegistered()).isPresent();
+            registered.isEmpty()
+                && cluster.shared(at).filter(one -> !one.isRegistered()).isPresent();
         if (!follows) {
-          assertThat(fleet.shown(at, node)).isEqualTo(registered);
+          assertThat(cluster.shown(at, node)).isEqualTo(registered);
         }
       }
     }
-    assertThat(fleet.keys()).isLessThanOrEqualTo(nodes + 1);
+    assertThat(cluster.keys()).isLessThanOrEqualTo(nodes + 1);
   }
 
   @Test
   void equalInstancesNeedOneKey() {
-    Fleet fleet = new Fleet(1);
+    Cluster cluster = new Cluster(1);
     for (int node = 0; node < 50; node++) {
-      fleet.add();
-      fleet.registered.set(node, metadata("v1"));
-      assertThat(fleet.settle(false)).isTrue();
+      cluster.add();
+      cluster.registered.set(node, metadata("v1"));
+      assertThat(cluster.settle(false)).isTrue();
     }
-    assertThat(fleet.keys()).isEqualTo(1);
-    assertThat(fleet.messages).isEqualTo(1);
+    assertThat(cluster.keys()).isEqualTo(1);
+    assertThat(cluster.messages).isEqualTo(1);
     for (int node = 0; node < 50; node++) { // The application is upgraded node by node.
-      fleet.registered.set(node, metadata("v2"));
-      assertThat(fleet.settle(false)).isTrue();
+      cluster.registered.set(node, metadata("v2"));
+      assertThat(cluster.settle(false)).isTrue();
     }
-    assertThat(fleet.settle(true)).isTrue();
-    assertThat(fleet.keys()).isEqualTo(1);
-    fleet.registered.set(0, metadata("canary"));
-    assertThat(fleet.settle(true)).isTrue();
-    assertThat(fleet.keys()).isEqualTo(2);
+    assertThat(cluster.settle(true)).isTrue();
+    assertThat(cluster.keys()).isEqualTo(1);
+    cluster.registered.set(0, metadata("canary"));
+    assertThat(cluster.settle(true)).isTrue();
+    assertThat(cluster.keys()).isEqualTo(2);
   }
 }

@@ -82,7 +82,7 @@ class CheckTlsIT {
   }
 
   private String https() {
-    return "'HTTP': 'https://" + server.place() + "/'";
+    return "'HTTP': 'https://" + server.endpoint() + "/'";
   }
 
   /** Saves and reloads a registration, as a restart would, and then runs its check. */
@@ -136,16 +136,16 @@ class CheckTlsIT {
 
   @Test
   void verifiesTheTargetOfARedirect() throws Exception {
-    String moved = "302 Found\r\nLocation: https://" + server.place() + "/";
+    String moved = "302 Found\r\nLocation: https://" + server.endpoint() + "/";
     try (RawServer plain = new RawServer(RawServer.status(moved))) {
-      assertThat(run("'HTTP': 'http://" + plain.place() + "'", VERIFY).output())
+      assertThat(run("'HTTP': 'http://" + plain.endpoint() + "'", VERIFY).output())
           .contains("cannot verify the certificate");
     }
   }
 
   @Test
   void verifiesAGrpcServer() throws Exception {
-    assertThat(run("'GRPC': '" + server.place() + "'", "'GRPCUseTLS': true", VERIFY).output())
+    assertThat(run("'GRPC': '" + server.endpoint() + "'", "'GRPCUseTLS': true", VERIFY).output())
         .contains("cannot verify the certificate");
   }
 }

@@ -43,9 +43,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The node n1 runs the services under test; n2 has another instance of the same service. */
 class FailOpenPolicyTest {
-  private static final String PLACE = "shop/db:5432";
-  private static final Map<String, String> HEALTHY = Map.of("svc", PLACE);
-  private static final Map<String, String> FAILING = Map.of("svc", PLACE, "down", PLACE);
+  private static final String ENDPOINT = "shop/db:5432";
+  private static final Map<String, String> HEALTHY = Map.of("svc", ENDPOINT);
+  private static final Map<String, String> FAILING = Map.of("svc", ENDPOINT, "down", ENDPOINT);
   private static final Map<String, String> ACTIVE_STANDBY =
       Map.of(ServiceMetadata.ACTIVE_STANDBY, "true");
 
@@ -330,7 +330,7 @@ class FailOpenPolicyTest {
   void aDrainedInstanceIsExcludedOnlyIfItsCheckFails() {
     peer(HEALTHY);
     define(Map.of(), tcp(1));
-    services.drainer().drain(PLACE);
+    services.drainer().drain(ENDPOINT);
     run(30);
     assertThat(inRotationWhenAllFail()).containsExactly("n1", "n2");
     result = CheckResult.of(CRITICAL, "");
@@ -343,7 +343,7 @@ class FailOpenPolicyTest {
     peer(HEALTHY);
     define(Map.of(), check("{'TTL': '10m'}"));
     for (HealthStatus status : List.of(PASSING, PASSING, CRITICAL, CRITICAL)) {
-      assertThat(services.registrar().report("service:" + PLACE, status, "", Owner.OPERATOR))
+      assertThat(services.registrar().report("service:" + ENDPOINT, status, "", Owner.OPERATOR))
           .isTrue();
       step();
       run(2);
@@ -366,13 +366,13 @@ class FailOpenPolicyTest {
   @Test
   void aDrainedInstanceIsNoStandby() {
     define(ACTIVE_STANDBY, tcp(1));
-    services.drainer().drain(PLACE);
+    services.drainer().drain(ENDPOINT);
     step();
     assertThat(inRotationWhenAllFail()).isEmpty();
     result = CheckResult.of(CRITICAL, "");
     run(5);
     assertThat(own().isStandby()).isFalse();
-    services.drainer().undrain(PLACE);
+    services.drainer().undrain(ENDPOINT);
     run(1);
     assertThat(own().isStandby()).isTrue();
   }
@@ -403,7 +403,7 @@ class FailOpenPolicyTest {
     HealthGate gate = services.newHealthGate();
     gate.begin();
     become(CRITICAL);
-    assertThat(gate.result().reason()).contains(PLACE + " is unhealthy");
+    assertThat(gate.result().reason()).contains(ENDPOINT + " is unhealthy");
     peer(HEALTHY);
     assertThat(gate.result().reason()).isEmpty();
   }

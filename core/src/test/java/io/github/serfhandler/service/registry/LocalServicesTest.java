@@ -96,7 +96,7 @@ class LocalServicesTest {
   }
 
   @Test
-  void replacesAServiceWithTheSameIdOrAtTheSamePlace() {
+  void replacesAServiceWithTheSameIdOrEndpoint() {
     services.registrar().register(service("a", "shop", 8080, false, http(1)));
     services.registrar().register(service("a", "shop", 8081, false, http(1)));
     services.registrar().register(service("b", "shop", 8081, false, http(2)));
@@ -1783,7 +1783,7 @@ class LocalServicesTest {
 
   @Test
   @Tag("slow")
-  void nobodyTakesAllPlaces() {
+  void nobodyTakesAllSlots() {
     Owner alice = new Owner(false, "alice");
     for (int i = 0; i < 1000; i++) {
       services.registrar().register(web(1000 + i), Owner.ANYBODY);

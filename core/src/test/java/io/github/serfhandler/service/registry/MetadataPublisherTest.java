@@ -9,8 +9,8 @@ import io.github.serfhandler.catalog.Instance;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.FleetIdentity;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
@@ -61,7 +61,7 @@ class MetadataPublisherTest {
 
   private static final SigningKey KEY =
       SigningKey.parse(SigningKey.generate("ops").text())
-          .forFleet(FleetIdentity.of("test").known().orElseThrow());
+          .forCluster(ClusterIdentity.of("test").known().orElseThrow());
 
   @TempDir private Path folder;
   private final RecordingLog log = new RecordingLog();
@@ -188,16 +188,16 @@ class MetadataPublisherTest {
       Map<Key, NodeMetadata> own = new HashMap<>();
       for (String product : replica.store().products()) {
         for (String key : replica.store().states(product).keySet()) {
-          Key place = new Key(product, key);
+          Key configKey = new Key(product, key);
           replica
-              .newest(place)
+              .newest(configKey)
               .flatMap(Update::content)
               .ifPresent(
                   content -> {
                     if (NodeMetadata.isKey(key)) {
-                      own.put(place, NodeMetadata.of(place, content).orElseThrow());
+                      own.put(configKey, NodeMetadata.of(configKey, content).orElseThrow());
                     } else {
-                      shared.put(place, SharedMetadata.of(content));
+                      shared.put(configKey, SharedMetadata.of(content));
                     }
                   });
         }

@@ -43,7 +43,7 @@ public final class RawServer implements AutoCloseable {
     answer = next;
   }
 
-  public String place() {
+  public String endpoint() {
     return "127.0.0.1:" + server.getLocalPort();
   }
 

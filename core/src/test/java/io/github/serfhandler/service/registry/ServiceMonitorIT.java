@@ -149,7 +149,7 @@ class ServiceMonitorIT {
     RawServer server = serve(RawServer.status("200 OK"));
     services
         .registrar()
-        .register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.place())));
+        .register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.endpoint())));
     Map<String, String> up = Map.of("products", "shop", "svc", "shop/web:80");
     awaitTags(up);
     server.answer(RawServer.status("500 Error"));
@@ -166,7 +166,7 @@ class ServiceMonitorIT {
     RawServer server = serve(RawServer.status("200 OK"));
     services
         .registrar()
-        .register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.place())));
+        .register(web(80, Services.check("a", CheckKind.HTTP, "http://" + server.endpoint())));
     services.registrar().register(web(81, Services.check("b", CheckKind.TCP, "127.0.0.1:1")));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:81"));
     await().until(() -> tags().get("svc").contains("shop/web:80"));
@@ -203,7 +203,7 @@ class ServiceMonitorIT {
   void announcesAllServicesTogetherWhenSerfRestartsAsWell() throws Exception {
     RawServer server = serve(RawServer.status("200 OK"));
     for (int port = 80; port < 83; port++) {
-      String target = "http://" + server.place();
+      String target = "http://" + server.endpoint();
       services.registrar().register(web(port, Services.check("c" + port, CheckKind.HTTP, target)));
     }
     await().until(() -> tags().getOrDefault("svc", "").split(",", -1).length == 3);
@@ -308,15 +308,16 @@ class ServiceMonitorIT {
         List.of(
             web(
                     80,
-                    Services.check("hanging", CheckKind.HTTP, "http://" + hanging.place()),
-                    Services.check("encrypted", CheckKind.HTTP, "https://" + dripping.place()),
-                    Services.check("dripping", CheckKind.HTTP, "http://" + dripping.place()),
-                    Services.check("endless", CheckKind.HTTP, "http://" + endless.place()),
+                    Services.check("hanging", CheckKind.HTTP, "http://" + hanging.endpoint()),
+                    Services.check("encrypted", CheckKind.HTTP, "https://" + dripping.endpoint()),
+                    Services.check("dripping", CheckKind.HTTP, "http://" + dripping.endpoint()),
+                    Services.check("endless", CheckKind.HTTP, "http://" + endless.endpoint()),
                     Services.check("program", CheckKind.RUN, "/bin/sh", "-c", "yes; sleep 1000"))
                 .asConfigured()));
     services
         .registrar()
-        .register(web(81, Services.check("healthy", CheckKind.HTTP, "http://" + healthy.place())));
+        .register(
+            web(81, Services.check("healthy", CheckKind.HTTP, "http://" + healthy.endpoint())));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:80"));
     await().until(() -> tags().getOrDefault("svc", "").contains("shop/web:81"));
     for (String one : List.of("hanging", "encrypted", "dripping", "endless", "program")) {
@@ -351,7 +352,7 @@ class ServiceMonitorIT {
         List.of(
             web(
                     80,
-                    check("http", CheckKind.HTTP, HOUR, "http://" + server.place()),
+                    check("http", CheckKind.HTTP, HOUR, "http://" + server.endpoint()),
                     check("run", CheckKind.RUN, HOUR, program.toString()))
                 .asConfigured()));
     assertThat(tags()).doesNotContainKey("svc");
@@ -379,7 +380,8 @@ class ServiceMonitorIT {
         .register(
             web(
                 80,
-                check("late", CheckKind.HTTP, Duration.ofNanos(1), "http://" + hanging.place())));
+                check(
+                    "late", CheckKind.HTTP, Duration.ofNanos(1), "http://" + hanging.endpoint())));
     await().until(() -> tags().getOrDefault("down", "").equals("shop/web:80"));
   }
 

@@ -60,7 +60,7 @@ class ServicePermissionsTest {
           "token", new Sender(true, true, ""),
           "root", new Sender(true, true, "root"));
 
-  private static final String SAME_PLACE =
+  private static final String SAME_ENDPOINT =
       "{'ID': '$ID%s', 'Name': '$ID', 'Port': $PORT%s, 'Check': {'CheckID': 'mine', 'TTL': '1m', 'Status': 'critical'}}";
 
   /**
@@ -72,12 +72,12 @@ class ServicePermissionsTest {
           Map.entry(
               "PUT /v1/agent/service/register",
               List.of(
-                  " " + SAME_PLACE.formatted("", ""),
-                  " " + SAME_PLACE.formatted("2", ""),
-                  " " + SAME_PLACE.formatted("2", ", 'Address': '10.0.0.1'"),
-                  " " + SAME_PLACE.formatted("2", ", 'Address': '127.0.0.1'"),
+                  " " + SAME_ENDPOINT.formatted("", ""),
+                  " " + SAME_ENDPOINT.formatted("2", ""),
+                  " " + SAME_ENDPOINT.formatted("2", ", 'Address': '10.0.0.1'"),
+                  " " + SAME_ENDPOINT.formatted("2", ", 'Address': '127.0.0.1'"),
                   " "
-                      + SAME_PLACE.formatted(
+                      + SAME_ENDPOINT.formatted(
                           "2", ", 'Tags': ['udp', 'x'], 'Weights': {'Passing': 9}"),
                   " {'ID': 'own', 'Name': '$ID'}")),
           Map.entry("PUT /v1/agent/service/deregister/", List.of("$ID")),
@@ -171,10 +171,11 @@ class ServicePermissionsTest {
             .collect(Collectors.toSet());
     tags = services.next(tags);
     for (String id : ids) {
-      String place = "shop/" + id + ":" + port(id);
-      tags.services(place).forEach(one -> all.add(one + (one.down() ? " is down" : " is in use")));
+      String endpoint = "shop/" + id + ":" + port(id);
+      tags.services(endpoint)
+          .forEach(one -> all.add(one + (one.down() ? " is down" : " is in use")));
       told.all().stream()
-          .filter(one -> one.toString().equals(place))
+          .filter(one -> one.toString().equals(endpoint))
           .forEach(
               one ->
                   all.add("%s %s %s %s".formatted(one, one.down(), one.reason(), one.metadata())));
@@ -264,15 +265,15 @@ class ServicePermissionsTest {
         .isEqualTo(200);
     assertThat(of(List.of("alice"))).anyMatch(text -> text.endsWith("is down"));
 
-    String samePlace =
+    String sameEndpoint =
         " {'ID': '%s', 'Name': 'alice', 'Port': $PORT, 'Check': {'CheckID': 'own', 'TTL': '1m', 'Status': 'passing'}}";
-    assertThat(send(sender, register, samePlace.formatted(id), "alice")).isEqualTo(200);
+    assertThat(send(sender, register, sameEndpoint.formatted(id), "alice")).isEqualTo(200);
 
     assertThat(of(List.of("alice"))).noneMatch(text -> text.endsWith("is down"));
     ServiceState state = services.service(id).orElseThrow();
     assertThat(state.status()).isEqualTo(HealthStatus.PASSING);
     assertThat(state.drained()).isFalse();
-    assertThat(send("alice", register, samePlace.formatted(id), "alice")).isEqualTo(403);
+    assertThat(send("alice", register, sameEndpoint.formatted(id), "alice")).isEqualTo(403);
     assertThat(send("alice", "PUT /v1/agent/check/fail/", "own", id)).isEqualTo(403);
     assertThat(send("alice", "PUT /v1/agent/service/maintenance/", "$ID?enable=true", id))
         .isEqualTo(403);

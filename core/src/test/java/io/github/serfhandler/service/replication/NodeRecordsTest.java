@@ -79,7 +79,7 @@ class NodeRecordsTest {
     return new NodeRecord("n1", NodeRecord.secretHash(SECRET), texts);
   }
 
-  /** Returns what the catalog shows of a node with these tags, as {@code PLACE STATE TAGS}. */
+  /** Returns what the catalog shows of a node with these tags, as {@code ENDPOINT STATE TAGS}. */
   private List<String> shown(String... tags) {
     Map<String, String> all = new HashMap<>();
     for (int i = 0; i < tags.length; i += 2) {

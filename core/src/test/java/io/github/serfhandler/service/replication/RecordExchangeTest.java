@@ -8,7 +8,7 @@ import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.service.replication.RecordFleet.Peer;
+import io.github.serfhandler.service.replication.RecordCluster.Peer;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,20 +32,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RecordExchangeTest {
   private static final List<String> SERVICES = List.of("shop/web:80", "shop/zoo:80", "shop/zoo:81");
 
-  private final RecordFleet fleet = new RecordFleet(3, 1);
-  private final Peer first = fleet.peers.get(0);
-  private final Peer second = fleet.peers.get(1);
-  private final Peer third = fleet.peers.get(2);
+  private final RecordCluster cluster = new RecordCluster(3, 1);
+  private final Peer first = cluster.peers.get(0);
+  private final Peer second = cluster.peers.get(1);
+  private final Peer third = cluster.peers.get(2);
 
   @BeforeEach
   void start() {
-    for (Peer peer : fleet.peers) {
-      peer.register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
-      peer.register("shop/zoo:80", RecordFleet.service(State.WORKS, true, "", List.of("v1")));
-      peer.register("shop/zoo:81", RecordFleet.service(State.WORKS, true, "", List.of("v1")));
+    for (Peer peer : cluster.peers) {
+      peer.register("shop/web:80", RecordCluster.service(State.WORKS, true, "", List.of()));
+      peer.register("shop/zoo:80", RecordCluster.service(State.WORKS, true, "", List.of("v1")));
+      peer.register("shop/zoo:81", RecordCluster.service(State.WORKS, true, "", List.of("v1")));
       peer.join();
     }
-    fleet.pass(Duration.ofMinutes(2));
+    cluster.pass(Duration.ofMinutes(2));
     assertThat(shown(first, second)).isEqualTo(SERVICES);
     third.stop();
   }
@@ -70,36 +70,39 @@ class RecordExchangeTest {
 
   @Test
   void needsNoMessagesWhileNoNodeHasARecord() {
-    RecordFleet two = new RecordFleet(2, 1);
+    RecordCluster two = new RecordCluster(2, 1);
     two.peers.forEach(Peer::join);
     two.pass(Duration.ofSeconds(10));
     assertThat(two.peers).noneMatch(Peer::needsMessages);
-    two.peers.get(0).register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    two.peers
+        .get(0)
+        .register("shop/web:80", RecordCluster.service(State.WORKS, true, "", List.of()));
     two.pass(Duration.ofSeconds(10));
     assertThat(two.peers).allMatch(Peer::needsMessages);
   }
 
   @Test
   void sendsAChangeBeforeItSavesAnEarlierOne() {
-    first.register("shop/a:80", RecordFleet.service(State.WORKS, true, "", List.of()));
-    fleet.pass(Duration.ofMillis(10));
-    fleet.now += 100 * RecordFleet.MILLIS; // The disk write is due, but the retransmission is not.
-    long before = fleet.messages;
+    first.register("shop/a:80", RecordCluster.service(State.WORKS, true, "", List.of()));
+    cluster.pass(Duration.ofMillis(10));
+    cluster.now +=
+        100 * RecordCluster.MILLIS; // The disk write is due, but the retransmission is not.
+    long before = cluster.messages;
     List<Long> sentBeforeDisk = new ArrayList<>();
-    first.onDisk(() -> sentBeforeDisk.add(fleet.messages - before));
+    first.onDisk(() -> sentBeforeDisk.add(cluster.messages - before));
 
-    first.register("shop/b:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    first.register("shop/b:80", RecordCluster.service(State.WORKS, true, "", List.of()));
     long unused = first.exchange().work();
 
     assertThat(sentBeforeDisk).containsExactly(2L);
   }
 
   /** Returns a settled cluster of 40 nodes, and one more node that has not joined yet. */
-  private static RecordFleet withNewNode() {
-    RecordFleet large = new RecordFleet(41, 1);
+  private static RecordCluster withNewNode() {
+    RecordCluster large = new RecordCluster(41, 1);
     for (Peer peer : large.peers) {
       SERVICES.forEach(
-          one -> peer.register(one, RecordFleet.service(State.WORKS, true, "", List.of())));
+          one -> peer.register(one, RecordCluster.service(State.WORKS, true, "", List.of())));
     }
     large.peers.subList(0, 40).forEach(Peer::join);
     large.pass(Duration.ofMinutes(1));
@@ -108,7 +111,7 @@ class RecordExchangeTest {
 
   @Test
   void aNewNodeFetchesAllRecordsFromOneNodeAndThenReceivesChangesDirectly() {
-    RecordFleet large = withNewNode();
+    RecordCluster large = withNewNode();
     Peer late = large.peers.get(40);
     late.join();
     large.pass(Duration.ofMinutes(1));
@@ -118,7 +121,7 @@ class RecordExchangeTest {
         .hasSizeBetween(1, 8);
     large.peers.forEach(
         peer ->
-            peer.register("shop/zoo:82", RecordFleet.service(State.WORKS, true, "", List.of())));
+            peer.register("shop/zoo:82", RecordCluster.service(State.WORKS, true, "", List.of())));
     large.pass(Duration.ofMillis(10));
     assertThat(large.peers)
         .allSatisfy(peer -> assertThat(shown(late, peer)).contains("shop/zoo:82"));
@@ -126,7 +129,7 @@ class RecordExchangeTest {
 
   @Test
   void aNewNodeWithoutServicesSubscribesToTheRecordsThatItGotFromOthers() {
-    RecordFleet large = withNewNode();
+    RecordCluster large = withNewNode();
     Peer balancer = large.peers.get(40);
     balancer.services.clear();
     balancer.join();
@@ -134,7 +137,7 @@ class RecordExchangeTest {
     List<Peer> owners = large.peers.subList(0, 40);
     owners.forEach(
         peer ->
-            peer.register("shop/zoo:82", RecordFleet.service(State.WORKS, true, "", List.of())));
+            peer.register("shop/zoo:82", RecordCluster.service(State.WORKS, true, "", List.of())));
     large.pass(Duration.ofMillis(10));
     assertThat(owners)
         .allSatisfy(peer -> assertThat(shown(balancer, peer)).contains("shop/zoo:82"));
@@ -142,7 +145,7 @@ class RecordExchangeTest {
 
   @Test
   void ignoresAdditionalRecordsThatTheTagsDoNotConfirm() {
-    RecordFleet large = withNewNode();
+    RecordCluster large = withNewNode();
     Peer late = large.peers.get(40);
     AtomicInteger forged = new AtomicInteger();
     for (Peer peer : large.peers.subList(0, 40)) {
@@ -173,9 +176,9 @@ class RecordExchangeTest {
   @Test
   void keepsTheRecordOfASilentNodeAndAsksItLessAndLessOften() {
     third.set(Node.RECORD, List.of("unknown"));
-    fleet.pass(Duration.ofMinutes(10));
+    cluster.pass(Duration.ofMinutes(10));
     first.sent.clear();
-    fleet.pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     assertThat(first.sent).filteredOn(one -> one.member("ask").isPresent()).hasSizeBetween(4, 6);
     assertThat(shown(first, third)).isEqualTo(SERVICES);
   }
@@ -189,14 +192,14 @@ class RecordExchangeTest {
 
   @Test
   void aRecordThatWasSentInAdvanceDoesNotReplaceALaterOne() {
-    RecordFleet two = new RecordFleet(2, 1);
+    RecordCluster two = new RecordCluster(2, 1);
     Peer reader = two.peers.get(0);
     Peer owner = two.peers.get(1);
-    reader.register("shop/web:80", RecordFleet.service(State.WORKS, true, "", List.of()));
+    reader.register("shop/web:80", RecordCluster.service(State.WORKS, true, "", List.of()));
     two.peers.forEach(Peer::join);
     two.pass(Duration.ofSeconds(10));
     for (String service : SERVICES) { // The tags name only the first version for five seconds.
-      owner.register(service, RecordFleet.service(State.WORKS, true, "", List.of()));
+      owner.register(service, RecordCluster.service(State.WORKS, true, "", List.of()));
       two.pass(Duration.ofMillis(20));
     }
     two.pass(Duration.ofSeconds(4));
@@ -205,14 +208,14 @@ class RecordExchangeTest {
 
   private static Stream<Arguments> records() {
     String service = "'shop/a:1': {'state': 'works', 'x': %s}";
-    String places = IntStream.range(1, 9_999).mapToObj(i -> "a/b:" + i).collect(joining(","));
+    String endpoints = IntStream.range(1, 9_999).mapToObj(i -> "a/b:" + i).collect(joining(","));
     String many =
         IntStream.range(1, 3_000).mapToObj(i -> "'a/b:" + i + "': {}").collect(joining(","));
     String large = "'" + "x".repeat(1 << 20) + "'";
     return Stream.of(
         arguments("too large", "n2", service.formatted(large)),
         arguments("too many services", "n2", many),
-        arguments("thousands of services at one place", "n2", "'" + places + "': {}"),
+        arguments("thousands of services at one place", "n2", "'" + endpoints + "': {}"),
         arguments("not a service", "n2", "'shop/a:1': 5"),
         arguments("of another node", "n1", service.formatted(1)));
   }
@@ -225,12 +228,12 @@ class RecordExchangeTest {
         json("{'node': '%s', 'next': 'x', 'services': {%s}}".formatted(node, services));
     third.other = message -> answer(first, message, record);
     third.set(Node.RECORD, List.of("unknown"));
-    long before = fleet.messages;
-    fleet.pass(Duration.ofMinutes(2));
+    long before = cluster.messages;
+    cluster.pass(Duration.ofMinutes(2));
     assertThat(shown(first, third)).isEqualTo(SERVICES);
     assertThat(shown(first, second)).isEqualTo(SERVICES);
     // Two nodes request the service record, with increasing backoff.
-    assertThat(fleet.messages - before).isBetween(20L, 100L);
+    assertThat(cluster.messages - before).isBetween(20L, 100L);
   }
 
   /** Events are read by a thread with a small stack. */
@@ -265,25 +268,25 @@ class RecordExchangeTest {
         json(
             "{'node': 'n1', 'hash': 'h', 'from': '" + hash + "', 'secret': 'guess', " + set + "}"));
     first.receive(json("{'id': 'guess', 'node': 'n1', 'record': " + record + "}"));
-    fleet.pass(Duration.ofSeconds(10));
+    cluster.pass(Duration.ofSeconds(10));
     assertThat(shown(first, second)).isEqualTo(SERVICES);
 
     // Other nodes are asked if the owner does not respond.
     second.stop();
     third.other = message -> answer(first, message, json(record));
     second.set(Node.RECORD, List.of("unknown"));
-    fleet.pass(Duration.ofHours(1));
+    cluster.pass(Duration.ofHours(1));
     assertThat(shown(first, second)).isEqualTo(SERVICES);
   }
 
   @Test
   void aThousandMessagesASecondCauseFewOthers() {
-    long before = fleet.messages;
+    long before = cluster.messages;
     for (int i = 0; i < 10_000; i++) {
       first.receive(json("{'node': 'n1', 'hash': 'h" + i + "'}"));
-      fleet.pass(Duration.ofMillis(1));
+      cluster.pass(Duration.ofMillis(1));
     }
-    assertThat(fleet.messages - before).isBetween(20L, 80L);
+    assertThat(cluster.messages - before).isBetween(20L, 80L);
     assertThat(shown(first, second)).isEqualTo(SERVICES);
   }
 
@@ -293,30 +296,30 @@ class RecordExchangeTest {
     Random random = new Random(1);
     for (int i = 0; i < 100; i++) {
       String tag = random.ints(1_000, 'a', 'z').mapToObj(Character::toString).collect(joining());
-      first.services.put("shop/s" + i, RecordFleet.service(State.WORKS, true, "", List.of(tag)));
+      first.services.put("shop/s" + i, RecordCluster.service(State.WORKS, true, "", List.of(tag)));
     }
     first.update();
-    fleet.pass(Duration.ofMinutes(1));
-    long before = fleet.bytes;
+    cluster.pass(Duration.ofMinutes(1));
+    long before = cluster.bytes;
     for (int i = 0; i < 3_000; i++) {
       first.receive(json("{'ask': 'n0', 'to': 'n0', 'by': 'n1', 'id': '" + i + "'}"));
       first.receive(json("{'ask': 'n0', 'to': 'n1', 'by': 'n1', 'id': 'for another node'}"));
-      fleet.pass(Duration.ofMillis(1));
+      cluster.pass(Duration.ofMillis(1));
     }
-    assertThat(fleet.bytes - before).isBetween(5_000_000L, 13_000_000L);
+    assertThat(cluster.bytes - before).isBetween(5_000_000L, 13_000_000L);
 
-    first.register("shop/new:1", RecordFleet.service(State.WORKS, true, "", List.of()));
-    fleet.pass(Duration.ofSeconds(1));
+    first.register("shop/new:1", RecordCluster.service(State.WORKS, true, "", List.of()));
+    cluster.pass(Duration.ofSeconds(1));
     assertThat(shown(second, first)).contains("shop/new:1");
   }
 
   @Test
   void ofAnOlderVersionTheTagsCountUntilItIsUpdated() {
     third.goBack();
-    fleet.pass(Duration.ofSeconds(30));
+    cluster.pass(Duration.ofSeconds(30));
     assertThat(shown(first, third)).isEqualTo(SERVICES.subList(0, 2));
     third.start();
-    fleet.pass(Duration.ofSeconds(30));
+    cluster.pass(Duration.ofSeconds(30));
     assertThat(shown(first, third)).isEqualTo(SERVICES);
   }
 
@@ -326,7 +329,7 @@ class RecordExchangeTest {
     third.runsScript = true;
     third.start();
     for (int seconds = 0; seconds < 90; seconds++) {
-      fleet.pass(Duration.ofSeconds(1));
+      cluster.pass(Duration.ofSeconds(1));
       assertThat(shown(first, third)).isEqualTo(SERVICES);
     }
   }
@@ -337,7 +340,7 @@ class RecordExchangeTest {
     third.services.remove("shop/web:80");
     third.clone(second);
     third.join();
-    fleet.pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     assertThat(shown(first, second)).isEqualTo(SERVICES);
     assertThat(shown(first, third)).isEqualTo(SERVICES.subList(1, 3));
   }
@@ -346,22 +349,22 @@ class RecordExchangeTest {
   @Test
   void ofTwoMachinesWithOneNameTheOneThatSerfListsTakesPrecedence() {
     third.leave();
-    fleet.pass(Duration.ofSeconds(10));
+    cluster.pass(Duration.ofSeconds(10));
     third.services.remove("shop/web:80");
     third.clone(second);
     third.name = second.name;
     third.join();
-    long before = fleet.messages;
+    long before = cluster.messages;
     for (int i = 0; i < 60; i++) {
       (i % 2 == 0 ? second : third).gossip();
-      fleet.pass(Duration.ofSeconds(10));
+      cluster.pass(Duration.ofSeconds(10));
     }
-    assertThat(fleet.messages - before).isLessThan(2_000);
+    assertThat(cluster.messages - before).isLessThan(2_000);
     third.gossip();
-    fleet.pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     assertThat(shown(first, third)).isEqualTo(SERVICES.subList(1, 3));
     second.gossip();
-    fleet.pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     assertThat(shown(first, second)).isEqualTo(SERVICES);
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.service.replication.RecordFleet.Peer;
+import io.github.serfhandler.service.replication.RecordCluster.Peer;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ class RecordSimulationTest {
   private static final String LONG =
       new Random(1).ints(1_500, 'a', 'z').mapToObj(Character::toString).collect(joining());
 
-  private RecordFleet fleet;
+  private RecordCluster cluster;
   private Random random;
 
   private static LongStream seeds() {
@@ -51,11 +51,11 @@ class RecordSimulationTest {
   @MethodSource("seeds")
   @Tag("slow")
   void allShowWhatEachNodeRuns(long seed) {
-    fleet = new RecordFleet(NODES, seed);
-    random = fleet.random;
-    fleet.loss = random.nextInt(3) * 0.2;
-    fleet.maxDelay = 300 * RecordFleet.MILLIS;
-    for (Peer peer : fleet.peers) {
+    cluster = new RecordCluster(NODES, seed);
+    random = cluster.random;
+    cluster.loss = random.nextInt(3) * 0.2;
+    cluster.maxDelay = 300 * RecordCluster.MILLIS;
+    for (Peer peer : cluster.peers) {
       for (int i = 0; i < 3; i++) {
         change(peer);
       }
@@ -65,17 +65,17 @@ class RecordSimulationTest {
     }
     for (int i = 0; i < Integer.getInteger("steps", 300); i++) {
       change(i);
-      fleet.pass(Duration.ofMillis(random.nextInt(i % 10 == 0 ? 60_000 : 600)));
+      cluster.pass(Duration.ofMillis(random.nextInt(i % 10 == 0 ? 60_000 : 600)));
     }
-    fleet.divide(false);
-    fleet.pass(REST);
+    cluster.divide(false);
+    cluster.pass(REST);
     check();
-    for (Peer peer : fleet.peers) {
+    for (Peer peer : cluster.peers) {
       if (peer.status == MemberStatus.ALIVE && !peer.runs()) {
         peer.start();
       }
     }
-    fleet.pass(REST);
+    cluster.pass(REST);
     check();
   }
 
@@ -83,7 +83,7 @@ class RecordSimulationTest {
    * Makes one change. The first steps cover each kind of change once, and later steps are random.
    */
   private void change(int step) {
-    Peer peer = fleet.peers.get(random.nextInt(NODES));
+    Peer peer = cluster.peers.get(random.nextInt(NODES));
     int what = step <= 10 ? 10 - step : random.nextInt(60);
     if (peer.status != MemberStatus.ALIVE) {
       peer.join();
@@ -91,7 +91,7 @@ class RecordSimulationTest {
     if (what == 0) {
       peer.leave();
     } else if (what == 1) {
-      fleet.divide(!fleet.isDivided);
+      cluster.divide(!cluster.isDivided);
     } else if (what < 5) {
       if (peer.runs() && peer.isKnown()) {
         peer.stop();
@@ -100,7 +100,7 @@ class RecordSimulationTest {
       }
     } else if (what == 5) {
       boolean losesFiles = random.nextBoolean();
-      for (Peer one : fleet.peers) {
+      for (Peer one : cluster.peers) {
         if (one.runs()) {
           one.stop();
           if (losesFiles) {
@@ -133,16 +133,16 @@ class RecordSimulationTest {
   }
 
   private void change(Peer peer) {
-    String place = "shop/s" + random.nextInt(6) + ":" + (8000 + random.nextInt(2));
+    String endpoint = "shop/s" + random.nextInt(6) + ":" + (8000 + random.nextInt(2));
     if (random.nextInt(3) == 0) {
-      peer.services.remove(place);
+      peer.services.remove(endpoint);
       peer.update();
       return;
     }
     State state = State.values()[random.nextInt(State.values().length)];
     String tag = (random.nextInt(5) == 0 ? LONG : "x") + random.nextInt();
     String reason = state.isDown() ? "why " + random.nextInt() : "";
-    peer.register(place, RecordFleet.service(state, false, reason, List.of(tag)));
+    peer.register(endpoint, RecordCluster.service(state, false, reason, List.of(tag)));
   }
 
   /**
@@ -151,8 +151,10 @@ class RecordSimulationTest {
    */
   private void check() {
     List<Peer> running =
-        fleet.peers.stream().filter(one -> one.status == MemberStatus.ALIVE && one.runs()).toList();
-    for (Peer other : fleet.peers) {
+        cluster.peers.stream()
+            .filter(one -> one.status == MemberStatus.ALIVE && one.runs())
+            .toList();
+    for (Peer other : cluster.peers) {
       if (other.status != MemberStatus.ALIVE || other.isOlder) {
         continue;
       }
@@ -194,9 +196,9 @@ class RecordSimulationTest {
   private static Map<String, String> expected(Peer peer) {
     Map<String, String> expected = new TreeMap<>();
     peer.told.forEach(
-        (place, service) ->
+        (endpoint, service) ->
             expected.put(
-                place,
+                endpoint,
                 (service.state().isDown() ? "down " : "")
                     + service.reason()
                     + service.metadata().labels().tags()));

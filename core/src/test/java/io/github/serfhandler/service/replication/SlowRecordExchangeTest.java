@@ -3,7 +3,7 @@ package io.github.serfhandler.service.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.catalog.Node;
-import io.github.serfhandler.service.replication.RecordFleet.Peer;
+import io.github.serfhandler.service.replication.RecordCluster.Peer;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import java.time.Duration;
 import java.util.List;
@@ -17,12 +17,12 @@ class SlowRecordExchangeTest {
   private static final long PAIRS = NODES * (NODES - 1L);
   private static final Duration FAULT = Duration.ofMinutes(2);
 
-  private final RecordFleet fleet = new RecordFleet(NODES, 1);
+  private final RecordCluster cluster = new RecordCluster(NODES, 1);
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void slowNodesBootTogether(boolean detectsOverload) {
-    for (Peer peer : fleet.peers) {
+    for (Peer peer : cluster.peers) {
       peer.maxPause = Duration.ofSeconds(10).toNanos();
       peer.isOverloaded = detectsOverload;
       join(peer);
@@ -33,9 +33,9 @@ class SlowRecordExchangeTest {
 
   @Test
   void requestsBackOffIfNoNodeResponds() {
-    fleet.loss = 1;
-    fleet.isTcpBlocked = true;
-    fleet.peers.forEach(SlowRecordExchangeTest::join);
+    cluster.loss = 1;
+    cluster.isTcpBlocked = true;
+    cluster.peers.forEach(SlowRecordExchangeTest::join);
     assertThat(messagesIn(FAULT)).isLessThan(13 * PAIRS);
     assertThat(messagesIn(FAULT)).isLessThan(10 * PAIRS);
     assertRecovers();
@@ -43,12 +43,12 @@ class SlowRecordExchangeTest {
 
   @Test
   void aNewNodeGetsTheRecordsOfSuspendedNodesFromOthers() {
-    fleet.peers.subList(1, NODES).forEach(SlowRecordExchangeTest::join);
-    fleet.pass(FAULT);
-    for (Peer peer : fleet.peers.subList(1, 1 + NODES / 5)) {
-      peer.suspendedUntil = fleet.now + FAULT.toNanos() + 1;
+    cluster.peers.subList(1, NODES).forEach(SlowRecordExchangeTest::join);
+    cluster.pass(FAULT);
+    for (Peer peer : cluster.peers.subList(1, 1 + NODES / 5)) {
+      peer.suspendedUntil = cluster.now + FAULT.toNanos() + 1;
     }
-    Peer added = fleet.peers.get(0);
+    Peer added = cluster.peers.get(0);
     join(added);
     assertThat(messagesIn(FAULT)).isLessThan(6L * NODES);
     assertHasAllRecords(added);
@@ -59,25 +59,25 @@ class SlowRecordExchangeTest {
     for (int i = 0; i < 5; i++) {
       peer.register(
           "shop/s" + i + ":" + (8000 + i),
-          RecordFleet.service(State.WORKS, false, "", List.of(peer.name)));
+          RecordCluster.service(State.WORKS, false, "", List.of(peer.name)));
     }
     peer.join();
   }
 
   private void assertRecovers() {
-    fleet.loss = 0;
-    fleet.isTcpBlocked = false;
-    for (Peer peer : fleet.peers) {
+    cluster.loss = 0;
+    cluster.isTcpBlocked = false;
+    for (Peer peer : cluster.peers) {
       peer.maxPause = 0;
       peer.isOverloaded = false;
     }
     assertThat(messagesIn(Duration.ofMinutes(1))).isLessThan(5 * PAIRS);
-    fleet.peers.forEach(this::assertHasAllRecords);
+    cluster.peers.forEach(this::assertHasAllRecords);
     assertThat(messagesIn(Duration.ofMinutes(5))).isZero();
   }
 
   private void assertHasAllRecords(Peer peer) {
-    for (Peer owner : fleet.peers) {
+    for (Peer owner : cluster.peers) {
       if (owner != peer) {
         assertThat(peer.records.get(owner.name).map(NodeRecord::hash))
             .as("the record of %s on %s", owner.name, peer.name)
@@ -87,8 +87,8 @@ class SlowRecordExchangeTest {
   }
 
   private long messagesIn(Duration time) {
-    long before = fleet.messages;
-    fleet.pass(time);
-    return fleet.messages - before;
+    long before = cluster.messages;
+    cluster.pass(time);
+    return cluster.messages - before;
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.service.replication.RecordFleet.Peer;
+import io.github.serfhandler.service.replication.RecordCluster.Peer;
 import io.github.serfhandler.service.replication.RecordedService.State;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,34 +21,34 @@ import org.junit.jupiter.params.provider.ValueSource;
  * simulated.
  */
 class TcpFallbackTest {
-  private final RecordFleet fleet = new RecordFleet(2, 1);
-  private final Peer owner = fleet.peers.get(0);
-  private final Peer reader = fleet.peers.get(1);
+  private final RecordCluster cluster = new RecordCluster(2, 1);
+  private final Peer owner = cluster.peers.get(0);
+  private final Peer reader = cluster.peers.get(1);
 
   /** Registers a service with a tag that compresses to about 60 percent of its length. */
   private void register(int tagLength) {
     String tag =
-        fleet.random.ints(tagLength, 'a', 'z').mapToObj(Character::toString).collect(joining());
+        cluster.random.ints(tagLength, 'a', 'z').mapToObj(Character::toString).collect(joining());
     owner.register(
         "shop/s" + owner.services.size() + ":80",
-        RecordFleet.service(State.WORKS, true, "", List.of(tag)));
+        RecordCluster.service(State.WORKS, true, "", List.of(tag)));
   }
 
   private void start(int services, int tagLength) {
     for (int i = 0; i < services; i++) {
       register(tagLength);
     }
-    fleet.peers.forEach(Peer::join);
+    cluster.peers.forEach(Peer::join);
   }
 
   private void assertCompleteAfter(Duration time) {
-    fleet.pass(time);
+    cluster.pass(time);
     assertThat(reader.shown().node(owner.name).orElseThrow().services())
         .hasSameSizeAs(owner.services.keySet());
   }
 
   private void blockUdp() {
-    fleet.pathMtu = (from, to) -> -1;
+    cluster.pathMtu = (from, to) -> -1;
   }
 
   /** A service record with 5 services fits in a packet, and one with 100 does not. */
@@ -56,12 +56,12 @@ class TcpFallbackTest {
   @CsvSource({"both,5", "both,100", "requests,5", "requests,100", "responses,5", "responses,100"})
   void recordsAndChangesArriveWithoutUdp(String blocked, int services) {
     Peer allowed = blocked.equals("requests") ? owner : blocked.equals("responses") ? reader : null;
-    fleet.pathMtu = (from, to) -> from == allowed ? Integer.MAX_VALUE : -1;
+    cluster.pathMtu = (from, to) -> from == allowed ? Integer.MAX_VALUE : -1;
     start(services, 40);
     assertCompleteAfter(Duration.ofSeconds(4));
     for (Duration idle :
         List.of(Duration.ofSeconds(2), Duration.ofMinutes(3), Duration.ofHours(2))) {
-      fleet.pass(idle);
+      cluster.pass(idle);
       register(10);
       assertCompleteAfter(Duration.ofMillis(20)); // The change arrives long before the tags do.
     }
@@ -70,13 +70,13 @@ class TcpFallbackTest {
   @ParameterizedTest
   @ValueSource(ints = {450, 700, 900})
   void messagesArriveThatFitAPacketButNotThePath(int mtu) {
-    fleet.pathMtu = (from, to) -> mtu;
+    cluster.pathMtu = (from, to) -> mtu;
     start(3, 450);
     assertCompleteAfter(Duration.ofSeconds(4));
-    assertThat(fleet.connections).isPositive();
-    fleet.pass(Duration.ofHours(1));
+    assertThat(cluster.connections).isPositive();
+    cluster.pass(Duration.ofHours(1));
     register(10); // The tags of the next change have to wait for five seconds.
-    fleet.pass(Duration.ofMillis(10));
+    cluster.pass(Duration.ofMillis(10));
     register(1400);
     assertCompleteAfter(Duration.ofSeconds(2));
   }
@@ -94,7 +94,7 @@ class TcpFallbackTest {
   @Test
   void aReleaseWithoutTheFallbackGetsItsThirdResponseOverTcp() {
     start(5, 10);
-    fleet.pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     reader.stop();
     List<JsonObject> responses = new ArrayList<>();
     reader.other = responses::add;
@@ -108,7 +108,7 @@ class TcpFallbackTest {
               .put("by", "n1")
               .put("id", "x")
               .build());
-      fleet.pass(Duration.ofSeconds(1));
+      cluster.pass(Duration.ofSeconds(1));
     }
     assertThat(responses).singleElement().matches(json -> json.member("record").isPresent());
   }
@@ -116,7 +116,7 @@ class TcpFallbackTest {
   @Test
   void isReportedWhileUdpIsBlockedAndEndsAfterwards() {
     start(5, 10);
-    fleet.pass(Duration.ofMinutes(5));
+    cluster.pass(Duration.ofMinutes(5));
     blockUdp();
     register(10);
     assertCompleteAfter(Duration.ofMinutes(1));
@@ -125,48 +125,48 @@ class TcpFallbackTest {
         .returns(ProblemCode.UDP_BLOCKED, Problem::code)
         .satisfies(note -> assertThat(note.toString()).contains("TCP", "UDP to n0"));
 
-    fleet.pathMtu = (from, to) -> Integer.MAX_VALUE;
-    fleet.pass(Duration.ofMinutes(3));
+    cluster.pathMtu = (from, to) -> Integer.MAX_VALUE;
+    cluster.pass(Duration.ofMinutes(3));
     assertThat(reader.exchange().transportProblems()).isEmpty();
-    long connections = fleet.connections;
+    long connections = cluster.connections;
     register(10);
     assertCompleteAfter(Duration.ofHours(1));
-    assertThat(fleet.connections).isEqualTo(connections);
+    assertThat(cluster.connections).isEqualTo(connections);
   }
 
   @Test
   void resumesAfterARestartOfTheOwner() {
     blockUdp();
     start(5, 10);
-    fleet.pass(Duration.ofMinutes(1));
+    cluster.pass(Duration.ofMinutes(1));
     owner.stop();
-    fleet.pass(Duration.ofMinutes(10));
+    cluster.pass(Duration.ofMinutes(10));
     assertThat(reader.exchange().transportProblems()).as("TCP is unanswered too").isEmpty();
     owner.start();
-    fleet.pass(Duration.ofSeconds(35));
+    cluster.pass(Duration.ofSeconds(35));
     register(10);
     assertCompleteAfter(Duration.ofMillis(20));
   }
 
   @Test
   void stillTriesUdpIfTcpIsBlocked() {
-    fleet.isTcpBlocked = true;
+    cluster.isTcpBlocked = true;
     blockUdp();
     start(5, 10);
-    fleet.pass(Duration.ofSeconds(10));
-    fleet.pathMtu = (from, to) -> Integer.MAX_VALUE;
+    cluster.pass(Duration.ofSeconds(10));
+    cluster.pathMtu = (from, to) -> Integer.MAX_VALUE;
     assertCompleteAfter(Duration.ofSeconds(40));
   }
 
   @Test
   void aLargeRecordOnAHealthyNetworkCausesOneConnection() {
-    fleet.peers.forEach(Peer::join);
-    fleet.pass(Duration.ofMinutes(1));
+    cluster.peers.forEach(Peer::join);
+    cluster.pass(Duration.ofMinutes(1));
     for (int i = 0; i < 100; i++) {
       register(40);
     }
     assertCompleteAfter(Duration.ofHours(1));
-    assertThat(fleet.connections).isOne();
+    assertThat(cluster.connections).isOne();
     assertThat(reader.exchange().transportProblems()).isEmpty();
   }
 }

@@ -61,14 +61,14 @@ class TagPlanTest {
   }
 
   private static TagPlan.Candidate candidate(String entry, State state) {
-    ServiceRegistration place = ServiceTags.parse(entry);
+    ServiceRegistration parsed = ServiceTags.parse(entry);
     return new TagPlan.Candidate(
         new LocalService(
             entry,
-            place.product(),
-            place.service(),
-            place.port(),
-            place.addr(),
+            parsed.product(),
+            parsed.service(),
+            parsed.port(),
+            parsed.addr(),
             List.of(),
             Map.of(),
             List.of(),

@@ -150,11 +150,11 @@ class DirectorySourceTest {
     assertThat(listAt(16)).isEmpty();
     assertThat(source.isUnchanged()).isTrue();
     write("shop/k1500.json", "{\"a\":23}");
-    int turns = 0;
-    while (turns < 11 && source.isUnchanged()) {
-      turns++;
+    int polls = 0;
+    while (polls < 11 && source.isUnchanged()) {
+      polls++;
     }
-    assertThat(turns).isLessThan(11);
+    assertThat(polls).isLessThan(11);
     assertThat(listAt(23)).isEmpty();
     assertThat(listAt(26)).containsExactly("shop/k1500 JSON {\"a\":23}");
     assertThat(source.isUnchanged()).isTrue();

@@ -333,7 +333,7 @@ class RollingSourceTest implements RolloutCoordinator.Host {
           }
 
           @Override
-          public boolean requiresTurns(Key key) {
+          public boolean requiresRollout(Key key) {
             return true;
           }
         };

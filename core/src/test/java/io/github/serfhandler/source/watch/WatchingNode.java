@@ -187,9 +187,10 @@ final class WatchingNode implements AutoCloseable {
 
   /** Receives an update that another node published. */
   void receive(String name, long version, String json) throws InterruptedException {
-    Key place = Key.parse(name);
+    Key configKey = Key.parse(name);
     byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
-    var unused = replica.apply(Update.of(place, version, ValueFormat.JSON.parse(bytes)), "event");
+    var unused =
+        replica.apply(Update.of(configKey, version, ValueFormat.JSON.parse(bytes)), "event");
   }
 
   /** Receives a deletion that another node published. */
@@ -206,8 +207,8 @@ final class WatchingNode implements AutoCloseable {
 
   /** Returns the newest version of a key; empty if there is none. */
   Optional<Update> newest(String name) throws InterruptedException {
-    Key place = Key.parse(name);
-    return replica.newest(place);
+    Key configKey = Key.parse(name);
+    return replica.newest(configKey);
   }
 
   /** Returns the content as compact JSON; {@code ""} if the key is deleted or was never there. */

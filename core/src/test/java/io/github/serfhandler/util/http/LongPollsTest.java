@@ -30,7 +30,7 @@ class LongPollsTest {
   }
 
   @Test
-  void leavesThePlaceAfterAChangeOrTheTime() {
+  void releasesTheSlotAfterAChangeOrTheTimeout() {
     CompletableFuture<Boolean> changed = waiting.start(Sender.UNKNOWN, LONG);
     assertThat(waiting.start(Sender.UNKNOWN, Duration.ofMillis(1)).join()).isFalse();
     assertThat(waiting.size()).isEqualTo(1);

@@ -102,7 +102,7 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     settings = next;
     if (worker.isStarted()) {
       worker.signal();
-    } else if (ports.stream().anyMatch(port -> port.place(next) != null)) {
+    } else if (ports.stream().anyMatch(port -> port.listenSetting(next) != null)) {
       worker.start("network-services", this::update, LOG);
     }
   }
@@ -184,9 +184,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     }
 
     /** Returns the first listen setting that is set; null if the service is disabled. */
-    @Nullable Setting<?> place(Settings next) {
+    @Nullable Setting<?> listenSetting(Settings next) {
       return listenSettings.stream()
-          .filter(place -> next.get(place).isPresent())
+          .filter(setting -> next.get(setting).isPresent())
           .findFirst()
           .orElse(null);
     }
@@ -210,12 +210,12 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
         opener = null;
       }
       applied = next;
-      Setting<?> place = place(next);
-      if (place == null) {
+      Setting<?> setting = listenSetting(next);
+      if (setting == null) {
         opener = null;
         return WorkerThread.NEVER;
       }
-      Opener open = opener == null ? new Opener(place) : opener;
+      Opener open = opener == null ? new Opener(setting) : opener;
       opener = open;
       long retry = open.open(next, () -> start(next));
       return Math.min(retry, service.refresh());
@@ -250,9 +250,9 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     }
 
     List<Problem> problems() {
-      Opener place = opener;
+      Opener current = opener;
       List<Problem> found = new ArrayList<>(service.problems());
-      found.addAll(place == null ? List.of() : place.problems());
+      found.addAll(current == null ? List.of() : current.problems());
       return found;
     }
 

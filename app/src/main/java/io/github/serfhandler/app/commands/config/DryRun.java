@@ -41,7 +41,7 @@ final class DryRun {
   private static final String REJECTS = "rejects";
 
   private final Invocation invocation;
-  private final ProductNodes fleet;
+  private final ProductNodes cluster;
   private final LocalCopy local;
 
   /** The name of the key in the output. */
@@ -50,10 +50,10 @@ final class DryRun {
   /** A node's verdict: {@code accepts}, {@code rejects}, {@code unknown} or {@code absent}. */
   private record Result(String word, String reason) {}
 
-  DryRun(Invocation invocation, ProductNodes fleet, LocalCopy local, String keyName) {
+  DryRun(Invocation invocation, ProductNodes cluster, LocalCopy local, String keyName) {
     this.keyName = keyName;
     this.invocation = invocation;
-    this.fleet = fleet;
+    this.cluster = cluster;
     this.local = local;
   }
 
@@ -118,14 +118,14 @@ final class DryRun {
   }
 
   private SortedMap<String, Result> ask(Update update, Set<String> earlier) {
-    Publisher.Message unused = fleet.messageOf(update); // Fails if the update is too long.
+    Publisher.Message unused = cluster.messageOf(update); // Fails if the update is too long.
     SortedMap<String, Result> results = new TreeMap<>(NaturalOrder.INSTANCE);
     SortedSet<String> asked = ProductNodes.names();
-    for (String node : fleet.of(update.key().product())) {
+    for (String node : cluster.of(update.key().product())) {
       if (earlier.contains(node)) {
         results.put(
             node, new Result("unknown", "the node runs an older serf-handler without dry runs"));
-      } else if (fleet.isSerfOnly(node)) {
+      } else if (cluster.isSerfOnly(node)) {
         results.put(node, new Result("absent", ProductNodes.NEVER_RAN));
       } else {
         results.put(node, new Result("unknown", "no response before the timeout"));
@@ -133,16 +133,16 @@ final class DryRun {
       }
     }
     Optional<String> signature =
-        fleet
+        cluster
             .signer(ProductNodes.Answers.NONE)
             .map(key -> key.signBatch(update.key(), update.version(), Preview.SIGNED_TEXT));
     String name = ConfigEvent.PREVIEW.wireName();
     byte[] whole = ConfigMessage.ofPreview(update, signature, true);
     boolean fits =
-        whole.length <= Factories.limits(invocation.settings()).roomInQuery(name, fleet.self());
+        whole.length <= Factories.limits(invocation.settings()).roomInQuery(name, cluster.self());
     Payload question = Payload.of(fits ? whole : ConfigMessage.ofPreview(update, signature, false));
     if (!asked.isEmpty()) {
-      fleet
+      cluster
           .query(Queries.Config.PREVIEW.request(question), asked, /* isForAll= */ false)
           .answers()
           .forEach((node, answer) -> results.put(node, result(node, answer, fits)));

@@ -33,7 +33,7 @@ final class InstantPublication {
   private static final Duration GOSSIP_TIME = Duration.ofSeconds(1);
 
   private final Invocation invocation;
-  private final ProductNodes fleet;
+  private final ProductNodes cluster;
   private final LocalCopy local;
   private final Update update;
   private final NodeResults results;
@@ -42,13 +42,13 @@ final class InstantPublication {
   private final String name;
 
   InstantPublication(
-      Invocation invocation, ProductNodes fleet, LocalCopy local, Update update, String name) {
+      Invocation invocation, ProductNodes cluster, LocalCopy local, Update update, String name) {
     this.name = name;
     this.invocation = invocation;
-    this.fleet = fleet;
+    this.cluster = cluster;
     this.local = local;
     this.update = update;
-    this.results = new NodeResults(invocation, fleet, update);
+    this.results = new NodeResults(invocation, cluster, update);
   }
 
   /** Reports an update that the nodes already have, without sending it. Returns the exit status. */
@@ -73,7 +73,8 @@ final class InstantPublication {
     boolean waits = invocation.value(NodeResults.WAIT);
     Payload payload = Payload.of(ConfigMessage.withEffects(update));
     int room =
-        Factories.limits(invocation.settings()).roomInQuery(Publisher.nameOf(update), fleet.self());
+        Factories.limits(invocation.settings())
+            .roomInQuery(Publisher.nameOf(update), cluster.self());
     if (waits && payload.size() <= room) {
       long start = results.start(answering);
       results.query(payload, start);
@@ -81,7 +82,7 @@ final class InstantPublication {
       checkNoConflict(base, start);
       return report(false, "query", payload.size(), room);
     }
-    Publisher.Message message = fleet.send(update);
+    Publisher.Message message = cluster.send(update);
     long sent = results.start(answering);
     if (waits) {
       results.await(sent);
@@ -103,8 +104,8 @@ final class InstantPublication {
    */
   private void checkStored(Set<String> answering, long sent) throws InterruptedException {
     Set<String> others = new HashSet<>(answering);
-    boolean isHere = others.remove(fleet.self());
-    String reason = isHere ? missing(Set.of(fleet.self())) : "";
+    boolean isHere = others.remove(cluster.self());
+    String reason = isHere ? missing(Set.of(cluster.self())) : "";
     if (!others.isEmpty() && (!isHere || !reason.isEmpty())) {
       reason = missing(others);
       long rest = sent + GOSSIP_TIME.toNanos() - System.nanoTime();
@@ -124,7 +125,7 @@ final class InstantPublication {
    */
   private String missing(Set<String> nodes) {
     String reason = "";
-    Map<String, ConfigStatus> statuses = fleet.ask(update.key(), nodes, Duration.ZERO).statuses();
+    Map<String, ConfigStatus> statuses = cluster.ask(update.key(), nodes, Duration.ZERO).statuses();
     for (String node : nodes) {
       ConfigStatus status = statuses.get(node);
       KeyStatus key = status == null ? KeyStatus.NONE : status.key().orElse(KeyStatus.NONE);
@@ -142,7 +143,7 @@ final class InstantPublication {
    * content won. Without a coordinator, such a conflict can be detected only afterwards.
    */
   private void checkNoConflict(Optional<Version> base, long sent) throws InterruptedException {
-    if (base.isEmpty() || fleet.alive().size() < 2) {
+    if (base.isEmpty() || cluster.alive().size() < 2) {
       return;
     }
     long rest = sent + GOSSIP_TIME.toNanos() - System.nanoTime();

@@ -255,8 +255,8 @@ public final class LocalCopy {
    *
    * @throws FailedException if this node does not belong to the product, or rejects the update
    */
-  public void apply(Update update, ProductNodes fleet) throws InterruptedException {
-    requireProduct(update, fleet);
+  public void apply(Update update, ProductNodes cluster) throws InterruptedException {
+    requireProduct(update, cluster);
     try {
       UpdateResult result = Factories.replica(settings, store).apply(update, "publish");
       if (!result.stored().equals(update.version())) {
@@ -275,8 +275,8 @@ public final class LocalCopy {
    *
    * @throws FailedException if this node does not belong to the product, or the update is too long
    */
-  void offer(Update update, ProductNodes fleet) throws InterruptedException {
-    requireProduct(update, fleet);
+  void offer(Update update, ProductNodes cluster) throws InterruptedException {
+    requireProduct(update, cluster);
     try {
       store.offer(update);
     } catch (RejectedException e) {
@@ -285,16 +285,16 @@ public final class LocalCopy {
   }
 
   /** Returns whether this node belongs to a product. */
-  boolean isSubscribed(String product, ProductNodes fleet) {
+  boolean isSubscribed(String product, ProductNodes cluster) {
     return settings
         .get(SettingsTable.PRODUCTS)
         .map(own -> own.contains(ProductSubscription.ALL) || own.contains(product))
-        .orElseGet(() -> fleet.of(product).contains(fleet.self()));
+        .orElseGet(() -> cluster.of(product).contains(cluster.self()));
   }
 
-  private void requireProduct(Update update, ProductNodes fleet) {
+  private void requireProduct(Update update, ProductNodes cluster) {
     String product = update.key().product();
-    if (!isSubscribed(product, fleet)) {
+    if (!isSubscribed(product, cluster)) {
       throw new FailedException(
           "cannot publish %1$s: it is too large for gossip, and other nodes cannot fetch it from this node, which does not belong to %2$s; publish it on a node of %2$s"
               .formatted(update, product));

@@ -100,7 +100,7 @@ final class NodeResults {
   private static final int MAX_MISSED_POLLS = 4;
 
   private final Invocation invocation;
-  private final ProductNodes fleet;
+  private final ProductNodes cluster;
   private final Update update;
   private final ProgressWait wait;
   private final Map<String, Integer> missedPolls = new HashMap<>();
@@ -179,16 +179,16 @@ final class NodeResults {
    *
    * @throws FailedException if there is no node to wait for
    */
-  NodeResults(Invocation invocation, ProductNodes fleet, Update update) {
+  NodeResults(Invocation invocation, ProductNodes cluster, Update update) {
     this.invocation = invocation;
-    this.fleet = fleet;
+    this.cluster = cluster;
     this.update = update;
-    this.wait = fleet.progress();
+    this.wait = cluster.progress();
     if (!invocation.value(WAIT)) {
       return;
     }
     for (String node : expected(update.key().product())) {
-      results.put(node, fleet.isSerfOnly(node) ? Result.ABSENT : Result.NO_ANSWER);
+      results.put(node, cluster.isSerfOnly(node) ? Result.ABSENT : Result.NO_ANSWER);
     }
     if (results.isEmpty()) {
       throw new FailedException(
@@ -209,19 +209,19 @@ final class NodeResults {
     List<String> nodes =
         invocation.given(WAIT_FOR).or(() -> invocation.given(NODES)).orElse(List.of());
     for (String node : nodes) {
-      if (!fleet.alive().contains(node)) {
+      if (!cluster.alive().contains(node)) {
         throw new FailedException(
             "--wait-for: no alive node is named %s; see: serf-handler nodes"
                 .formatted(SafeText.quote(node)));
       }
     }
-    fleet.expect(nodes);
+    cluster.expect(nodes);
     SortedSet<String> expected = ProductNodes.names();
-    expected.addAll(nodes.isEmpty() ? fleet.of(product) : nodes);
+    expected.addAll(nodes.isEmpty() ? cluster.of(product) : nodes);
     for (String tag : invocation.given(TAG).orElse(List.of())) {
       String[] parts = tag.split("=", 2);
       try {
-        expected.retainAll(fleet.matching(parts[0], Pattern.compile(parts[1])));
+        expected.retainAll(cluster.matching(parts[0], Pattern.compile(parts[1])));
       } catch (PatternSyntaxException e) {
         throw new UsageException(
             "--tag: %s is not a valid regular expression: %s"
@@ -241,9 +241,9 @@ final class NodeResults {
   /** Sends the update as a query, to which each node responds with its result. */
   void query(Payload payload, long start) {
     ClusterQuery.Answers found =
-        fleet.query(
+        cluster.query(
             QueryRequest.builder(Publisher.nameOf(update)).payload(payload).timeout(limit(start)),
-            results.keySet().stream().filter(node -> !fleet.isSerfOnly(node)).toList(),
+            results.keySet().stream().filter(node -> !cluster.isSerfOnly(node)).toList(),
             /* isForAll= */ true);
     found
         .answers()
@@ -266,7 +266,7 @@ final class NodeResults {
     if (answer.equals(ResponseToken.OK)) {
       return Result.APPLIED;
     }
-    fleet.warnIfForeign(node, answer);
+    cluster.warnIfForeign(node, answer);
     return ResponseToken.ERROR
         .read(answer)
         .map(Result::rejected)
@@ -285,7 +285,7 @@ final class NodeResults {
         Result result = Objects.requireNonNull(results.get(node));
         long done = results.values().stream().filter(one -> !one.isPending()).count();
         String text = "%d of %d; %s: %s".formatted(done, results.size(), node, result.reason());
-        fleet.showProgress(text);
+        cluster.showProgress(text);
         if (!StandardStreams.errIsTerminal()) {
           if (!isExplained
               && result.word().equals("stored")
@@ -323,7 +323,7 @@ final class NodeResults {
     Duration passed = Duration.ofNanos(System.nanoTime() - start);
     return invocation
         .given(TIMEOUT)
-        .map(timeout -> limit(timeout, passed, fleet.alive().size()))
+        .map(timeout -> limit(timeout, passed, cluster.alive().size()))
         .orElse(Duration.ZERO);
   }
 
@@ -342,7 +342,7 @@ final class NodeResults {
 
   private void ask(Set<String> nodes, long start) {
     ProductNodes.Answers answers =
-        fleet.ask(update.key(), nodes, limit(start)).knowing(Optional.of(update.version()));
+        cluster.ask(update.key(), nodes, limit(start)).knowing(Optional.of(update.version()));
     for (String node : nodes) { // Other nodes already have their results.
       ConfigStatus status = answers.statuses().get(node);
       String error = answers.errors().getOrDefault(node, "");
@@ -411,7 +411,7 @@ final class NodeResults {
    */
   private void explainSelection() {
     String product = update.key().product();
-    if (!results.keySet().containsAll(fleet.of(product))) {
+    if (!results.keySet().containsAll(cluster.of(product))) {
       invocation.print(
           "all nodes of %s receive the change, not only the awaited nodes below%s"
               .formatted(
@@ -428,7 +428,7 @@ final class NodeResults {
         results.keySet().stream()
             .filter(node -> Result.NO_ANSWER.equals(results.get(node)))
             .toList();
-    fleet
+    cluster
         .explainSilence(silent)
         .forEach((node, reason) -> results.replace(node, Result.silent(reason)));
   }

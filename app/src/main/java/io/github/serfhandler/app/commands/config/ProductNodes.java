@@ -165,14 +165,14 @@ public final class ProductNodes {
      * Returns the cluster identity for signatures: the one that this node reports, or else the most
      * common one.
      */
-    private Optional<String> fleetIdentity(String self) {
+    private Optional<String> clusterIdentity(String self) {
       ConfigStatus own = statuses.get(self);
-      if (own != null && own.fleet().isPresent()) {
-        return own.fleet();
+      if (own != null && own.cluster().isPresent()) {
+        return own.cluster();
       }
       Map<String, Integer> votes = new TreeMap<>();
       for (ConfigStatus status : statuses.values()) {
-        status.fleet().ifPresent(id -> votes.merge(id, 1, Integer::sum));
+        status.cluster().ifPresent(id -> votes.merge(id, 1, Integer::sum));
       }
       return votes.entrySet().stream().max(Map.Entry.comparingByValue()).map(Map.Entry::getKey);
     }
@@ -500,9 +500,9 @@ public final class ProductNodes {
   public Optional<String> identity(Answers answers) {
     identity =
         identity
-            .or(() -> Factories.fleet(invocation.settings()).known())
-            .or(() -> answers.fleetIdentity(self()))
-            .or(() -> ask("", alive(), Duration.ZERO).fleetIdentity(self()));
+            .or(() -> Factories.cluster(invocation.settings()).known())
+            .or(() -> answers.clusterIdentity(self()))
+            .or(() -> ask("", alive(), Duration.ZERO).clusterIdentity(self()));
     return identity;
   }
 
@@ -540,8 +540,8 @@ public final class ProductNodes {
         .map(
             key ->
                 hasLegacyNodes && settings.get(SettingsTable.CONFIG_FLEET).isEmpty()
-                    ? key.withoutFleet()
-                    : identity(answers).map(key::forFleet).orElse(key));
+                    ? key.withoutCluster()
+                    : identity(answers).map(key::forCluster).orElse(key));
   }
 
   /**

@@ -11,9 +11,9 @@ import io.github.serfhandler.app.settings.ValueTypes;
 import io.github.serfhandler.app.text.NodeReasons;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.config.Authorship;
+import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
-import io.github.serfhandler.config.FleetIdentity;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Trust;
@@ -95,7 +95,7 @@ public final class Publication {
   private final String command;
 
   private final Settings settings;
-  private final ProductNodes fleet;
+  private final ProductNodes cluster;
   private final LocalCopy local;
 
   /**
@@ -122,7 +122,7 @@ public final class Publication {
     this.command = command;
     this.base = base;
     this.settings = invocation.settings();
-    this.fleet = new ProductNodes(client, invocation);
+    this.cluster = new ProductNodes(client, invocation);
     this.local = new LocalCopy(invocation);
   }
 
@@ -177,7 +177,7 @@ public final class Publication {
           ? RollingPublication.run(
               invocation,
               client,
-              publication.fleet,
+              publication.cluster,
               plan.update,
               invocation.given(NodeResults.TIMEOUT))
           : publication.send(plan);
@@ -203,7 +203,7 @@ public final class Publication {
   }
 
   private int preview(Plan plan, boolean showsDifference) throws InterruptedException {
-    return new DryRun(invocation, fleet, local, name(plan))
+    return new DryRun(invocation, cluster, local, name(plan))
         .run(plan.update, plan.isUnchanged, showsDifference, plan.answers.earlier());
   }
 
@@ -214,7 +214,7 @@ public final class Publication {
 
   private int send(Plan plan) throws InterruptedException {
     InstantPublication publication =
-        new InstantPublication(invocation, fleet, local, plan.update, name(plan));
+        new InstantPublication(invocation, cluster, local, plan.update, name(plan));
     return plan.isUnchanged
         ? publication.confirm()
         : publication.send(base, plan.answers.statuses().keySet());
@@ -272,22 +272,22 @@ public final class Publication {
 
   /** Queries the nodes for their version, and fails if the base version is not the newest. */
   private Known ask(Key key) throws InterruptedException {
-    SortedSet<String> nodes = fleet.of(key.product());
+    SortedSet<String> nodes = cluster.of(key.product());
     if (nodes.isEmpty()) {
       invocation.warn(
           "no alive node has the product %s in its tags; only nodes that list it in their settings apply this change%s"
               .formatted(
                   key.product(),
-                  NameSuggestions.hint(key.product(), List.copyOf(fleet.byProduct().keySet()))));
+                  NameSuggestions.hint(key.product(), List.copyOf(cluster.byProduct().keySet()))));
     }
     Optional<Version> own = local.store().newest(key);
     // Wait for all nodes, because the last to respond may be the one that requires rolling updates.
-    ProductNodes.Answers answers = fleet.queryBeforeChange(key, Duration.ZERO).knowing(own);
+    ProductNodes.Answers answers = cluster.queryBeforeChange(key, Duration.ZERO).knowing(own);
     if (own.isEmpty()
         && answers.statuses().isEmpty()
         && !answers.silent().isEmpty()
         && invocation.given(VERSION).isEmpty()) {
-      answers = fleet.queryBeforeChange(key, RETRY_TIMEOUT);
+      answers = cluster.queryBeforeChange(key, RETRY_TIMEOUT);
     }
     NextVersion next =
         NextVersion.of(key, own, answers, Factories.trust(settings), invocation::warn);
@@ -337,7 +337,7 @@ public final class Publication {
     Update update = Update.of(key, Math.min(version, Version.MAX_NUMBER), content);
     next.checkNewer(update);
     try {
-      return new Plan(withAuthor(fleet.sign(update, answers), answers.earlier()), false, answers);
+      return new Plan(withAuthor(cluster.sign(update, answers), answers.earlier()), false, answers);
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
     }
@@ -355,11 +355,11 @@ public final class Publication {
           "the history keeps only the first %d characters of the message"
               .formatted(Authorship.MAX_LENGTH));
     }
-    Update update = signed.with(new Authorship(Invocation.user() + "@" + fleet.self(), message));
+    Update update = signed.with(new Authorship(Invocation.user() + "@" + cluster.self(), message));
     if (message.isEmpty()) {
       return update;
     }
-    if (Authorship.of(JsonValue.parse(fleet.messageOf(update).payload().bytes()))
+    if (Authorship.of(JsonValue.parse(cluster.messageOf(update).payload().bytes()))
         .message()
         .isEmpty()) {
       invocation.warn(
@@ -379,8 +379,8 @@ public final class Publication {
       return;
     }
     Optional<String> node =
-        Factories.replica(settings, local.store()).requiresTurns(key)
-            ? Optional.of(fleet.self())
+        Factories.replica(settings, local.store()).requiresRollout(key)
+            ? Optional.of(cluster.self())
             : answers.statuses().entrySet().stream()
                 .filter(answer -> answer.getValue().isRolling())
                 .map(Map.Entry::getKey)
@@ -411,14 +411,14 @@ public final class Publication {
     // valid.
     Optional<String> own =
         isSigned && !trust.requiresSignature()
-            ? fleet.sign(update, answers).signature()
+            ? cluster.sign(update, answers).signature()
             : Optional.empty();
     for (ConfigStatus status : answers.statuses().values()) {
       KeyStatus known = status.key().orElse(KeyStatus.NONE);
       if (!known.version().equals(Optional.of(update.version()))
           || !known.drift().isEmpty()
           || !(isSigned || known.order().orElse(update.order()).equals(update.order()))
-          || (isSigned && !isSignedForFleet(known.signature(), answers))
+          || (isSigned && !isSignedForCluster(known.signature(), answers))
           || (own.isPresent() && !own.equals(known.signature()))) {
         return false;
       }
@@ -435,9 +435,9 @@ public final class Publication {
    * Returns whether a signature is for the current cluster identity. After config.fleet changes,
    * each value must be published again.
    */
-  private boolean isSignedForFleet(Optional<String> signature, ProductNodes.Answers answers) {
+  private boolean isSignedForCluster(Optional<String> signature, ProductNodes.Answers answers) {
     return signature.isPresent()
-        && signature.flatMap(FleetIdentity::ofSignature).equals(fleet.identity(answers));
+        && signature.flatMap(ClusterIdentity::ofSignature).equals(cluster.identity(answers));
   }
 
   private void warnIfFromSource(Key key, ProductNodes.Answers answers) {

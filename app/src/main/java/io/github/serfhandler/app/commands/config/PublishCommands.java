@@ -94,14 +94,14 @@ public final class PublishCommands {
     Optional<Version> before = base.isPresent() ? base : store.newest(key);
     Optional<JsonObject> old =
         before.isPresent() ? store.content(key, before.get()) : Optional.empty();
-    List<String> places = old.map(json -> ChangedNumbers.of(json, content)).orElse(List.of());
-    if (!places.isEmpty()) {
+    List<String> paths = old.map(json -> ChangedNumbers.of(json, content)).orElse(List.of());
+    if (!paths.isEmpty()) {
       invocation.warn(
           "%s: some numbers have different digits than in %s: %s. Programs such as jq may round numbers; compare with: %s"
               .formatted(
                   key,
                   before.orElseThrow(),
-                  SafeText.escape(Names.of(places)),
+                  SafeText.escape(Names.of(paths)),
                   LocalCopy.command("diff", key)));
     }
   }

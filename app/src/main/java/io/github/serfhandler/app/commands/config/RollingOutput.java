@@ -24,7 +24,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   private static final Duration BATCH_OVERHEAD = Duration.ofSeconds(8);
 
   private final Invocation invocation;
-  private final ProductNodes fleet;
+  private final ProductNodes cluster;
   private final Duration soak;
   private final Optional<Version> before;
 
@@ -46,9 +46,9 @@ final class RollingOutput implements RolloutCoordinator.Observer {
    * @param before the version that the nodes have; empty if they do not have the key
    */
   RollingOutput(
-      Invocation invocation, ProductNodes fleet, Duration soak, Optional<Version> before) {
+      Invocation invocation, ProductNodes cluster, Duration soak, Optional<Version> before) {
     this.invocation = invocation;
-    this.fleet = fleet;
+    this.cluster = cluster;
     this.soak = soak;
     this.before = before;
   }
@@ -60,7 +60,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
 
   @Override
   public void foreign(String node, Payload answer) {
-    fleet.warnIfForeign(node, ProductNodes.firstLine(answer));
+    cluster.warnIfForeign(node, ProductNodes.firstLine(answer));
   }
 
   /** Prints what has changed since the last step. */
@@ -88,7 +88,7 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   /** Prints a line on standard error. With JSON output, only a terminal shows the progress. */
   private void showProgress(Rollout.Wait wait) {
     if (invocation.value(Rows.FORMAT)) {
-      fleet.showProgress(wait.stage() + ": " + wait.detail());
+      cluster.showProgress(wait.stage() + ": " + wait.detail());
     } else {
       progress.line(wait, System.nanoTime()).ifPresent(invocation::note);
     }

@@ -48,7 +48,7 @@ final class RollingPublication {
           "with --rolling, how long a batch must stay healthy before the next");
 
   private final RolloutCoordinator.Host host;
-  private final ProductNodes fleet;
+  private final ProductNodes cluster;
   private final ProductNodes.Answers answers;
   private final RolloutCoordinator.Options options;
   private final RollingOutput output;
@@ -60,23 +60,23 @@ final class RollingPublication {
   private final long maxNumber;
 
   private RollingPublication(
-      Invocation invocation, SerfClient client, ProductNodes fleet, Key key, Duration timeout) {
+      Invocation invocation, SerfClient client, ProductNodes cluster, Key key, Duration timeout) {
     this.host =
         RolloutCoordinator.Host.of(
             client,
             Factories.records(invocation.settings()),
-            members -> fleet.serfOnly(),
-            update -> new LocalCopy(invocation).offer(update, fleet));
-    this.fleet = fleet;
-    this.answers = fleet.queryBeforeChange(key, Duration.ZERO);
+            members -> cluster.serfOnly(),
+            update -> new LocalCopy(invocation).offer(update, cluster));
+    this.cluster = cluster;
+    this.answers = cluster.queryBeforeChange(key, Duration.ZERO);
     this.options =
         new RolloutCoordinator.Options(
             invocation.value(SOAK),
             timeout,
             Factories.limits(invocation.settings()),
-            fleet.signer(answers));
+            cluster.signer(answers));
     Optional<Version> newest = answers.newest(key, Factories.trust(invocation.settings()));
-    this.output = new RollingOutput(invocation, fleet, options.soak(), newest);
+    this.output = new RollingOutput(invocation, cluster, options.soak(), newest);
     this.maxNumber = newest.map(Version::number).orElse(0L) + NextVersion.MAX_STEP;
   }
 
@@ -90,13 +90,13 @@ final class RollingPublication {
   static int run(
       Invocation invocation,
       SerfClient client,
-      ProductNodes fleet,
+      ProductNodes cluster,
       Update update,
       Optional<Duration> timeout)
       throws InterruptedException {
     RollingPublication publication =
         new RollingPublication(
-            invocation, client, fleet, update.key(), timeout.orElse(Rollout.TIMEOUT));
+            invocation, client, cluster, update.key(), timeout.orElse(Rollout.TIMEOUT));
     // If a node has already staged the same content, resume that rolling update.
     long number = Math.max(update.version().number(), publication.highest(KeyStatus::trying));
     return publication.publish(
@@ -113,9 +113,9 @@ final class RollingPublication {
    */
   static boolean end(Invocation invocation, Key key) throws InterruptedException {
     try (SerfClient client = Factories.client(invocation.settings())) {
-      ProductNodes fleet = new ProductNodes(client, invocation);
+      ProductNodes cluster = new ProductNodes(client, invocation);
       RollingPublication publication =
-          new RollingPublication(invocation, client, fleet, key, Rollout.TIMEOUT);
+          new RollingPublication(invocation, client, cluster, key, Rollout.TIMEOUT);
       long number = publication.highest(KeyStatus::trying);
       number = number < 0 ? publication.reportedRollout(key) : number;
       if (number < 0) {
@@ -161,7 +161,7 @@ final class RollingPublication {
       return -1;
     }
     long published = highest(status -> status.version().map(Version::number).orElse(-1L));
-    Optional<List<RolloutProgress>> rollouts = fleet.rollouts(answers.statuses().keySet());
+    Optional<List<RolloutProgress>> rollouts = cluster.rollouts(answers.statuses().keySet());
     if (rollouts.isEmpty()) {
       throw new FailedException(
           "cannot roll back %s: %s may have staged a newer version but does not respond; start serf-handler there, or specify the version that all nodes should have: %s --to=VERSION (%s)"
@@ -213,7 +213,7 @@ final class RollingPublication {
       throw output.notPublished(update, lead.rollout());
     }
     try {
-      send(fleet.sign(update, answers), stop);
+      send(cluster.sign(update, answers), stop);
     } catch (RejectedException e) {
       throw new FailedException("cannot publish " + update + ": " + e.reason(), e);
     }
@@ -229,7 +229,7 @@ final class RollingPublication {
     long begin = System.nanoTime();
     while (true) {
       try {
-        var unused = fleet.send(signed);
+        var unused = cluster.send(signed);
         return;
       } catch (SerfConnectionException e) {
         output.unreachable(String.valueOf(e.getMessage()));

@@ -67,14 +67,14 @@ final class StatusCommand {
   private static final int SHORT_HASH = 16;
 
   private final Invocation invocation;
-  private final ProductNodes fleet;
+  private final ProductNodes cluster;
 
   /** The worst state of each node, for the summary line; empty for a node that is in sync. */
   private final SortedMap<String, String> states = new TreeMap<>(NaturalOrder.INSTANCE);
 
-  private StatusCommand(Invocation invocation, ProductNodes fleet) {
+  private StatusCommand(Invocation invocation, ProductNodes cluster) {
     this.invocation = invocation;
-    this.fleet = fleet;
+    this.cluster = cluster;
   }
 
   static Command command() {
@@ -104,7 +104,7 @@ final class StatusCommand {
   }
 
   private ProductNodes.Answers ask(String subject, SortedSet<String> expected) {
-    return fleet.ask(subject, expected, invocation.given(TIMEOUT).orElse(Duration.ZERO));
+    return cluster.ask(subject, expected, invocation.given(TIMEOUT).orElse(Duration.ZERO));
   }
 
   private void count(String node, String state, boolean isRight) {
@@ -148,7 +148,7 @@ final class StatusCommand {
           ? ""
           : "nodes that do not respond: %d of %d; %s"
               .formatted(
-                  silent, states.size(), NodeReasons.text(fleet.explainSilence(nodes(SILENT))));
+                  silent, states.size(), NodeReasons.text(cluster.explainSilence(nodes(SILENT))));
     } else if (different == nodes(NOT_APPLIED).size() + nodes(WAITING).size()) {
       return "nodes that have not applied all changes: %d of %d%s; %s"
           .formatted(
@@ -171,7 +171,7 @@ final class StatusCommand {
   }
 
   private String showKey(Key key) {
-    SortedSet<String> members = fleet.of(key.product());
+    SortedSet<String> members = cluster.of(key.product());
     ProductNodes.Answers answers = ask(key.toString(), members);
     Version newest = null;
     long trying = -1;
@@ -208,7 +208,7 @@ final class StatusCommand {
     print(rows, "node", "version", "hash", "state", "reason");
     if (trying >= 0) {
       boolean isLed =
-          fleet
+          cluster
               .rollouts(answers.statuses().keySet())
               .map(all -> all.stream().anyMatch(rollout -> rollout.key().equals(key)))
               .orElse(true);
@@ -251,7 +251,7 @@ final class StatusCommand {
         ? error
         : answers.busy().containsKey(node)
             ? BUSY
-            : !answers.statuses().isEmpty() && fleet.isSerfOnly(node) ? ABSENT : SILENT;
+            : !answers.statuses().isEmpty() && cluster.isSerfOnly(node) ? ABSENT : SILENT;
   }
 
   /** Prints the rows, omitting the last column (the reason) if it is empty in all of them. */
@@ -283,7 +283,7 @@ final class StatusCommand {
   private String showProducts(Optional<String> selected) {
     Set<String> products = new TreeSet<>(selected.map(List::of).orElse(List.of()));
     SortedSet<String> asked = ProductNodes.names();
-    fleet
+    cluster
         .byProduct()
         .forEach(
             (product, members) -> {
@@ -315,10 +315,10 @@ final class StatusCommand {
    * Returns responses that cover this product, querying again if it did not fit into one of them.
    */
   private ProductNodes.Answers complete(String product, ProductNodes.Answers answers) {
-    for (String node : fleet.of(product)) {
+    for (String node : cluster.of(product)) {
       ConfigStatus status = answers.statuses().get(node);
       if (status != null && status.more() && find(product, status).isEmpty()) {
-        SortedSet<String> nodes = fleet.of(product);
+        SortedSet<String> nodes = cluster.of(product);
         // Do not wait again for nodes that have already timed out.
         nodes.removeAll(answers.silent());
         return ask(product, nodes);
@@ -337,7 +337,7 @@ final class StatusCommand {
    */
   private boolean showProduct(
       String product, ProductNodes.Answers answers, List<@Nullable Object[]> rows) {
-    SortedSet<String> members = fleet.of(product);
+    SortedSet<String> members = cluster.of(product);
     Map<String, ProductStatus> statuses = new HashMap<>();
     for (Map.Entry<String, ConfigStatus> answer : answers.statuses().entrySet()) {
       Optional<ProductStatus> status = find(product, answer.getValue());
@@ -398,7 +398,7 @@ final class StatusCommand {
         nodes.merge(status.digest(), 1, Integer::sum);
       }
     }
-    ProductStatus own = statuses.get(fleet.self());
+    ProductStatus own = statuses.get(cluster.self());
     String common = own == null ? "" : own.digest();
     for (Map.Entry<String, Integer> digest : nodes.entrySet()) {
       common = digest.getValue() > nodes.getOrDefault(common, 0) ? digest.getKey() : common;

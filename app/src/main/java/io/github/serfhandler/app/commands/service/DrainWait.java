@@ -270,18 +270,18 @@ public final class DrainWait {
   private void findStandbys(Optional<Node> own, List<String> awaited) {
     standbys.clear();
     for (ServiceRegistration one : own.map(Node::services).orElse(List.of())) {
-      String place = one.toString();
+      String endpoint = one.toString();
       if (one.isStandby()
           && awaited.stream()
               .anyMatch(
-                  entry -> entry.equals(LocalServices.ALL) || ServiceTags.matches(place, entry))
+                  entry -> entry.equals(LocalServices.ALL) || ServiceTags.matches(endpoint, entry))
           && (isStartOverdue()
               || isOverdue()
               || LocalInstance.all(agent).stream()
-                  .filter(service -> service.is(place))
+                  .filter(service -> service.is(endpoint))
                   .flatMap(service -> service.failures().stream())
                   .anyMatch(this::isRecent))) {
-        standbys.add(place);
+        standbys.add(endpoint);
       }
     }
   }
@@ -322,12 +322,12 @@ public final class DrainWait {
    * announced address.
    */
   public static boolean listensOnLoopbackOnly(Instance instance) {
-    Map<InetAddress, InetSocketAddress> places = new HashMap<>();
+    Map<InetAddress, InetSocketAddress> endpoints = new HashMap<>();
     for (InetAddress address : List.of(instance.addr(), InetAddress.getLoopbackAddress())) {
-      places.put(address, new InetSocketAddress(address, instance.port()));
+      endpoints.put(address, new InetSocketAddress(address, instance.port()));
     }
-    return places.size() > 1
-        && ConnectProbe.failures(places, MAX_PAUSE).keySet().equals(Set.of(instance.addr()));
+    return endpoints.size() > 1
+        && ConnectProbe.failures(endpoints, MAX_PAUSE).keySet().equals(Set.of(instance.addr()));
   }
 
   void warnNotInRotation(String name, String reason) {
@@ -347,8 +347,8 @@ public final class DrainWait {
   private SortedMap<String, Reason> ask(List<String> awaited, boolean hasDaemon) {
     SortedMap<String, Reason> open = new TreeMap<>(NaturalOrder.INSTANCE);
     ServiceTags tags = new ServiceTags(client.stats().tags());
-    ProductNodes fleet = new ProductNodes(client, invocation, wait);
-    self = fleet.self();
+    ProductNodes cluster = new ProductNodes(client, invocation, wait);
+    self = cluster.self();
     boolean isAll = awaited.contains(LocalServices.ALL);
     List<ServiceRegistration> services = new ArrayList<>();
     Optional<Node> own =
@@ -397,26 +397,26 @@ public final class DrainWait {
       }
     }
     DrainAckQuery query = new DrainAckQuery(self, names, inUse);
-    SortedSet<String> expected = fleet.alive();
+    SortedSet<String> expected = cluster.alive();
     expected.removeIf(node -> answers.containsKey(node) && reasonOf(node).isEmpty());
     // These nodes have responded before, so wait for them.
-    fleet.expect(expected.stream().filter(answers::containsKey).toList());
-    ask(fleet, query, expected);
+    cluster.expect(expected.stream().filter(answers::containsKey).toList());
+    ask(cluster, query, expected);
     // Nodes of other products may not run serf-handler, or another program may respond there.
-    SortedSet<String> users = fleet.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
-    services.forEach(one -> users.addAll(fleet.of(one.product())));
+    SortedSet<String> users = cluster.matching(ServiceTags.PRODUCTS, EVERY_PRODUCT);
+    services.forEach(one -> users.addAll(cluster.of(one.product())));
     if (!hasDaemon) {
       users.remove(self);
     }
     Set<String> silent = new HashSet<>(expected);
     silent.retainAll(users);
     silent.removeAll(answers.keySet());
-    SortedMap<String, String> silence = fleet.explainMissingAnswers(silent);
+    SortedMap<String, String> silence = cluster.explainMissingAnswers(silent);
     silent.removeIf(node -> !ProductNodes.OLDER.equals(silence.get(node)));
-    silent.removeAll(fleet.legacyNodes(silent, services.get(0).product()));
+    silent.removeAll(cluster.legacyNodes(silent, services.get(0).product()));
     // Retry: these nodes responded to the status query, so they may just have been busy.
     if (!silent.isEmpty()) {
-      ask(fleet, query, silent);
+      ask(cluster, query, silent);
     }
     silence.keySet().removeAll(answers.keySet());
     for (String node : expected) {
@@ -437,8 +437,8 @@ public final class DrainWait {
     return open;
   }
 
-  private void ask(ProductNodes fleet, DrainAckQuery query, Set<String> expected) {
-    fleet
+  private void ask(ProductNodes cluster, DrainAckQuery query, Set<String> expected) {
+    cluster
         .query(Queries.DRAIN_ACK.request(query), expected, /* isForAll= */ answers.isEmpty())
         .answers()
         .forEach(

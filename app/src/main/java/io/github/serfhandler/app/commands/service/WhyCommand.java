@@ -314,7 +314,7 @@ public final class WhyCommand {
    * Connects to the first few instances, as their clients would, and returns the connection errors.
    */
   private Map<Instance, String> connectionErrors(List<Instance> instances) {
-    Map<Instance, InetSocketAddress> places = new HashMap<>();
+    Map<Instance, InetSocketAddress> endpoints = new HashMap<>();
     instances.stream()
         .filter(
             one ->
@@ -323,8 +323,8 @@ public final class WhyCommand {
                     .filter(node -> node.allowsTcpProbe(one.source()))
                     .isPresent())
         .limit(MAX_CONNECTIONS)
-        .forEach(one -> places.put(one, new InetSocketAddress(one.addr(), one.port())));
-    return ConnectProbe.failures(places, CONNECT_TIMEOUT);
+        .forEach(one -> endpoints.put(one, new InetSocketAddress(one.addr(), one.port())));
+    return ConnectProbe.failures(endpoints, CONNECT_TIMEOUT);
   }
 
   /** Prints the other consumers that cannot reach a service, or its instances on one node. */
@@ -401,16 +401,16 @@ public final class WhyCommand {
   private void explain(String names, List<WhyInstance> same) {
     WhyInstance one = same.get(0);
     print(one.answer(names + (same.size() == 1 ? " is" : " are")));
-    List<String> places = new ArrayList<>();
+    List<String> outputs = new ArrayList<>();
     for (Step step : one.steps()) {
       if (step.isOutput() && step.result() == WhyInstance.Result.OK) {
-        places.add(step.subject());
+        outputs.add(step.subject());
       } else if (same.size() == 1 || one.faults().contains(step)) {
         print("  %-4s  %s".formatted(step.result().word(), step.text()));
       }
     }
-    if (!places.isEmpty()) {
-      print("  ok    in rotation in " + String.join(", ", places));
+    if (!outputs.isEmpty()) {
+      print("  ok    in rotation in " + String.join(", ", outputs));
     }
     String remedy = one.remedy();
     if (!remedy.isEmpty()) {

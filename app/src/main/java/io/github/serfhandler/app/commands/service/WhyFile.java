@@ -90,7 +90,7 @@ record WhyFile(
       Set<String> endpoints = isCurrent ? Set.of() : endpoints(preview.before());
       Set<Instance> found = new HashSet<>(instances);
       found.removeIf(one -> !endpoints.contains(endpoint(one)));
-      boolean hasPlaces = isCurrent || endpoints(with).contains(endpoint(instances.get(0)));
+      boolean hasEndpoints = isCurrent || endpoints(with).contains(endpoint(instances.get(0)));
       Optional<Map<Instance, Problem>> unused = Optional.empty();
       String reason = problem;
       if (spec.live().isPresent()) {
@@ -113,7 +113,7 @@ record WhyFile(
           true,
           isCurrent,
           isCurrent ? wanted : found,
-          hasPlaces || !preview.exists(),
+          hasEndpoints || !preview.exists(),
           reason,
           unused);
     } catch (StoreException | RenderException e) {

@@ -69,8 +69,8 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
   /**
    * A step on the way. Immutable.
    *
-   * @param isOutput whether it is a place where the instance is used, and not a condition for that
-   * @param finding what was found: a sentence, which the subject of a place begins
+   * @param isOutput whether the step is about an output, such as a file, and not a condition
+   * @param finding what was found: a sentence, without its subject if this is an output
    * @param remedy what mends it, with a command at its end; may be empty
    * @param namesSubject whether the finding already begins with the subject
    */
@@ -156,7 +156,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     return new Step(result, false, subject, finding, remedy, /* namesSubject= */ false);
   }
 
-  private static Step place(Result result, String subject, String finding, String remedy) {
+  private static Step output(Result result, String subject, String finding, String remedy) {
     return new Step(result, true, subject, finding, remedy, /* namesSubject= */ false);
   }
 
@@ -287,7 +287,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     String refusal = known.connectionErrors.get(instance);
     if (refusal != null) {
       steps.add(
-          place(
+          output(
               Result.WARN,
               "this node",
               "cannot connect to %s:%d: %s"
@@ -304,7 +304,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
               .filter(one -> one.tags().containsKey(tag))
               .isPresent();
       steps.add(
-          place(
+          output(
               Result.FAIL,
               "load balancers",
               "send it no requests: its weight is 0",
@@ -313,7 +313,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
                   : "set a positive weight in the service's definition or registration"));
     } else if (service.port() == 0 && known.files.stream().anyMatch(file -> !file.hasService())) {
       steps.add(
-          place(
+          output(
               Result.WARN,
               "load balancers",
               "omit it because it has no port",
@@ -322,8 +322,8 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     for (String server : known.servers) {
       steps.add(
           known.daemonProblem.isEmpty()
-              ? place(Result.OK, server, "returns it", "")
-              : place(Result.FAIL, server, "does not respond", START_REMEDY));
+              ? output(Result.OK, server, "returns it", "")
+              : output(Result.FAIL, server, "does not respond", START_REMEDY));
     }
     if (!known.daemonProblem.isEmpty()) {
       steps.add(condition(Result.WARN, "agent", known.daemonProblem, START_REMEDY));
@@ -339,7 +339,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
       WhyFile file, Instance instance, boolean isWanted, String daemonProblem) {
     if (!file.hasService()) {
       return file.isNamed() && isWanted
-          ? place(Result.SKIP, file.name(), "does not include this service", "")
+          ? output(Result.SKIP, file.name(), "does not include this service", "")
           : null;
     }
     String reason = file.problem();
@@ -360,7 +360,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
       Problem unused = file.unused().get().get(instance);
       if (isWanted) {
         return unused == null
-            ? place(Result.OK, HAPROXY, "has it in rotation", "")
+            ? output(Result.OK, HAPROXY, "has it in rotation", "")
             : new Step(
                 Result.FAIL,
                 /* isOutput= */ true,
@@ -370,22 +370,22 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
                 /* namesSubject= */ true);
       }
       return unused == null
-          ? place(Result.FAIL, HAPROXY, "still has it in rotation" + because, remedy)
+          ? output(Result.FAIL, HAPROXY, "still has it in rotation" + because, remedy)
           : null;
     }
     boolean isShown = file.shown().contains(instance);
     if (file.isCurrent() && reason.isEmpty()) {
-      return isWanted ? place(Result.OK, file.name(), "lists it", "") : null;
+      return isWanted ? output(Result.OK, file.name(), "lists it", "") : null;
     } else if (file.isCurrent()) {
       String verb = isWanted ? "may not have it in rotation yet" : "may still have it in rotation";
-      return place(Result.FAIL, "the program that reads " + file.name(), verb + because, remedy);
+      return output(Result.FAIL, "the program that reads " + file.name(), verb + because, remedy);
     } else if (!isWanted) {
-      return isShown ? place(Result.FAIL, file.name(), "still lists it" + because, remedy) : null;
+      return isShown ? output(Result.FAIL, file.name(), "still lists it" + because, remedy) : null;
     } else if (isShown) {
-      return place(Result.WARN, file.name(), "is out of date" + because, remedy);
+      return output(Result.WARN, file.name(), "is out of date" + because, remedy);
     }
     String verb = file.isCertain() ? "does not list it" : "may not list it";
-    return place(Result.FAIL, file.name(), verb + because, remedy);
+    return output(Result.FAIL, file.name(), verb + because, remedy);
   }
 
   /** Returns whether the instance is in rotation in every output of this node. */
@@ -433,17 +433,17 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
    */
   String answer(String they) {
     Optional<Step> end = first(Result.FAIL, false);
-    Optional<Step> place = first(Result.FAIL, true);
-    if (end.isPresent() && place.isPresent()) {
+    Optional<Step> output = first(Result.FAIL, true);
+    if (end.isPresent() && output.isPresent()) {
       return "%s out of rotation (%s), but %s"
-          .formatted(they, end.get().finding, place.get().text());
+          .formatted(they, end.get().finding, output.get().text());
     } else if (end.isPresent()) {
       return "%s out of rotation: %s".formatted(they, end.get().finding);
-    } else if (place.isPresent()) {
+    } else if (output.isPresent()) {
       boolean isUsedSomewhere =
           steps.stream().anyMatch(step -> step.isOutput && USED.contains(step.result));
       return "%s %sout of rotation: %s"
-          .formatted(they, isUsedSomewhere ? "partly " : "", place.get().text());
+          .formatted(they, isUsedSomewhere ? "partly " : "", output.get().text());
     }
     return they + " in rotation" + decisive().map(step -> ", but " + step.text()).orElse("");
   }

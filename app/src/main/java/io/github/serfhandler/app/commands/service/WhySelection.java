@@ -40,12 +40,12 @@ final class WhySelection {
     boolean isLocal = ZonePreference.isInOwnZone(instance, snapshot);
     String own = SafeText.escape(snapshot.zoneOf(snapshot.self()));
     String other = SafeText.escape(snapshot.zoneOf(instance.node()));
-    String place = other.isEmpty() ? "no zone" : "zone " + other;
+    String location = other.isEmpty() ? "no zone" : "zone " + other;
     String finding;
     if (isBypassed && (isLocal || choice.isFailover())) {
       finding = "this node prefers the instances that are known to be healthy";
     } else if (isBypassed) {
-      finding = "the instance is in %s, and this node prefers zone %s".formatted(place, own);
+      finding = "the instance is in %s, and this node prefers zone %s".formatted(location, own);
     } else if (!choice.isFailover() && isLocal) {
       finding = "this node uses its own zone " + own;
     } else {

@@ -104,11 +104,11 @@ public record SettingsReview(List<String> faults, List<String> failures, List<St
         SSLContext unused =
             TlsFiles.forClient(ca, certificate, settings.get(SettingsTable.ETCD_KEY_FILE));
       } catch (IOException e) {
-        Setting<Path> place =
+        Setting<Path> setting =
             ca.isPresent() ? SettingsTable.ETCD_CA_FILE : SettingsTable.ETCD_CERT_FILE;
         failures.add(
             "%s: check etcd.ca_file, etcd.cert_file and etcd.key_file: %s"
-                .formatted(settings.origin(place), e.getMessage()));
+                .formatted(settings.origin(setting), e.getMessage()));
       }
     }
   }

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTTP API with certificates created by {@code openssl}. */
 class ApiTlsIT {
-  private static final ClusterMonitor FLEET =
+  private static final ClusterMonitor CLUSTER =
       new ClusterMonitor(
           () -> SerfClient.open(SerfClientOptions.defaults()),
           new GossipBudget(() -> new AgentStats(Map.of()), System::nanoTime, new Random(1)),
@@ -61,7 +61,7 @@ class ApiTlsIT {
           new LocalServices(Clock.systemUTC()),
           new LocalConfiguration(),
           new ProblemList(Clock.systemUTC()),
-          FLEET,
+          CLUSTER,
           new History(Clock.systemUTC()));
   private final Path certificate = folder.resolve("api.pem");
   private final Path key = folder.resolve("api.key");

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class NetworkServicesTest {
-  private static final ClusterMonitor FLEET =
+  private static final ClusterMonitor CLUSTER =
       new ClusterMonitor(
           () -> SerfClient.open(SerfClientOptions.defaults()),
           new GossipBudget(() -> new AgentStats(Map.of()), System::nanoTime, new Random(1)),
@@ -75,7 +75,7 @@ class NetworkServicesTest {
         new LocalServices(Clock.systemUTC()),
         new LocalConfiguration(),
         new ProblemList(Clock.systemUTC()),
-        FLEET,
+        CLUSTER,
         new History(Clock.systemUTC()));
   }
 

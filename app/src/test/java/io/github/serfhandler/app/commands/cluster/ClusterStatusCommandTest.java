@@ -3,7 +3,7 @@ package io.github.serfhandler.app.commands.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.app.commands.config.FakeFleet;
+import io.github.serfhandler.app.commands.config.FakeProductNodes;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
@@ -33,9 +33,9 @@ class ClusterStatusCommandTest {
   /** Serf alone does not know whether services are healthy. */
   @Test
   void aClusterWithoutSerfHandlerIsNotWell() {
-    FakeFleet fleet = new FakeFleet();
+    FakeProductNodes cluster = new FakeProductNodes();
     try {
-      Run run = Run.of("status", fleet.option(), "--conf-dir=" + conf);
+      Run run = Run.of("status", cluster.option(), "--conf-dir=" + conf);
       assertThat(run.status()).isEqualTo(1);
       assertThat(run.out())
           .endsWith(
@@ -44,11 +44,12 @@ class ClusterStatusCommandTest {
                         health checks, file updates and configuration changes have stopped
                         start it on each node: systemctl enable --now serf-handler
               """);
-      assertThat(problems(Run.of("status", fleet.option(), "--conf-dir=" + conf, "--format=json")))
+      assertThat(
+              problems(Run.of("status", cluster.option(), "--conf-dir=" + conf, "--format=json")))
           .extracting(Problem::code)
           .contains(ProblemCode.NO_DAEMONS);
     } finally {
-      fleet.close();
+      cluster.close();
     }
   }
 

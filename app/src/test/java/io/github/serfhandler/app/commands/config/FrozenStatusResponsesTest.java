@@ -24,11 +24,11 @@ class FrozenStatusResponsesTest {
             .map(line -> line.split(" ", 4)[3])
             .findFirst()
             .orElseThrow();
-    try (FakeFleet fleet = new FakeFleet()) {
+    try (FakeProductNodes cluster = new FakeProductNodes()) {
       for (String node : List.of("node1", "node2", "node10")) {
-        fleet.answer("config_status", node, response);
+        cluster.answer("config_status", node, response);
       }
-      List<String> args = new ArrayList<>(List.of("config", "status", fleet.option()));
+      List<String> args = new ArrayList<>(List.of("config", "status", cluster.option()));
       args.addAll(List.of(subject));
       return Run.of(args.toArray(String[]::new)).err();
     }

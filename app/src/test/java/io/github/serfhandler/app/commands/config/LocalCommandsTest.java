@@ -38,20 +38,20 @@ class LocalCommandsTest {
 
   @TempDir Path conf;
 
-  private final FakeFleet fleet = new FakeFleet();
+  private final FakeProductNodes cluster = new FakeProductNodes();
 
   @BeforeEach
   void publishTwoVersions() throws InterruptedException {
     apply(Update.of(new Key("shop", "db"), 12, json("{'port': 5432, 'user': 'me'}")));
     apply(Update.of(new Key("shop", "db"), 13, json("{'port': 5433, 'user': 'me'}")));
     for (String node : List.of("node1", "node2", "node10")) {
-      FakeFleet unused = fleet.doesNotHold(node);
+      FakeProductNodes unused = cluster.doesNotHold(node);
     }
   }
 
   @AfterEach
   void stop() {
-    fleet.close();
+    cluster.close();
   }
 
   private void apply(Update update) throws InterruptedException {
@@ -225,7 +225,7 @@ class LocalCommandsTest {
     Update bad = Update.of(key, 14, json("{'port': 1}"));
     ConfigStore store =
         new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {});
-    store.lend(bad, new LentVersion(bad.version(), 1, "1a", "node1"));
+    store.stage(bad, new LentVersion(bad.version(), 1, "1a", "node1"));
     assertThat(run("history", "shop", "db").err())
         .isEqualTo("version 14 is not listed: it is staged by a rolling update in progress\n");
 
@@ -301,10 +301,10 @@ class LocalCommandsTest {
   @Test
   @Tag("slow")
   void rollbackPublishesANewVersion() {
-    Run run = run("rollback", "shop", "db", fleet.option());
+    Run run = run("rollback", "shop", "db", cluster.option());
     assertThat(run.assertDone().out())
         .startsWith("published shop/db version 14 (sent as a Serf event: ");
-    assertThat(FakeFleet.message(fleet.event()).update())
+    assertThat(FakeProductNodes.message(cluster.event()).update())
         .isEqualTo(Update.of(new Key("shop", "db"), 14, json("{'port': 5432, 'user': 'me'}")));
   }
 
@@ -332,13 +332,14 @@ class LocalCommandsTest {
   @Test
   void rollbackAfterAFailedRolloutChangesNothing() {
     Version good = new Version(13, false, "0".repeat(64));
-    FakeFleet unused = fleet.key("node2", status(good, Optional.of(14L), Optional.empty()));
-    assertThat(run("rollback", "shop", "db", fleet.option()).assertDone().out())
+    FakeProductNodes unused =
+        cluster.key("node2", status(good, Optional.of(14L), Optional.empty()));
+    assertThat(run("rollback", "shop", "db", cluster.option()).assertDone().out())
         .isEqualTo(
             "shop/db version 14 was already rolled back: all nodes have the published version; to roll back further, add --to=VERSION (serf-handler config history shop db)\n");
-    fleet.assertNoEvent();
-    run("rollback", "shop", "db", fleet.option(), "--to=12").assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().content())
+    cluster.assertNoEvent();
+    run("rollback", "shop", "db", cluster.option(), "--to=12").assertDone();
+    assertThat(FakeProductNodes.message(cluster.event()).update().content())
         .contains(json("{'port': 5432, 'user': 'me'}"));
   }
 
@@ -346,13 +347,13 @@ class LocalCommandsTest {
   @Test
   @Tag("slow")
   void rollbackNeverTreatsSilenceAsAResponse() {
-    fleet.answer("config_status", "node2", "error: busy");
-    run("rollback", "shop", "db", fleet.option())
+    cluster.answer("config_status", "node2", "error: busy");
+    run("rollback", "shop", "db", cluster.option())
         .assertFailed(1, "node2 may have staged a newer version", "rollback shop db --to=VERSION");
-    fleet.assertNoEvent();
-    assertThat(fleet.queries(BatchQuery.NAME)).isEmpty();
-    fleet.hasHeard("node1"); // No rolling update is in progress.
-    assertThat(run("rollback", "shop", "db", fleet.option()).assertDone().out())
+    cluster.assertNoEvent();
+    assertThat(cluster.queries(BatchQuery.NAME)).isEmpty();
+    cluster.hasHeard("node1"); // No rolling update is in progress.
+    assertThat(run("rollback", "shop", "db", cluster.option()).assertDone().out())
         .startsWith("published shop/db version 14 ");
   }
 
@@ -360,8 +361,8 @@ class LocalCommandsTest {
   @Tag("slow")
   void rollbackRestoresADeletedKey() throws InterruptedException {
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
-    run("rollback", "shop", "db", fleet.option()).assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().content().orElseThrow())
+    run("rollback", "shop", "db", cluster.option()).assertDone();
+    assertThat(FakeProductNodes.message(cluster.event()).update().content().orElseThrow())
         .isEqualTo(json("{'port': 5433, 'user': 'me'}"));
   }
 
@@ -370,8 +371,8 @@ class LocalCommandsTest {
   void rollbackSkipsVersionsWithThePresentContent() throws InterruptedException {
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
     apply(Update.of(new Key("shop", "db"), 15, json("{'port': 5433, 'user': 'me'}")));
-    run("rollback", "shop", "db", fleet.option()).assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().content())
+    run("rollback", "shop", "db", cluster.option()).assertDone();
+    assertThat(FakeProductNodes.message(cluster.event()).update().content())
         .contains(json("{'port': 5432, 'user': 'me'}"));
   }
 
@@ -380,14 +381,14 @@ class LocalCommandsTest {
   void rollbackDeletesOnlyIfTheVersionIsADeletion() throws InterruptedException {
     apply(Update.ofDeletion(new Key("shop", "db"), 14));
     apply(Update.of(new Key("shop", "db"), 15, json("{'port': 1}")));
-    run("rollback", "shop", "db", fleet.option()).assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().content())
+    run("rollback", "shop", "db", cluster.option()).assertDone();
+    assertThat(FakeProductNodes.message(cluster.event()).update().content())
         .contains(json("{'port': 5433, 'user': 'me'}"));
-    assertThat(run("rollback", "shop", "db", fleet.option(), "--to=14").assertDone().out())
+    assertThat(run("rollback", "shop", "db", cluster.option(), "--to=14").assertDone().out())
         .startsWith("deleted shop/db version ");
     apply(Update.ofDeletion(new Key("shop", "new"), 1));
     apply(Update.of(new Key("shop", "new"), 2, JsonObject.EMPTY));
-    run("rollback", "shop", "new", fleet.option())
+    run("rollback", "shop", "new", cluster.option())
         .assertFailed(
             1,
             "cannot roll back shop/new: this node's history has no content that differs from version 2");
@@ -395,12 +396,12 @@ class LocalCommandsTest {
 
   @Test
   void doesNotRollBackAnOutdatedCopy() {
-    fleet.holds("node2", 15);
-    run("rollback", "shop", "db", fleet.option())
+    cluster.holds("node2", 15);
+    run("rollback", "shop", "db", cluster.option())
         .assertFailed(1, "this node has version 13, but version 15 exists", "--to");
-    fleet.assertNothingSent();
-    run("rollback", "shop", "db", fleet.option(), "--to=13").assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().version().number()).isEqualTo(16);
+    cluster.assertNothingSent();
+    run("rollback", "shop", "db", cluster.option(), "--to=13").assertDone();
+    assertThat(FakeProductNodes.message(cluster.event()).update().version().number()).isEqualTo(16);
   }
 
   /** This node was down when version 14 was published, so it would roll back to version 13. */
@@ -408,28 +409,28 @@ class LocalCommandsTest {
   void doesNotRollBackFurtherThanOthers() throws InterruptedException {
     Update newest = Update.of(new Key("shop", "db"), 15, json("{'port': 1}"));
     apply(newest);
-    FakeFleet unused =
-        fleet.key("node2", status(newest.version(), Optional.empty(), Optional.of(14L)));
-    run("rollback", "shop", "db", fleet.option())
+    FakeProductNodes unused =
+        cluster.key("node2", status(newest.version(), Optional.empty(), Optional.of(14L)));
+    run("rollback", "shop", "db", cluster.option())
         .assertFailed(
             1,
             "this node never received the previous version, 14",
             "run the command on node2, or specify --to");
-    fleet.assertNothingSent();
-    run("rollback", "shop", "db", fleet.option(), "--to=13").assertDone();
+    cluster.assertNothingSent();
+    run("rollback", "shop", "db", cluster.option(), "--to=13").assertDone();
   }
 
   @Test
   void explainsWhyRollbackFails() throws InterruptedException {
     apply(Update.of(new Key("shop", "one"), 1, JsonObject.EMPTY));
-    run("rollback", "shop", "one", fleet.option())
+    run("rollback", "shop", "one", cluster.option())
         .assertFailed(
             1,
             "cannot roll back shop/one: this node's history has no content that differs from version 1");
-    run("rollback", "shop", "db", fleet.option(), "--to=11")
+    run("rollback", "shop", "db", cluster.option(), "--to=11")
         .assertFailed(1, "is not in this node's history");
-    run("rollback", "shop", "none", fleet.option()).assertFailed(1, "was not found");
-    fleet.assertNothingSent();
+    run("rollback", "shop", "none", cluster.option()).assertFailed(1, "was not found");
+    cluster.assertNothingSent();
   }
 
   @Test
@@ -449,7 +450,7 @@ class LocalCommandsTest {
   void doesNotMistakeAStagedVersionForAnEdit() throws InterruptedException {
     Update next = Update.of(new Key("shop", "db"), 14, json("{'a': 1}"));
     new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {})
-        .lend(next, new LentVersion(next.version(), 1, "0abc", "web1"));
+        .stage(next, new LentVersion(next.version(), 1, "0abc", "web1"));
     assertThat(run("get", "shop", "db").err()).contains("has staged a newer version");
     run("restore", "shop", "db").assertFailed(1, "not a local edit", "config rollback shop db");
   }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.catalog.NameRules;
+import io.github.serfhandler.config.ClusterIdentity;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.ConfigStore;
-import io.github.serfhandler.config.FleetIdentity;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.Trust;
@@ -49,11 +49,11 @@ class PublishCommandTest {
 
   @TempDir Path folder;
 
-  private final FakeFleet fleet = new FakeFleet();
+  private final FakeProductNodes cluster = new FakeProductNodes();
 
   @AfterEach
   void stop() {
-    fleet.close();
+    cluster.close();
   }
 
   private Path content(String text) throws IOException {
@@ -62,7 +62,7 @@ class PublishCommandTest {
 
   private Run publish(String... more) throws IOException {
     Path file = content(CONTENT.indented());
-    String[] all = {"config", "publish", "shop", "db", file.toString(), fleet.option(), conf()};
+    String[] all = {"config", "publish", "shop", "db", file.toString(), cluster.option(), conf()};
     String[] args = Arrays.copyOf(all, all.length + more.length);
     System.arraycopy(more, 0, args, all.length, more.length);
     return Run.of(args);
@@ -78,17 +78,17 @@ class PublishCommandTest {
     Files.createDirectories(pair.getParent());
     Files.writeString(pair, "{\"_version\": 1, \"key\": \"shop/db\", \"text\": \"1\"}");
     publish().assertFailed(1, "serf-handler config delete shop db");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
   void publishesTheVersionAfterTheNewestReportedOne() throws IOException {
-    fleet.holds("node1", 11).holds("node2", 12).doesNotHold("node10");
+    cluster.holds("node1", 11).holds("node2", 12).doesNotHold("node10");
     Run run = publish().assertDone();
-    Update update = FakeFleet.message(fleet.event()).update();
+    Update update = FakeProductNodes.message(cluster.event()).update();
     assertThat(update).isEqualTo(Update.of(new Key("shop", "db"), 13, CONTENT));
-    assertThat(fleet.event().field("Name")).isEqualTo("config_updated");
-    assertThat(fleet.event().field("Coalesce")).isEqualTo(false);
+    assertThat(cluster.event().field("Name")).isEqualTo("config_updated");
+    assertThat(cluster.event().field("Coalesce")).isEqualTo(false);
     assertThat(run.out())
         .isEqualTo(
             "published shop/db version 13 (sent as a Serf event: %d bytes, limit 462)\n"
@@ -107,13 +107,13 @@ class PublishCommandTest {
             false,
             0,
             "cannot write db.record: No space left on device");
-    fleet.key("node1", full);
+    cluster.key("node1", full);
     publish()
         .assertFailed(
             1,
             "shop/db version 13 was not published: no node has stored it; node1: cannot write db.record: No space left on device");
     // node2 can store the update, and the other nodes fetch it from there.
-    fleet.holds("node2", 12);
+    cluster.holds("node2", 12);
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 13");
   }
 
@@ -121,21 +121,21 @@ class PublishCommandTest {
   void sendsNothingIfTheNodesHaveThisContent() throws IOException {
     String hash = Update.of(new Key("shop", "db"), 12, CONTENT).version().sha256();
     for (String node : List.of("node1", "node2")) {
-      fleet.key(node, FakeFleet.status(12, hash, "", Optional.empty()));
+      cluster.key(node, FakeProductNodes.status(12, hash, "", Optional.empty()));
     }
     assertThat(publish().assertDone().out())
         .isEqualTo("unchanged shop/db version 12: the nodes already have this content\n");
     Run run = publish("--wait", "--wait-for=node1,node2", "--format=json").assertDone();
     assertThat(run.out()).contains("\"state\": \"unchanged\"", "\"result\": \"applied\"");
-    fleet.assertNothingSent();
-    fleet.key("node1", FakeFleet.status(12, hash, "edited", Optional.empty()));
+    cluster.assertNothingSent();
+    cluster.key("node1", FakeProductNodes.status(12, hash, "edited", Optional.empty()));
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 13 (");
   }
 
   /** Makes all nodes report that they have this signed version. */
   private void allHave(Update held, Optional<String> identity) {
     ConfigStatus.KeyStatus status =
-        FakeFleet.status(
+        FakeProductNodes.status(
             held.version().number(),
             held.version().sha256(),
             "",
@@ -143,7 +143,8 @@ class PublishCommandTest {
             held.signature(),
             false);
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.status(node, new ConfigStatus(List.of(), false, Optional.of(status), identity, false));
+      cluster.status(
+          node, new ConfigStatus(List.of(), false, Optional.of(status), identity, false));
     }
   }
 
@@ -151,10 +152,10 @@ class PublishCommandTest {
   @Test
   void publishesTheSameContentOnceMoreWithANewKey() throws IOException {
     Update held = Update.of(new Key("shop", "db"), 12, CONTENT);
-    Optional<String> identity = FleetIdentity.of("production").known();
+    Optional<String> identity = ClusterIdentity.of("production").known();
     List<String> states = new ArrayList<>();
     SigningKey.Pair old = SigningKey.generate("old");
-    SigningKey signer = SigningKey.parse(old.text()).forFleet(identity.orElseThrow());
+    SigningKey signer = SigningKey.parse(old.text()).forCluster(identity.orElseThrow());
     allHave(signer.sign(held), identity);
     for (SigningKey.Pair pair : List.of(old, SigningKey.generate("new"))) {
       Path file = Files.writeString(folder.resolve(pair.publicKey().name() + ".key"), pair.text());
@@ -173,10 +174,10 @@ class PublishCommandTest {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path file = Files.writeString(folder.resolve("ops.key"), pair.text());
     SigningKey key = SigningKey.parse(pair.text());
-    Optional<String> production = FleetIdentity.of("production").known();
+    Optional<String> production = ClusterIdentity.of("production").known();
     Update held = Update.of(new Key("shop", "db"), 12, CONTENT);
     List<SigningKey> keys =
-        List.of(key.withoutFleet(), key, key.forFleet(production.orElseThrow()));
+        List.of(key.withoutCluster(), key, key.forCluster(production.orElseThrow()));
     List<String> states = new ArrayList<>();
     for (SigningKey used : keys) {
       allHave(used.sign(held), production);
@@ -189,9 +190,10 @@ class PublishCommandTest {
   @Test
   void refusesToChangeAllNodesAtOnceIfOneRequiresARollingUpdate() throws IOException {
     // The other nodes agree with each other.
-    fleet.holds("node1", 12).holds("node10", 12).missesOneQuery("node2");
-    ConfigStatus.KeyStatus held = FakeFleet.status(12, "0123456789abcdef", "", Optional.empty());
-    fleet.status(
+    cluster.holds("node1", 12).holds("node10", 12).missesOneQuery("node2");
+    ConfigStatus.KeyStatus held =
+        FakeProductNodes.status(12, "0123456789abcdef", "", Optional.empty());
+    cluster.status(
         "node2",
         new ConfigStatus(
             List.of(), false, Optional.of(held), Optional.empty(), /* isRolling= */ true));
@@ -201,33 +203,34 @@ class PublishCommandTest {
         .startsWith(
             "serf-handler: shop/db was not published: node2 requires rolling updates; run: serf-handler config publish shop db /")
         .contains("db.json --rolling; in an emergency");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
     publish("--all-at-once").assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().version().number()).isEqualTo(13);
+    assertThat(FakeProductNodes.message(cluster.event()).update().version().number()).isEqualTo(13);
   }
 
   @Test
   void startsWithVersionOneIfNoNodeHasTheKey() throws IOException {
-    fleet.doesNotHold("node1").doesNotHold("node2").doesNotHold("node10");
+    cluster.doesNotHold("node1").doesNotHold("node2").doesNotHold("node10");
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 1 (");
   }
 
   @Test
   void publishesAboveARejectedVersion() throws IOException {
-    fleet.key("node1", FakeFleet.status(12, "0123456789abcdef", "", Optional.of(14L)));
+    cluster.key("node1", FakeProductNodes.status(12, "0123456789abcdef", "", Optional.of(14L)));
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 15 (");
   }
 
   /** Otherwise the version of the rolling update in progress would replace the published one. */
   @Test
   void publishesAboveAStagedVersion() throws IOException {
-    fleet.key("node1", FakeFleet.status(12, "0123456789abcdef", "trying 14", Optional.empty()));
+    cluster.key(
+        "node1", FakeProductNodes.status(12, "0123456789abcdef", "trying 14", Optional.empty()));
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 15 (");
   }
 
   @Test
   void ignoresAHighVersionReportedByASingleNode() throws IOException {
-    fleet.holds("node1", 12).doesNotHold("node2").holds("node10", Version.MAX_NUMBER - 1);
+    cluster.holds("node1", 12).doesNotHold("node2").holds("node10", Version.MAX_NUMBER - 1);
     Run run = publish();
     assertThat(run.out()).startsWith("published shop/db version 13 (");
     assertThat(run.err())
@@ -238,7 +241,7 @@ class PublishCommandTest {
   @Test
   void acceptsHighVersionsReportedByMostNodes() throws IOException {
     long time = 20261217123000L;
-    fleet.holds("node1", time).holds("node2", time).doesNotHold("node10");
+    cluster.holds("node1", time).holds("node2", time).doesNotHold("node10");
     assertThat(publish().assertDone().out())
         .startsWith("published shop/db version 20261217123001 (");
   }
@@ -249,9 +252,9 @@ class PublishCommandTest {
     Update held = SigningKey.parse(pair.text()).sign(Update.of(new Key("shop", "db"), 12, CONTENT));
     Optional<String> signature = held.signature();
     String hash = held.version().sha256();
-    fleet.key("node1", FakeFleet.status(12, hash, "", Optional.of(99L), signature, false));
-    fleet.key("node2", FakeFleet.status(13, hash, "", Optional.empty(), signature, false));
-    fleet.holds("node10", 14);
+    cluster.key("node1", FakeProductNodes.status(12, hash, "", Optional.of(99L), signature, false));
+    cluster.key("node2", FakeProductNodes.status(13, hash, "", Optional.empty(), signature, false));
+    cluster.holds("node10", 14);
     Path key = Files.writeString(folder.resolve("ops.key"), pair.text());
     Run run = publish("--trusted=" + pair.publicKey().text(), "--signing-key=" + key);
     assertThat(run.out()).startsWith("published shop/db version 13 (");
@@ -264,11 +267,11 @@ class PublishCommandTest {
     Path key = Files.writeString(folder.resolve("ops.key"), pair.text());
     String trusted = "--trusted=" + pair.publicKey().text();
     for (String node : List.of("node1", "node2")) {
-      fleet.holdsInFirstFormat(node, 12, "1111111111111111");
+      cluster.holdsInFirstFormat(node, 12, "1111111111111111");
     }
     assertThat(publish(trusted, "--signing-key=" + key).assertDone().out())
         .startsWith("published shop/db version 13 (");
-    String signature = FakeFleet.message(fleet.event()).update().signature().orElseThrow();
+    String signature = FakeProductNodes.message(cluster.event()).update().signature().orElseThrow();
     assertThat(signature).as("without a fleet").hasSize(86);
   }
 
@@ -278,12 +281,12 @@ class PublishCommandTest {
     SigningKey.Pair pair = SigningKey.generate("ops");
     Path key = Files.writeString(folder.resolve("ops.key"), pair.text());
     String[] signed = {"--trusted=" + pair.publicKey().text(), "--signing-key=" + key};
-    fleet.holds("node1", 12);
+    cluster.holds("node1", 12);
     assertThat(publish(signed).out()).as("one answer").startsWith("published shop/db version 1 (");
-    fleet.holds("node2", 12).holds("node10", 14);
+    cluster.holds("node2", 12).holds("node10", 14);
     assertThat(publish(signed).out()).startsWith("published shop/db version 13 (");
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.holds(node, Version.MAX_NUMBER - 1);
+      cluster.holds(node, Version.MAX_NUMBER - 1);
     }
     Run run = publish(signed);
     assertThat(run.out()).startsWith("published shop/db version 1 (");
@@ -310,7 +313,8 @@ class PublishCommandTest {
         new Replica(store, Trust.of(List.of()), UpdateValidator.ACCEPT_ALL)
             .apply(Update.of(new Key("shop", "db"), 7, before), "event");
     Path changed = content("{\"_version\": 7, \"id\": 70000000023456780}");
-    Run run = Run.of("config", "publish", "shop", "db", changed.toString(), fleet.option(), conf());
+    Run run =
+        Run.of("config", "publish", "shop", "db", changed.toString(), cluster.option(), conf());
     assertThat(run.err()).contains("numbers have different digits than in version 7: id.");
     assertThat(run.out()).startsWith("published shop/db version 8 (");
   }
@@ -332,18 +336,19 @@ class PublishCommandTest {
   @ParameterizedTest
   @MethodSource("messages")
   void keepsTheFirstLineOfAnyMessage(String message, String kept) throws IOException {
-    fleet.holds("node1", 1).holds("node2", 1).holds("node10", 1);
+    cluster.holds("node1", 1).holds("node2", 1).holds("node10", 1);
     var unused = publish("-m", message).assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().authorship().message()).isEqualTo(kept);
+    assertThat(FakeProductNodes.message(cluster.event()).update().authorship().message())
+        .isEqualTo(kept);
   }
 
   @Test
   void truncatesALongMessageWithAWarning() throws IOException {
-    fleet.holds("node1", 1).holds("node2", 1).holds("node10", 1);
+    cluster.holds("node1", 1).holds("node2", 1).holds("node10", 1);
     Run run = publish("-m", "y".repeat(1000));
     assertThat(run.status()).isZero();
     assertThat(run.err()).contains("only the first 200 characters");
-    assertThat(FakeFleet.message(fleet.event()).update().authorship().message())
+    assertThat(FakeProductNodes.message(cluster.event()).update().authorship().message())
         .isEqualTo("y".repeat(197) + "...");
   }
 
@@ -362,11 +367,11 @@ class PublishCommandTest {
             "shop",
             "db",
             file.toString(),
-            fleet.option(),
+            cluster.option(),
             conf(),
             "--version=1");
     assertThat(run.err()).contains("db.YML: the YAML is ambiguous", "line 1");
-    assertThat(FakeFleet.message(fleet.event()).update().content())
+    assertThat(FakeProductNodes.message(cluster.event()).update().content())
         .contains(JsonValue.parse("{\"zip\":\"01067\",\"port\":5432}").asObject());
   }
 
@@ -374,7 +379,7 @@ class PublishCommandTest {
   void asksWhetherANewKeyIsTheNameOfAFile() throws IOException {
     String file = content(CONTENT.indented()).toString();
     String[] args = {
-      "config", "publish", "shop", "k9.json", file, fleet.option(), conf(), "--version=1"
+      "config", "publish", "shop", "k9.json", file, cluster.option(), conf(), "--version=1"
     };
     Run run = Run.of(args);
     assertThat(run.err())
@@ -388,42 +393,42 @@ class PublishCommandTest {
   @Test
   void requiresAVersionIfNoNodeResponds() throws IOException {
     publish().assertFailed(1, "cannot determine the next version of shop/db", "specify --version");
-    assertThat(fleet.queries("config_status")).hasSize(4);
-    fleet.assertNothingSent();
+    assertThat(cluster.queries("config_status")).hasSize(4);
+    cluster.assertNothingSent();
     assertThat(publish("--version=1").assertDone().out())
         .startsWith("published shop/db version 1 (");
   }
 
   @Test
   void repeatsTheQueryBeforeItFailsWithoutAResponse() throws IOException {
-    fleet.holds("node1", 12).missesOneQuery("node1").missesOneQuery("node1");
+    cluster.holds("node1", 12).missesOneQuery("node1").missesOneQuery("node1");
     assertThat(publish().assertDone().out()).startsWith("published shop/db version 13 (");
   }
 
   @Test
   void requiresAVersionIfTheResponsesContainNone() throws IOException {
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.answer("config_status", node, "error: config_status failed on " + node);
+      cluster.answer("config_status", node, "error: config_status failed on " + node);
     }
     publish().assertFailed(1, "cannot determine the next version of shop/db", "specify --version");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
   void rejectsAVersionThatTheNodesWouldIgnore() throws IOException {
-    fleet.holds("node1", 12);
+    cluster.holds("node1", 12);
     publish("--version=11")
         .assertFailed(
             1, "cannot publish shop/db version 11: version 12 already exists", "--version");
     publish("--version=12").assertFailed(1, "version 12 already exists with different content");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
   @Tag("slow")
   void publishesAChangeOnlyOfTheNewestVersion() throws IOException {
-    fleet.holds("node1", 12);
-    String[] args = {"config", "publish", "shop", "db", "", fleet.option(), conf()};
+    cluster.holds("node1", 12);
+    String[] args = {"config", "publish", "shop", "db", "", cluster.option(), conf()};
     args[4] = content("{\"_version\": 11, \"a\": 1}").toString();
     Run.of(args)
         .assertFailed(
@@ -431,37 +436,37 @@ class PublishCommandTest {
             "based on version 11, but version 12 has been published since. Get the key again",
             "or use: serf-handler config edit shop db.",
             "remove _version");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
     args[4] = content("{\"_version\": 12, \"a\": 1}").toString();
     Run.of(args).assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update())
+    assertThat(FakeProductNodes.message(cluster.event()).update())
         .isEqualTo(Update.of(new Key("shop", "db"), 13, JsonObject.builder().put("a", 1).build()));
   }
 
   @Test
   void explainsThatTheHighestVersionCannotBeReplaced() throws IOException {
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.holds(node, Version.MAX_NUMBER);
+      cluster.holds(node, Version.MAX_NUMBER);
     }
     publish("--version=5").assertFailed(1, "no version can replace the highest possible number");
     publish().assertFailed(1, "no version can replace the highest possible number");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
   void canSendTheSameVersionAgain() throws IOException {
     String hash = CONTENT.sha256();
-    fleet.key("node1", FakeFleet.status(12, hash, "", Optional.empty()));
+    cluster.key("node1", FakeProductNodes.status(12, hash, "", Optional.empty()));
     publish("--version=12").assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().version().number()).isEqualTo(12);
+    assertThat(FakeProductNodes.message(cluster.event()).update().version().number()).isEqualTo(12);
   }
 
   @Test
   @Tag("slow")
   void waitsForTheNodesAndReportsThoseWithoutTheUpdate() throws IOException {
-    fleet.holds("node2", 12);
-    fleet.answer("config_updated", "node10", "ok");
-    fleet.answer("config_updated", "node2", "error: user is missing\nmore");
+    cluster.holds("node2", 12);
+    cluster.answer("config_updated", "node10", "ok");
+    cluster.answer("config_updated", "node2", "error: user is missing\nmore");
     Run run = publish("--wait");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
@@ -477,7 +482,8 @@ class PublishCommandTest {
     assertThat(run.err())
         .isEqualTo(
             "serf-handler: 2 of 3 nodes have not confirmed the change; correct the reported errors, start serf-handler on nodes that do not respond, then run: serf-handler config status shop db\n");
-    assertThat(FakeFleet.message(fleet.queries("config_updated").get(0)).wantsAnswer()).isTrue();
+    assertThat(FakeProductNodes.message(cluster.queries("config_updated").get(0)).wantsAnswer())
+        .isTrue();
   }
 
   /**
@@ -490,22 +496,23 @@ class PublishCommandTest {
     Path known = knowNoHandlerOnNode10();
     assertThat(publish("--wait", "--timeout=300ms").status()).as("no node has it").isEqualTo(1);
     for (String node : List.of("node1", "node2")) {
-      fleet.holds(node, 12).answer("config_updated", node, "ok");
+      cluster.holds(node, 12).answer("config_updated", node, "ok");
     }
-    int before = fleet.queries("config_status").size();
+    int before = cluster.queries("config_status").size();
     assertThat(publish("--wait", "--timeout=10m").assertDone().out())
         .endsWith("node10   absent    serf-handler has never run on that node\n");
-    assertThat(fleet.queries("config_status").stream().skip(before))
+    assertThat(cluster.queries("config_status").stream().skip(before))
         .as("one question and its repetition, however long --timeout is")
         .hasSize(2);
     String unasked = Files.readString(known);
     Files.writeString(known, unasked.replace("false", "false,\"silent_until\":" + Long.MAX_VALUE));
-    before = fleet.queries("config_status").size();
+    before = cluster.queries("config_status").size();
     assertThat(publish("--wait").assertDone().out()).contains("node10   absent");
-    assertThat(fleet.queries("config_status").stream().skip(before))
+    assertThat(cluster.queries("config_status").stream().skip(before))
         .as("no repetition for a node that the agent has found silent")
         .hasSize(1);
-    assertThat(Run.of("config", "status", "shop", "db", fleet.option(), conf()).assertDone().out())
+    assertThat(
+            Run.of("config", "status", "shop", "db", cluster.option(), conf()).assertDone().out())
         .containsPattern("node10 +- +- +absent +serf-handler has never run on that node");
     assertThat(publish("--wait", "--wait-for=node10", "--timeout=300ms").status()).isEqualTo(1);
     Files.delete(known);
@@ -521,9 +528,9 @@ class PublishCommandTest {
   void waitsForASlowNodeThatSeemsToHaveOnlySerf() throws IOException {
     Path unused = knowNoHandlerOnNode10();
     for (String node : List.of("node1", "node2")) {
-      fleet.holds(node, 12).answer("config_updated", node, "ok");
+      cluster.holds(node, 12).answer("config_updated", node, "ok");
     }
-    fleet.isSlow("node10").holds("node10", 12);
+    cluster.isSlow("node10").holds("node10", 12);
     Run run = publish("--wait", "--timeout=300ms");
     assertThat(run.status()).as(run.toString()).isEqualTo(1);
     assertThat(run.out()).containsPattern("node10 +silent ");
@@ -555,10 +562,10 @@ class PublishCommandTest {
 
   @Test
   void printsAReasonOnceForAllItsNodes() throws IOException {
-    fleet.holds("node1", 12);
-    fleet.answer("config_updated", "node1", "ok");
+    cluster.holds("node1", 12);
+    cluster.answer("config_updated", "node1", "ok");
     for (String node : List.of("node2", "node10")) {
-      fleet.answer("config_updated", node, "error: user is missing");
+      cluster.answer("config_updated", node, "error: user is missing");
     }
     assertThat(publish("--wait").out())
         .endsWith(
@@ -574,12 +581,12 @@ class PublishCommandTest {
   @Test
   @Tag("slow")
   void asksASilentNodeForTheReason() throws IOException {
-    fleet.holds("node1", 12);
-    fleet.answer("config_status", "node2", "error: busy: the handler ConfigHandler still works");
+    cluster.holds("node1", 12);
+    cluster.answer("config_status", "node2", "error: busy: the handler ConfigHandler still works");
     assertThat(publish("--wait", "--wait-for=node2", "--timeout=700ms").out())
         .endsWith("node2   silent   busy: the handler ConfigHandler still works\n");
     String hash = CONTENT.sha256();
-    fleet.key("node2", FakeFleet.status(13, hash, "", Optional.empty()));
+    cluster.key("node2", FakeProductNodes.status(13, hash, "", Optional.empty()));
     assertThat(publish("--wait", "--wait-for=node2", "--version=13").assertDone().out())
         .endsWith("node2   applied   -\n");
   }
@@ -588,15 +595,15 @@ class PublishCommandTest {
   @Tag("slow")
   void saysWhyAStoredUpdateIsNotInEffect() throws IOException {
     String reason = "the reload of db.env failed";
-    KeyStatus stored = FakeFleet.status(13, CONTENT.sha256(), "", Optional.empty());
+    KeyStatus stored = FakeProductNodes.status(13, CONTENT.sha256(), "", Optional.empty());
     KeyStatus pending =
         new KeyStatus(stored.version(), "", Optional.empty(), Optional.empty(), false, 0, reason);
-    fleet.key("node2", pending).answer("config_updated", "node2", "ok\npending: " + reason);
+    cluster.key("node2", pending).answer("config_updated", "node2", "ok\npending: " + reason);
     Run run = publish("--wait", "--wait-for=node2", "--timeout=700ms", "--version=13");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out()).endsWith("node2   stored   stored, but the reload of db.env failed\n");
     assertThat(run.err()).endsWith("; or roll back: serf-handler config rollback shop db\n");
-    fleet.key("node2", stored);
+    cluster.key("node2", stored);
     run = publish("--wait", "--wait-for=node2", "--timeout=9s", "--version=13").assertDone();
     assertThat(run.out()).endsWith("node2   applied   -\n");
   }
@@ -608,7 +615,7 @@ class PublishCommandTest {
     String reason = "waiting for the reload of db.env";
     KeyStatus planned =
         new KeyStatus(
-            FakeFleet.status(13, CONTENT.sha256(), "", Optional.empty()).version(),
+            FakeProductNodes.status(13, CONTENT.sha256(), "", Optional.empty()).version(),
             "",
             Optional.empty(),
             Optional.empty(),
@@ -619,7 +626,7 @@ class PublishCommandTest {
             Optional.empty(),
             Optional.empty(),
             /* isPlanned= */ true);
-    fleet.key("node2", planned).answer("config_updated", "node2", "ok\npending: " + reason);
+    cluster.key("node2", planned).answer("config_updated", "node2", "ok\npending: " + reason);
     Run run = publish("--wait", "--wait-for=node2", "--timeout=700ms", "--version=13");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out()).endsWith("node2   stored   stored, but " + reason + "\n");
@@ -630,10 +637,10 @@ class PublishCommandTest {
 
   @Test
   void failsIfTheNodesKeepAnotherContentOfTheVersion() throws IOException {
-    fleet.holds("node1", 12);
-    fleet.answer("config_updated", "node1", "ok");
-    fleet.answer("config_updated", "node2", ResponseToken.CONFLICT);
-    fleet.answer("config_updated", "node10", ResponseToken.CONFLICT);
+    cluster.holds("node1", 12);
+    cluster.answer("config_updated", "node1", "ok");
+    cluster.answer("config_updated", "node2", ResponseToken.CONFLICT);
+    cluster.answer("config_updated", "node10", ResponseToken.CONFLICT);
     Run run = publish("--wait");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
@@ -644,9 +651,9 @@ class PublishCommandTest {
 
   @Test
   void succeedsWhenAllNodesHaveApplied() throws IOException {
-    fleet.holds("node1", 12);
+    cluster.holds("node1", 12);
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.answer("config_updated", node, "ok");
+      cluster.answer("config_updated", node, "ok");
     }
     assertThat(publish("--wait", "--format=json").assertDone().out())
         .isEqualTo(
@@ -683,12 +690,12 @@ class PublishCommandTest {
 
   @Test
   void waitsOnlyForTheSelectedNodes() throws IOException {
-    fleet.holds("node1", 12).answer("config_updated", "node2", "ok");
+    cluster.holds("node1", 12).answer("config_updated", "node2", "ok");
     Run run = publish("--wait", "--nodes=node2", "--timeout=5s").assertDone();
     assertThat(run.out())
         .contains("node2   applied")
         .containsSubsequence("all nodes of shop receive the change", "use --rolling\nNODE");
-    Request query = fleet.queries("config_updated").get(0);
+    Request query = cluster.queries("config_updated").get(0);
     // Zero would select Serf's default timeout.
     assertThat(query.field("Timeout")).isNotEqualTo(0L);
     publish("--wait", "--wait-for=gone").assertFailed(1, "no alive node is named \"gone\"");
@@ -711,7 +718,7 @@ class PublishCommandTest {
       })
   void rejectsConflictingOptions(String option, String problem) throws IOException {
     publish(option).assertFailed(2, problem);
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
@@ -733,19 +740,19 @@ class PublishCommandTest {
       quoteCharacter = '^')
   void explainsWhatIsWrongWithTheContent(String text, String problem) throws IOException {
     Path file = content(text.equals("' '") ? " " : text.replace('\'', '"'));
-    Run.of("config", "publish", "shop", "db", file.toString(), fleet.option())
+    Run.of("config", "publish", "shop", "db", file.toString(), cluster.option())
         .assertFailed(1, problem);
-    Run.of("config", "publish", "shop", "db", folder + "/none.json", fleet.option())
+    Run.of("config", "publish", "shop", "db", folder + "/none.json", cluster.option())
         .assertFailed(1, "serf-handler: cannot read " + folder + "/none.json: no such file");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
   void rejectsContentThatIsNestedTooDeep() throws IOException {
     Path file = content("{\"a\":".repeat(127) + "{}" + "}".repeat(127));
-    Run.of("config", "publish", "shop", "db", file.toString(), fleet.option(), "--version=1")
+    Run.of("config", "publish", "shop", "db", file.toString(), cluster.option(), "--version=1")
         .assertFailed(1, "nested deeper than 64 levels of arrays and objects");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
@@ -756,9 +763,9 @@ class PublishCommandTest {
     publish("--version=1", trusted)
         .assertFailed(
             1, "cannot publish shop/db version 1: not signed", "specify --signing-key=FILE");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
     publish("--version=1", trusted, "--signing-key=" + key).assertDone();
-    Update update = FakeFleet.message(fleet.event()).update();
+    Update update = FakeProductNodes.message(cluster.event()).update();
     assertThat(
             Trust.of(List.of(pair.publicKey()))
                 .check(update.key(), update.version(), update.signature()))
@@ -769,10 +776,10 @@ class PublishCommandTest {
   void signsWithANewClusterIdentityIfTheNodesKnowNone() throws IOException {
     Path key = Files.writeString(folder.resolve("ops.key"), SigningKey.generate("ops").text());
     publish("--version=1", "--signing-key=" + key).assertDone();
-    String first = FakeFleet.message(fleet.event()).update().signature().orElseThrow();
-    try (FakeFleet staging = new FakeFleet()) {
+    String first = FakeProductNodes.message(cluster.event()).update().signature().orElseThrow();
+    try (FakeProductNodes staging = new FakeProductNodes()) {
       publish("--version=1", "--signing-key=" + key, staging.option()).assertDone();
-      String second = FakeFleet.message(staging.event()).update().signature().orElseThrow();
+      String second = FakeProductNodes.message(staging.event()).update().signature().orElseThrow();
       assertThat(second.substring(0, 8)).isNotEqualTo(first.substring(0, 8));
     }
   }
@@ -781,11 +788,11 @@ class PublishCommandTest {
   @Test
   void signsWithTheClusterIdentityThatNodesOfOtherProductsReport() throws IOException {
     Path key = Files.writeString(folder.resolve("ops.key"), SigningKey.generate("ops").text());
-    Optional<String> identity = FleetIdentity.of("production").known();
-    fleet.status("other", new ConfigStatus(List.of(), false, Optional.empty(), identity, false));
-    fleet.ignoresOneQuery(); // The ignored query is the one about the key.
+    Optional<String> identity = ClusterIdentity.of("production").known();
+    cluster.status("other", new ConfigStatus(List.of(), false, Optional.empty(), identity, false));
+    cluster.ignoresOneQuery(); // The ignored query is the one about the key.
     publish("--version=1", "--signing-key=" + key).assertDone();
-    assertThat(FakeFleet.message(fleet.event()).update().signature().orElseThrow())
+    assertThat(FakeProductNodes.message(cluster.event()).update().signature().orElseThrow())
         .startsWith(identity.orElseThrow());
   }
 
@@ -808,11 +815,11 @@ class PublishCommandTest {
             "shop",
             "db",
             file.toString(),
-            fleet.option(),
+            cluster.option(),
             conf(),
             "--version=1")
         .assertFailed(1, "cannot publish shop/db version 1: its message is 2", "peer.listen");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
     assertThat(folder.resolve("conf/shop")).doesNotExist();
   }
 
@@ -821,10 +828,10 @@ class PublishCommandTest {
   void announcesLongUpdatesIfThisNodeServesPeers() throws IOException {
     JsonObject content = JsonObject.builder().put("a", "x".repeat(2000)).build();
     Path file = content(content.compact());
-    fleet.servingPeers();
+    cluster.servingPeers();
     Version revision = Version.of(1, content);
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.doesNotHold(node);
+      cluster.doesNotHold(node);
     }
     String[] args = {
       "config",
@@ -832,7 +839,7 @@ class PublishCommandTest {
       "shop",
       "db",
       file.toString(),
-      fleet.option(),
+      cluster.option(),
       conf(),
       "--wait",
       "--timeout=600ms"
@@ -843,8 +850,9 @@ class PublishCommandTest {
         .contains(
             "published shop/db version 1 (2008 bytes, too large for gossip: nodes fetch it from the peer port)")
         .contains("the node does not have the key yet");
-    assertThat(fleet.event().field("Name")).isEqualTo("config_announced");
-    assertThat(FakeFleet.message(fleet.event()).announcement().version()).isEqualTo(revision);
+    assertThat(cluster.event().field("Name")).isEqualTo("config_announced");
+    assertThat(FakeProductNodes.message(cluster.event()).announcement().version())
+        .isEqualTo(revision);
     assertThat(Files.readString(folder.resolve("conf/shop/db.json"))).contains("\"_version\": 1");
   }
 
@@ -853,9 +861,9 @@ class PublishCommandTest {
     JsonObject content = JsonObject.builder().put("a", "x".repeat(2000)).build();
     Path file = content(content.compact());
     String hash = content.sha256();
-    fleet.servingPeers();
+    cluster.servingPeers();
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.key(node, FakeFleet.status(4, hash, "", Optional.empty()));
+      cluster.key(node, FakeProductNodes.status(4, hash, "", Optional.empty()));
     }
     Run.of(
             "config",
@@ -863,7 +871,7 @@ class PublishCommandTest {
             "shop",
             "db",
             file.toString(),
-            fleet.option(),
+            cluster.option(),
             conf(),
             "--wait",
             "--version=4")
@@ -873,25 +881,25 @@ class PublishCommandTest {
   @Test
   void doesNotAnnounceUpdatesThatItCannotServe() throws IOException {
     Path file = content(JsonObject.builder().put("a", "x".repeat(2000)).build().compact());
-    fleet.servingPeers();
+    cluster.servingPeers();
     Run.of(
             "config",
             "publish",
             "blog",
             "db",
             file.toString(),
-            fleet.option(),
+            cluster.option(),
             conf(),
             "--version=1")
         .assertFailed(
             1, "this node, which does not belong to blog", "publish it on a node of blog");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
   void warnsIfNoNodeBelongsToTheProduct() throws IOException {
     Path file = content("{}");
-    Run run = Run.of("config", "publish", "shpo", "db", file.toString(), fleet.option(), conf());
+    Run run = Run.of("config", "publish", "shpo", "db", file.toString(), cluster.option(), conf());
     assertThat(run.status()).isZero();
     assertThat(run.err()).contains("warning: no alive node has the product shpo");
     assertThat(run.out()).startsWith("published shpo/db version 1 (sent as a Serf event");
@@ -899,29 +907,29 @@ class PublishCommandTest {
 
   @Test
   void deletesWithTheNextVersion() {
-    fleet.holds("node1", 12);
-    Run run = Run.of("config", "delete", "shop", "db", fleet.option(), conf()).assertDone();
-    assertThat(fleet.event().field("Name")).isEqualTo("config_deleted");
-    assertThat(FakeFleet.message(fleet.event()).deletion())
+    cluster.holds("node1", 12);
+    Run run = Run.of("config", "delete", "shop", "db", cluster.option(), conf()).assertDone();
+    assertThat(cluster.event().field("Name")).isEqualTo("config_deleted");
+    assertThat(FakeProductNodes.message(cluster.event()).deletion())
         .isEqualTo(Update.ofDeletion(new Key("shop", "db"), 13));
     assertThat(run.out()).startsWith("deleted shop/db version 13 (sent as a Serf event: ");
   }
 
   @Test
   void doesNotDeleteAnUnknownKey() {
-    fleet.doesNotHold("node1");
-    Run.of("config", "delete", "shop", "db", fleet.option(), conf())
+    cluster.doesNotHold("node1");
+    Run.of("config", "delete", "shop", "db", cluster.option(), conf())
         .assertFailed(1, "cannot delete shop/db: no node has it", "config status shop");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
   void waitsForTheNodesToDelete() {
-    fleet.holds("node1", 12);
+    cluster.holds("node1", 12);
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.answer("config_deleted", node, "ok");
+      cluster.answer("config_deleted", node, "ok");
     }
-    Run run = Run.of("config", "delete", "shop", "db", fleet.option(), conf(), "--wait");
+    Run run = Run.of("config", "delete", "shop", "db", cluster.option(), conf(), "--wait");
     assertThat(run.assertDone().out())
         .startsWith("deleted shop/db version 13 (sent as a Serf query: ");
   }
@@ -929,7 +937,8 @@ class PublishCommandTest {
   @Test
   void warnsIfANodeReportsThatAStoreOwnsTheKey() throws IOException {
     String hash = "0123456789abcdef";
-    fleet.key("node2", FakeFleet.status(3, hash, "", Optional.empty(), Optional.empty(), true));
+    cluster.key(
+        "node2", FakeProductNodes.status(3, hash, "", Optional.empty(), Optional.empty(), true));
     assertThat(publish().err())
         .contains(
             "shop/db is synced from a configuration source, which will overwrite this change");
@@ -937,7 +946,7 @@ class PublishCommandTest {
 
   @Test
   void suggestsASimilarProduct() {
-    Run run = Run.of("config", "delete", "shpo", "db", "--version=1", fleet.option(), conf());
+    Run run = Run.of("config", "delete", "shpo", "db", "--version=1", cluster.option(), conf());
     assertThat(run.err()).contains("no alive node has the product shpo", "did you mean shop?");
   }
 
@@ -945,9 +954,9 @@ class PublishCommandTest {
   @Tag("slow")
   void doesNotCallAFetchingNodeSilentAndPollsOnlyThatNode() throws IOException {
     for (String node : List.of("node1", "node10")) {
-      fleet.holds(node, 12).answer("config_updated", node, "ok");
+      cluster.holds(node, 12).answer("config_updated", node, "ok");
     }
-    fleet.answer(
+    cluster.answer(
         "config_status",
         "node2",
         "{\"products\":[],\"n\":1,\"key\":{\"drift\":\"missing\",\"why\":\"a newer version is being fetched\"}}");
@@ -955,7 +964,7 @@ class PublishCommandTest {
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out()).containsPattern("node2 +fetching ").doesNotContain("silent");
     assertThat(run.err()).contains("1 of 3 nodes are still applying the change");
-    assertThat(fleet.queries("config_status").stream().skip(1))
+    assertThat(cluster.queries("config_status").stream().skip(1))
         .isNotEmpty()
         .allMatch(query -> List.of("node2").equals(query.field("FilterNodes")));
   }

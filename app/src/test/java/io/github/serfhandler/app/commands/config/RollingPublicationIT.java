@@ -25,24 +25,24 @@ class RollingPublicationIT {
   @RegisterExtension final Programs programs = new Programs();
   @TempDir Path folder;
 
-  private final FakeFleet fleet = new FakeFleet();
+  private final FakeProductNodes cluster = new FakeProductNodes();
 
   @BeforeEach
   void publishFirst() {
     for (String node : List.of("node1", "node2", "node10")) {
-      FakeFleet unused = fleet.holds(node, 12);
+      FakeProductNodes unused = cluster.holds(node, 12);
       answer(node, new BatchResponse(State.LENT, true, 1, 60, ""));
     }
   }
 
   @AfterEach
   void close() {
-    fleet.close();
+    cluster.close();
   }
 
   private void answer(String node, BatchResponse answer) {
-    FakeFleet unused =
-        fleet.answer("config_turn", node, new String(answer.payload(), StandardCharsets.UTF_8));
+    FakeProductNodes unused =
+        cluster.answer("config_turn", node, new String(answer.payload(), StandardCharsets.UTF_8));
   }
 
   private PackagedProgram publish(String content, String... options) throws IOException {
@@ -56,7 +56,7 @@ class RollingPublicationIT {
     List<String> arguments =
         new ArrayList<>(List.of("config", "publish", "shop", "db", file.toString(), "--rolling"));
     arguments.addAll(List.of(options));
-    arguments.add(fleet.option());
+    arguments.add(cluster.option());
     arguments.add("--conf-dir=" + folder);
     return programs.start(arguments.toArray(String[]::new));
   }
@@ -68,7 +68,7 @@ class RollingPublicationIT {
     assertThat(program.out())
         .isEqualTo(
             "{\"key\":\"db\",\"nodes\":3,\"product\":\"shop\",\"state\":\"published\",\"version\":13}\n");
-    assertThat(FakeFleet.message(fleet.event()).update().version().number()).isEqualTo(13);
+    assertThat(FakeProductNodes.message(cluster.event()).update().version().number()).isEqualTo(13);
   }
 
   @Test
@@ -79,23 +79,24 @@ class RollingPublicationIT {
     assertThat(program.err())
         .isEqualTo(
             "serf-handler: shop/db version 13 was not published: node2 rejects it: /port: type\n");
-    assertThat(fleet.queries("config_updated")).isEmpty();
+    assertThat(cluster.queries("config_updated")).isEmpty();
   }
 
   @Test
   void asksABusyNodeAgain() throws IOException {
-    FakeFleet unused =
-        fleet.answer("config_turn", "node2", "error: busy: the handler ConfigHandler still works");
+    FakeProductNodes unused =
+        cluster.answer(
+            "config_turn", "node2", "error: busy: the handler ConfigHandler still works");
     PackagedProgram program = start("{\"port\": 1}");
     Waiting.until(
-        "a second message", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
+        "a second message", () -> assertThat(cluster.queries("config_turn")).hasSizeGreaterThan(1));
     answer("node2", new BatchResponse(State.LENT, true, 1, 60, ""));
     assertThat(program.status()).as(program.toString()).isZero();
   }
 
   private String last(String query) {
-    List<Request> queries = fleet.queries(query);
-    return FakeFleet.text(queries.get(queries.size() - 1));
+    List<Request> queries = cluster.queries(query);
+    return FakeProductNodes.text(queries.get(queries.size() - 1));
   }
 
   @Test
@@ -103,7 +104,7 @@ class RollingPublicationIT {
     answer("node2", new BatchResponse(State.LENT, true, 1, -1, "restarting"));
     PackagedProgram program = start("{\"port\": 1}");
     Waiting.until(
-        "the first batch", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
+        "the first batch", () -> assertThat(cluster.queries("config_turn")).hasSizeGreaterThan(1));
     program.process().destroy();
     Waiting.until("the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node2", "node10")) {
@@ -111,7 +112,7 @@ class RollingPublicationIT {
     }
     assertThat(program.status()).isEqualTo(1);
     assertThat(program.err()).contains("version 13 was not published: the command was interrupted");
-    fleet.assertNoEvent();
+    cluster.assertNoEvent();
   }
 
   @Test
@@ -119,7 +120,7 @@ class RollingPublicationIT {
     answer("node2", new BatchResponse(State.LENT, true, 1, -1, "restarting"));
     PackagedProgram program = start("{\"port\": 1}", "--soak=1s");
     Waiting.until(
-        "the first batch", () -> assertThat(fleet.queries("config_turn")).hasSizeGreaterThan(1));
+        "the first batch", () -> assertThat(cluster.queries("config_turn")).hasSizeGreaterThan(1));
     answer("node2", new BatchResponse(State.RETURNED, true, 0, 1, "shop/web is unhealthy: 500"));
     Waiting.until("the rollback message", () -> assertThat(last("config_turn")).contains(" 0\""));
     for (String node : List.of("node1", "node10")) {

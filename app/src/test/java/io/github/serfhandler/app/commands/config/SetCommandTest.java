@@ -32,7 +32,7 @@ class SetCommandTest {
 
   @TempDir Path folder;
 
-  private final FakeFleet fleet = new FakeFleet();
+  private final FakeProductNodes cluster = new FakeProductNodes();
 
   private static Update update(long version, String content) {
     return Update.of(new Key("shop", "db"), version, JsonValue.parse(content).asObject());
@@ -46,7 +46,7 @@ class SetCommandTest {
 
   @AfterEach
   void stop() {
-    fleet.close();
+    cluster.close();
   }
 
   /** Applies an update on the local node. */
@@ -61,13 +61,15 @@ class SetCommandTest {
   private void report(Update update) {
     String hash = update.version().sha256();
     var unused =
-        fleet.key("node2", FakeFleet.status(update.version().number(), hash, "", Optional.empty()));
+        cluster.key(
+            "node2",
+            FakeProductNodes.status(update.version().number(), hash, "", Optional.empty()));
   }
 
   private Run set(String key, String... changes) {
     List<String> args = new ArrayList<>(List.of("config", "set", "shop", key));
     args.addAll(List.of(changes));
-    args.addAll(List.of(fleet.option(), "--conf-dir=" + folder));
+    args.addAll(List.of(cluster.option(), "--conf-dir=" + folder));
     return Run.of(args.toArray(new String[0]));
   }
 
@@ -78,7 +80,7 @@ class SetCommandTest {
   private Run setDuring(Update other) throws InterruptedException {
     report(other);
     CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> set("db", "port=5433"));
-    Waiting.until("a question", () -> assertThat(fleet.queries("config_status")).isNotEmpty());
+    Waiting.until("a question", () -> assertThat(cluster.queries("config_status")).isNotEmpty());
     store(other);
     return run.join();
   }
@@ -90,7 +92,7 @@ class SetCommandTest {
     assertThat(run.status()).as(run.toString()).isZero();
     assertThat(run.out())
         .startsWith("port: 5432 -> 5433\npublished shop/db version 14 (sent as a Serf event");
-    assertThat(FakeFleet.message(fleet.event()).update())
+    assertThat(FakeProductNodes.message(cluster.event()).update())
         .isEqualTo(update(14, "{\"port\": 5433, \"user\": \"you\"}"));
   }
 
@@ -101,7 +103,7 @@ class SetCommandTest {
     assertThat(run.err())
         .contains("shop/db was not changed: the same field was changed concurrently in version 13")
         .contains("port: 6000 -> 5433");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
@@ -109,7 +111,7 @@ class SetCommandTest {
     assertThat(set("db", "user=me").assertDone().out())
         .startsWith("user: already has this value\nunchanged shop/db version 12: ")
         .hasLineCount(2);
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
@@ -119,33 +121,33 @@ class SetCommandTest {
     set("db").assertFailed(2, "missing argument NAME=VALUE, such as port=5433");
     set("db", "port", "5433").assertFailed(2, "write the assignment as one argument: port=5433");
     set("db", "port=high").assertFailed(1, "port: it is a number", "'port:=\"high\"'");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
   @Tag("slow")
   void makesANewKeyFromFiles() throws IOException {
-    var unused = fleet.doesNotHold("node2");
+    var unused = cluster.doesNotHold("node2");
     Path cert = Files.writeString(folder.resolve("cert.pem"), "one\ntwo\n");
 
     assertThat(set("bd", "cert@" + cert, "port=1").assertDone().out())
         .startsWith("shop/bd is a new key; did you mean shop/db?\ncert: new\n")
         .contains("published shop/bd version 1");
-    assertThat(FakeFleet.message(fleet.event()).update().content())
+    assertThat(FakeProductNodes.message(cluster.event()).update().content())
         .contains(JsonValue.parse("{\"cert\": \"one\\ntwo\\n\", \"port\": 1}").asObject());
   }
 
   @Test
   @Tag("slow")
   void namesTheNodesThatKeepNoMessage() {
-    var unused = fleet.answer("config_status", "node10", "{\"products\":[]}");
+    var unused = cluster.answer("config_status", "node10", "{\"products\":[]}");
 
     assertThat(set("db", "port=1", "--dry-run").out())
         .containsPattern("node10 +unknown +the node runs an older serf-handler");
-    fleet.assertNoEvent();
+    cluster.assertNoEvent();
     assertThat(set("db", "port=1", "-m", "a test").err())
         .endsWith("stores neither author nor message: node10\n");
-    assertThat(FakeFleet.message(fleet.event()).update().authorship().message())
+    assertThat(FakeProductNodes.message(cluster.event()).update().authorship().message())
         .isEqualTo("a test");
   }
 
@@ -157,7 +159,7 @@ class SetCommandTest {
     assertThat(run.status()).as(run.toString()).isZero();
     assertThat(run.err()).contains("are too large to send together");
     Authorship sent =
-        FakeFleet.message(fleet.queries("config_updated").get(0)).update().authorship();
+        FakeProductNodes.message(cluster.queries("config_updated").get(0)).update().authorship();
     assertThat(sent.by()).endsWith("@node1");
     assertThat(sent.message()).isEmpty();
   }

@@ -19,18 +19,18 @@ class StatusCommandTest {
   private static final String ONE = "1111111111111111";
   private static final String TWO = "2222222222222222";
 
-  private final FakeFleet fleet = new FakeFleet();
+  private final FakeProductNodes cluster = new FakeProductNodes();
 
   @AfterEach
   void stop() {
-    fleet.close();
+    cluster.close();
   }
 
   private Run status(String... arguments) {
     String[] args = new String[3 + arguments.length];
     args[0] = "config";
     args[1] = "status";
-    args[2] = fleet.option();
+    args[2] = cluster.option();
     System.arraycopy(arguments, 0, args, 3, arguments.length);
     return Run.of(args);
   }
@@ -40,13 +40,13 @@ class StatusCommandTest {
   }
 
   private static KeyStatus key(long version, String hash) {
-    return FakeFleet.status(version, hash, "", Optional.empty());
+    return FakeProductNodes.status(version, hash, "", Optional.empty());
   }
 
   @Test
   void succeedsIfAllNodesAreInSync() {
-    fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
-    fleet.products("node2", shop(ONE, 0), new ProductStatus("blog", 1, TWO, 0, 0, 1));
+    cluster.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
+    cluster.products("node2", shop(ONE, 0), new ProductStatus("blog", 1, TWO, 0, 0, 1));
     assertThat(status().assertDone().out())
         .isEqualTo(
             """
@@ -60,22 +60,22 @@ class StatusCommandTest {
 
   @Test
   void repeatsTheQueryForNodesThatMissedIt() {
-    fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
-    fleet.products("node2", shop(ONE, 0)).ignoresOneQuery();
+    cluster.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
+    cluster.products("node2", shop(ONE, 0)).ignoresOneQuery();
     assertThat(status("shop").assertDone().out()).doesNotContain("silent");
-    assertThat(fleet.queries("config_status")).hasSize(2);
+    assertThat(cluster.queries("config_status")).hasSize(2);
   }
 
   @Test
   void queriesAllNodesAgainIfTheirNamesDoNotFitInAQuery() {
-    fleet.silentNodes(100);
+    cluster.silentNodes(100);
     assertThat(status("shop").err()).contains("nodes that do not respond: 100 of 100");
-    assertThat(fleet.queries("config_status"))
+    assertThat(cluster.queries("config_status"))
         .hasSize(2)
         .allSatisfy(query -> assertThat(query.field("FilterNodes")).isEqualTo(List.of()));
-    fleet.silentNodes(3);
+    cluster.silentNodes(3);
     assertThat(status("shop").err()).contains("nodes that do not respond: 3 of 3");
-    assertThat(fleet.queries("config_status").get(3).field("FilterNodes"))
+    assertThat(cluster.queries("config_status").get(3).field("FilterNodes"))
         .isEqualTo(List.of("silent0", "silent1", "silent2"));
   }
 
@@ -84,16 +84,16 @@ class StatusCommandTest {
   void waitsOnlyOnceForASilentNode() {
     ConfigStatus full =
         new ConfigStatus(List.of(), true, Optional.empty(), Optional.empty(), false);
-    fleet.status("node1", full).status("node2", full);
+    cluster.status("node1", full).status("node2", full);
     assertThat(status().out()).containsPattern("node10 +shop .* silent");
-    assertThat(fleet.queries("config_status"))
+    assertThat(cluster.queries("config_status"))
         .as("all nodes, the silent one again, then blog and shop")
         .hasSize(4);
   }
 
   @Test
   void reportsNodesThatDifferOrDoNotRespond() {
-    fleet.products("node2", shop(ONE, 0)).products("node10", shop(ONE, 1));
+    cluster.products("node2", shop(ONE, 0)).products("node10", shop(ONE, 1));
     Run run = status("shop");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
@@ -111,8 +111,8 @@ class StatusCommandTest {
 
   @Test
   void unreadableFilesCountAsADifference() {
-    fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
-    fleet.products("node2", new ProductStatus("shop", 3, ONE, 1, 1, 9));
+    cluster.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
+    cluster.products("node2", new ProductStatus("shop", 3, ONE, 1, 1, 9));
     Run run = status("shop");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out()).containsPattern("node2 .* 1 +unreadable\n");
@@ -125,11 +125,11 @@ class StatusCommandTest {
 
   @Test
   void comparesWithTheMajorityOrWithItsOwnCopy() {
-    fleet.products("node1", shop(TWO, 0)).products("node2", shop(ONE, 0));
+    cluster.products("node1", shop(TWO, 0)).products("node2", shop(ONE, 0));
     assertThat(status("shop").out())
         .containsPattern("node1 .* in sync\n")
         .containsPattern("node2 .* differs\n");
-    fleet.products("node10", shop(ONE, 0));
+    cluster.products("node10", shop(ONE, 0));
     Run run = status();
     assertThat(run.out())
         .containsPattern("node1 .* differs\n")
@@ -140,8 +140,8 @@ class StatusCommandTest {
   @Test
   void nodesWithoutTheNewestVersionDiffer() {
     ProductStatus newest = new ProductStatus("shop", 4, TWO, 0, 0, 10);
-    fleet.products("node1", shop(ONE, 0)).products("node2", newest);
-    fleet.products("node10", shop(ONE, 0));
+    cluster.products("node1", shop(ONE, 0)).products("node2", newest);
+    cluster.products("node10", shop(ONE, 0));
     assertThat(status("shop").out())
         .containsPattern("node1 .* differs\n")
         .containsPattern("node2 .* in sync\n")
@@ -150,7 +150,7 @@ class StatusCommandTest {
 
   @Test
   void requestsProductsMissingInATruncatedResponse() {
-    fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
+    cluster.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
     ConfigStatus cut =
         new ConfigStatus(
             List.of(new ProductStatus("blog", 1, TWO, 0, 0, 1)),
@@ -158,9 +158,9 @@ class StatusCommandTest {
             Optional.empty(),
             Optional.empty(),
             false);
-    fleet.status("node2", cut);
+    cluster.status("node2", cut);
     assertThat(status().out()).contains("blog");
-    assertThat(fleet.queries("config_status"))
+    assertThat(cluster.queries("config_status"))
         .extracting(
             q ->
                 q.field("Payload") instanceof byte[] payload
@@ -171,9 +171,9 @@ class StatusCommandTest {
 
   @Test
   void showsEachStateOfAKey() {
-    fleet.key("node1", key(12, ONE));
-    fleet.key("node2", FakeFleet.status(13, TWO, "edited", Optional.empty()));
-    fleet.key("node10", FakeFleet.status(12, ONE, "", Optional.of(13L)));
+    cluster.key("node1", key(12, ONE));
+    cluster.key("node2", FakeProductNodes.status(13, TWO, "edited", Optional.empty()));
+    cluster.key("node10", FakeProductNodes.status(12, ONE, "", Optional.of(13L)));
     Run run = status("shop", "db");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
@@ -192,9 +192,9 @@ class StatusCommandTest {
   /** A file that lacks {@code _version} or is not valid JSON is also treated as edited. */
   @Test
   void saysHowToRestoreABrokenFile() {
-    fleet.key("node1", key(12, ONE));
-    fleet.key("node2", FakeFleet.status(12, ONE, "broken", Optional.empty()));
-    fleet.key("node10", key(12, ONE));
+    cluster.key("node1", key(12, ONE));
+    cluster.key("node2", FakeProductNodes.status(12, ONE, "broken", Optional.empty()));
+    cluster.key("node10", key(12, ONE));
     assertThat(status("shop", "db").err())
         .isEqualTo(
             "nodes that differ: 1 of 3; on nodes where the file was edited, run: serf-handler config diff shop db --file, and to revert the edit: serf-handler config restore shop db\n");
@@ -202,11 +202,11 @@ class StatusCommandTest {
 
   @Test
   void reportsARollingUpdateInProgress() {
-    fleet.key("node1", key(12, ONE));
-    fleet.key("node2", FakeFleet.status(12, ONE, "trying 13", Optional.empty()));
-    fleet.key("node10", key(12, ONE));
-    FakeFleet unused =
-        fleet
+    cluster.key("node1", key(12, ONE));
+    cluster.key("node2", FakeProductNodes.status(12, ONE, "trying 13", Optional.empty()));
+    cluster.key("node10", key(12, ONE));
+    FakeProductNodes unused =
+        cluster
             .hasHeard("node1")
             .hasHeard("node10")
             .hasHeard(
@@ -217,7 +217,7 @@ class StatusCommandTest {
         .isEqualTo(
             "rolling update to version 13 of shop/db is in progress; wait for it, or abort it: serf-handler config rollback shop db\n");
 
-    unused = fleet.hasHeard("node2");
+    unused = cluster.hasHeard("node2");
     assertThat(status("shop", "db").err())
         .startsWith(
             "rolling update to version 13 of shop/db is in progress, but has no coordinator; publish");
@@ -226,7 +226,7 @@ class StatusCommandTest {
   @Test
   void succeedsIfAllNodesHaveTheNewestVersion() {
     for (String node : List.of("node1", "node2", "node10")) {
-      fleet.key(node, key(13, ONE));
+      cluster.key(node, key(13, ONE));
     }
     assertThat(status("shop", "db", "--format=json").assertDone().out())
         .startsWith(
@@ -244,8 +244,8 @@ class StatusCommandTest {
   @Test
   void saysWhyAVersionIsNotInEffect() {
     KeyStatus stored = key(13, ONE);
-    fleet.key("node1", stored).key("node10", stored);
-    fleet.key(
+    cluster.key("node1", stored).key("node10", stored);
+    cluster.key(
         "node2",
         new KeyStatus(
             stored.version(), "", Optional.empty(), Optional.empty(), false, 0, "web.txt: failed"));
@@ -270,23 +270,23 @@ class StatusCommandTest {
     KeyStatus stored = key(13, ONE);
     KeyStatus waiting =
         new KeyStatus(stored.version(), "", Optional.empty(), Optional.empty(), false, 0, reason);
-    fleet.key("node1", stored).key("node2", waiting).key("node10", waiting);
+    cluster.key("node1", stored).key("node2", waiting).key("node10", waiting);
     Run run = status("shop", "db");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err())
         .isEqualTo(
             "nodes that have not applied all changes: 2 of 3; wait for them, no action is needed\n");
-    fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
-    fleet.products("node2", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: " + reason));
+    cluster.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
+    cluster.products("node2", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: " + reason));
     assertThat(status("shop").err()).endsWith("; wait for them, no action is needed\n");
-    fleet.products("node10", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: a.cfg is rejected"));
+    cluster.products("node10", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: a.cfg is rejected"));
     assertThat(status("shop").err()).contains(": 2 of 3; ");
   }
 
   @Test
   void aProductIsNotInSyncWhileANodeDoesNotUseIt() {
-    fleet.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
-    fleet.products("node2", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: a.cfg is rejected"));
+    cluster.products("node1", shop(ONE, 0)).products("node10", shop(ONE, 0));
+    cluster.products("node2", new ProductStatus("shop", 3, ONE, 0, 0, 9, "db: a.cfg is rejected"));
     Run run = status("shop");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
@@ -303,8 +303,8 @@ class StatusCommandTest {
 
   @Test
   void asksNodesOfTheFirstFormatInTheirForm() {
-    fleet.key("node1", key(13, ONE)).holdsInFirstFormat("node2", 13, ONE);
-    fleet.holdsInFirstFormat("node10", 12, TWO);
+    cluster.key("node1", key(13, ONE)).holdsInFirstFormat("node2", 13, ONE);
+    cluster.holdsInFirstFormat("node10", 12, TWO);
     Run run = status("shop", "db");
     assertThat(run.out())
         .isEqualTo(
@@ -319,33 +319,34 @@ class StatusCommandTest {
 
   @Test
   void comparesProductsWithNodesOfTheFirstFormat() {
-    fleet.products("node1", shop(ONE, 0));
+    cluster.products("node1", shop(ONE, 0));
     for (String node : List.of("node2", "node10")) {
-      fleet.answer("config_status", node, "{\"products\":[[\"shop\",3,\"%s\",0]]}".formatted(ONE));
+      cluster.answer(
+          "config_status", node, "{\"products\":[[\"shop\",3,\"%s\",0]]}".formatted(ONE));
     }
     assertThat(status().assertDone().out()).containsPattern("node2 +shop +3 +1+ +0 +in sync\n");
   }
 
   @Test
   void distinguishesADeletedFromAMissingKey() {
-    KeyStatus deleted = FakeFleet.status(14, "", "", Optional.empty());
-    fleet.key("node1", deleted).key("node2", deleted).doesNotHold("node10");
+    KeyStatus deleted = FakeProductNodes.status(14, "", "", Optional.empty());
+    cluster.key("node1", deleted).key("node2", deleted).doesNotHold("node10");
     Run run = status("shop", "db");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
         .containsPattern("node1 +14 +- +deleted")
         .containsPattern("node10 +- +- +missing");
-    fleet.key("node10", deleted);
+    cluster.key("node10", deleted);
     status("shop", "db").assertDone();
   }
 
   @Test
   void reportsThatNoNodeHasTheKey() {
-    fleet.doesNotHold("node1").doesNotHold("node2");
+    cluster.doesNotHold("node1").doesNotHold("node2");
     Run run = status("shop", "db");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err()).isEqualTo("no responding node has shop/db; not responding: node10\n");
-    fleet.doesNotHold("node10");
+    cluster.doesNotHold("node10");
     assertThat(status("shop", "db").err()).isEqualTo("no node has shop/db\n");
   }
 
@@ -366,7 +367,7 @@ class StatusCommandTest {
 
   @Test
   void showsTheErrorOfANode() {
-    fleet.answer("config_status", "node2", "error: the store is locked");
+    cluster.answer("config_status", "node2", "error: the store is locked");
     assertThat(status("shop").out()).containsPattern("node2 .* error: the store is locked");
     assertThat(status("shop", "db").out()).containsPattern("node2 .* error: the store is locked");
   }

@@ -64,9 +64,9 @@ final class Assignments {
     }
     JsonObject content = UnprocessedContent.reject(JsonObject.ofWritten(values));
     warnings.forEach(
-        (text, places) ->
+        (text, numbers) ->
             warn.accept(
-                (places.size() == 1 ? "line " : "lines ") + Names.of(places) + ": " + text));
+                (numbers.size() == 1 ? "line " : "lines ") + Names.of(numbers) + ": " + text));
     return content;
   }
 }

@@ -2,7 +2,7 @@ package io.github.serfhandler.app.commands.config.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.serfhandler.app.commands.config.FakeFleet;
+import io.github.serfhandler.app.commands.config.FakeProductNodes;
 import io.github.serfhandler.app.commands.config.Run;
 import io.github.serfhandler.config.ConfigStatus.KeyStatus;
 import io.github.serfhandler.config.Key;
@@ -33,11 +33,11 @@ class ImportCommandTest {
 
   @TempDir Path folder;
 
-  private final FakeFleet fleet = new FakeFleet().doesNotHold("node1");
+  private final FakeProductNodes cluster = new FakeProductNodes().doesNotHold("node1");
 
   @AfterEach
   void stop() {
-    fleet.close();
+    cluster.close();
   }
 
   private static String entry(String key, long version, String content) {
@@ -51,13 +51,13 @@ class ImportCommandTest {
 
   private Run importFile(Path file, String... options) {
     List<String> args = new ArrayList<>(List.of("config", "import", file.toString()));
-    args.addAll(List.of(fleet.option(), "--conf-dir=" + folder.resolve("conf")));
+    args.addAll(List.of(cluster.option(), "--conf-dir=" + folder.resolve("conf")));
     args.addAll(List.of(options));
     return Run.of(args.toArray(new String[0]));
   }
 
   private Update published() {
-    return FakeFleet.message(fleet.event()).update();
+    return FakeProductNodes.message(cluster.event()).update();
   }
 
   @ParameterizedTest
@@ -83,7 +83,7 @@ class ImportCommandTest {
   @Test
   void raisesTheVersionOfAnEqualValue() throws IOException {
     String hash = JsonValue.parse("{\"a\":1}").sha256();
-    fleet.key("node1", FakeFleet.status(1, hash, "", Optional.empty()));
+    cluster.key("node1", FakeProductNodes.status(1, hash, "", Optional.empty()));
     importText("[" + GOOD + "]").assertDone();
     assertThat(published().version().number()).isEqualTo(3);
   }
@@ -135,7 +135,7 @@ class ImportCommandTest {
       })
   void importsNothingFromADamagedFile(String rest) throws IOException {
     importText("[" + GOOD + rest).assertFailed(1, "nothing was imported", "line 1");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
   }
 
   @Test
@@ -192,19 +192,19 @@ class ImportCommandTest {
 
   @Test
   void replacesADifferentValueWithAConsulPairOnlyByForce() throws IOException {
-    fleet.holds("node1", 4);
+    cluster.holds("node1", 4);
     Run run = importText("[" + WORKERS + "]");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err()).contains("mail/WORKERS was not imported", "--force");
-    fleet.assertNothingSent();
+    cluster.assertNothingSent();
     importText("[" + WORKERS + "]", "--force").assertDone();
     assertThat(published().version().number()).isEqualTo(5);
   }
 
   @Test
   void replacesADeletionWithAConsulPairButNotWithAnOlderBackup() throws IOException {
-    KeyStatus deleted = FakeFleet.status(4, "", "", Optional.empty());
-    fleet.key("node1", deleted);
+    KeyStatus deleted = FakeProductNodes.status(4, "", "", Optional.empty());
+    cluster.key("node1", deleted);
     assertThat(importText("[" + GOOD + "]").err()).contains("version 4 (deleted)", "--force");
     importText("[" + WORKERS + "]").assertDone();
     assertThat(published().version().number()).isEqualTo(5);
@@ -215,12 +215,12 @@ class ImportCommandTest {
     Run run = importText("[" + WORKERS + "," + GOOD + "]", "--dry-run").assertDone();
     assertThat(run.out())
         .contains("would publish mail/WORKERS version 1", "would publish shop/good version 3");
-    fleet.assertNoEvent();
+    cluster.assertNoEvent();
   }
 
   @Test
   void previewsAValueWithManyLines() throws IOException {
-    fleet.servingPeers();
+    cluster.servingPeers();
     String content = "{\"a\":[" + "0,".repeat(200_000) + "0]}";
     Run run = importText("[" + entry("db", 1, content) + "]", "--dry-run").assertDone();
     assertThat(run.out().lines().filter("+        0,"::equals).count()).isEqualTo(200_000);

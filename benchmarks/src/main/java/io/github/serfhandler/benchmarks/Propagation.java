@@ -27,7 +27,7 @@ import java.util.concurrent.Future;
  * Measures the time from a change on one node to the renamed file on all of these, and the arrival
  * of the bare Serf event for comparison. Confined to one thread.
  */
-final class Fleetwide {
+final class Propagation {
   private final Path folder;
   private final Report report;
   private final int nodes;
@@ -42,7 +42,7 @@ final class Fleetwide {
    * @param nodes the number of Serf agents
    * @param handled how many of them run {@code serf-handler agent}
    */
-  Fleetwide(Path folder, Report report, int nodes, int handled) {
+  Propagation(Path folder, Report report, int nodes, int handled) {
     this.folder = folder;
     this.report = report;
     this.nodes = nodes;
@@ -120,7 +120,7 @@ final class Fleetwide {
             setter.submit(() -> client.setTags(TagChange.none().set("svc", "p/web:" + port)));
         double[] files = Watched.await(programs, files("services.json"), port, begin);
         rounds.took(i, files, arrivals, begin);
-        EtcdFleet.done(set);
+        EtcdCluster.done(set);
       }
     } finally {
       setter.shutdownNow();
@@ -181,7 +181,7 @@ final class Fleetwide {
       before[i] = programs.get(i).cpuSeconds();
     }
     int seconds = report.rounds(5, 30);
-    EtcdFleet.pause(Duration.ofSeconds(seconds));
+    EtcdCluster.pause(Duration.ofSeconds(seconds));
     for (int i = 0; i < memory.length; i++) {
       memory[i] = programs.get(i).residentMiB();
       share[i] = (programs.get(i).cpuSeconds() - before[i]) / seconds * 100;
@@ -192,7 +192,7 @@ final class Fleetwide {
 
   /** Waits for a random time, because gossip and polling run in intervals. */
   private void pause() {
-    EtcdFleet.pause(Duration.ofMillis(300 + random.nextInt(300)));
+    EtcdCluster.pause(Duration.ofMillis(300 + random.nextInt(300)));
   }
 
   private static double last(double[] millis) {

@@ -26,7 +26,7 @@ import java.util.concurrent.Executors;
  * Four servers behind HAProxy, in HTTP and TCP mode, and behind nginx as the manual configures it.
  * All other timeouts are longer than a test waits. Confined to the test's thread.
  */
-final class BalancedFleet implements AutoCloseable {
+final class BalancedCluster implements AutoCloseable {
   /** A frontend, whose name is that of its Unix socket. */
   enum Frontend {
     HTTP,

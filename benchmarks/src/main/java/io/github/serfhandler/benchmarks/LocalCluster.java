@@ -14,27 +14,27 @@ import org.jspecify.annotations.Nullable;
  * A real cluster with 10,000 members does not fit on one machine. The response is encoded only
  * once, so that the fake agent uses little CPU time.
  */
-public final class LocalFleet {
+public final class LocalCluster {
   /** All products, as a value of {@code --products}. */
   static final String PRODUCTS =
       "product0,product1,product2,product3,product4,product5,product6,product7,product8,product9";
 
-  private LocalFleet() {}
+  private LocalCluster() {}
 
   public static FakeAgent agent(int size) {
-    return agent(IntStream.range(0, size).mapToObj(LocalFleet::member).toList());
+    return agent(IntStream.range(0, size).mapToObj(LocalCluster::member).toList());
   }
 
   /** Returns a fake Serf agent with these members. The first one is the local node. */
-  static FakeAgent agent(List<FakeMember> fleet) {
+  static FakeAgent agent(List<FakeMember> cluster) {
     List<Map<String, @Nullable Object>> members = new ArrayList<>();
-    for (FakeMember member : fleet) {
+    for (FakeMember member : cluster) {
       members.add(member.toMap());
     }
     byte[] body = MsgpackValues.encode(MsgpackValues.map("Members", members));
     FakeAgent agent = FakeAgent.start();
     agent.memberMaps(members);
-    Map<String, @Nullable Object> stats = stats(fleet.size(), 1);
+    Map<String, @Nullable Object> stats = stats(cluster.size(), 1);
     agent.on("stats", x -> x.reply(stats));
     agent.on(
         "members",

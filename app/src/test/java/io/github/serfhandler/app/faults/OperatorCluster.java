@@ -15,14 +15,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A {@link RoutineFleet} with additional components that can fail in production. admin1 syncs from
- * a git checkout. The web servers get their address from the key {@code shop/web}, and restart when
- * it changes. web2 has a small disk and a schema for {@code shop/limits}. Confined to the test's
- * thread.
+ * A {@link RoutineCluster} with additional components that can fail in production. admin1 syncs
+ * from a git checkout. The web servers get their address from the key {@code shop/web}, and restart
+ * when it changes. web2 has a small disk and a schema for {@code shop/limits}. Confined to the
+ * test's thread.
  */
-final class OperatorFleet implements AutoCloseable {
+final class OperatorCluster implements AutoCloseable {
   /** The correct endpoint, which the web servers listen on and register. */
-  static final Place GOOD = new Place("8080", "", 8080);
+  static final Endpoint GOOD = new Endpoint("8080", "", 8080);
 
   /** A valid template. */
   static final String TEMPLATE = "{% for n in nodes() %}{{ n.name }} {% endfor %}\n";
@@ -82,7 +82,7 @@ final class OperatorFleet implements AutoCloseable {
       rm .git/unfinished
       """;
 
-  private final RoutineFleet fleet;
+  private final RoutineCluster cluster;
   private final Map<WebHost, Unit> servers = new HashMap<>();
 
   /**
@@ -97,20 +97,20 @@ final class OperatorFleet implements AutoCloseable {
    * @param listen the argument of nginx's {@code listen} directive
    * @param address the address that an application registers; empty for that of its node
    */
-  record Place(String listen, String address, int port) {}
+  record Endpoint(String listen, String address, int port) {}
 
-  private OperatorFleet(RoutineFleet fleet) {
-    this.fleet = fleet;
+  private OperatorCluster(RoutineCluster cluster) {
+    this.cluster = cluster;
   }
 
   /** Starts all programs, and waits until they have the configuration. */
-  static OperatorFleet start(Path temp, Programs programs) {
-    OperatorFleet started = new OperatorFleet(RoutineFleet.start(temp, programs));
+  static OperatorCluster start(Path temp, Programs programs) {
+    OperatorCluster started = new OperatorCluster(RoutineCluster.start(temp, programs));
     try {
       started.prepare();
       return started;
     } catch (RuntimeException | AssertionError e) {
-      e.addSuppressed(new AssertionError(started.fleet.logs()));
+      e.addSuppressed(new AssertionError(started.cluster.logs()));
       started.close();
       throw e;
     }
@@ -119,15 +119,15 @@ final class OperatorFleet implements AutoCloseable {
   private void prepare() {
     // The documentation recommends {@code option redispatch}, because HAProxy uses a server at a
     // new endpoint before its first check.
-    Host balancer = fleet.balancer();
+    Host balancer = cluster.balancer();
     balancer.write(
         "haproxy.cfg",
         balancer
-            .here(RoutineFleet.HAPROXY)
+            .here(RoutineCluster.HAPROXY)
             .replace("defaults\n", "defaults\n    option redispatch\n"));
-    fleet.haproxy().stop();
-    fleet.startHaproxy();
-    Host admin = fleet.store();
+    cluster.haproxy().stop();
+    cluster.startHaproxy();
+    Host admin = cluster.store();
     admin.put("/shop/flags", "{}"); // An empty configuration source would be reported as a problem.
     String ignored =
         admin.run(
@@ -143,8 +143,8 @@ final class OperatorFleet implements AutoCloseable {
     configureAdmin("");
     admin.agent().signal("HUP");
     publish(GOOD).assertDone();
-    RoutineFleet.together(fleet.webs(), this::prepare);
-    for (WebHost web : fleet.webs()) {
+    RoutineCluster.together(cluster.webs(), this::prepare);
+    for (WebHost web : cluster.webs()) {
       Waiting.until("the first restart", () -> assertThat(restarts(web)).isNotEmpty());
     }
   }
@@ -193,7 +193,7 @@ final class OperatorFleet implements AutoCloseable {
 
   /** Writes the settings of admin1 and appends {@code more}. */
   void configureAdmin(String more) {
-    fleet.configureStore(fleet.store().here("watch.dir: FOLDER/config\n") + more);
+    cluster.configureStore(cluster.store().here("watch.dir: FOLDER/config\n") + more);
   }
 
   /**
@@ -201,19 +201,19 @@ final class OperatorFleet implements AutoCloseable {
    * start.
    */
   void letRegister() {
-    for (WebHost web : fleet.webs()) {
+    for (WebHost web : cluster.webs()) {
       web.configureWithoutServices(settings(web));
       web.host().write("registers", "");
       web.host().agent().signal("HUP");
     }
-    fleet.awaitAnnounced(List.of());
-    fleet.webs().forEach(WebHost::register);
-    fleet.awaitAnnounced(fleet.webs());
+    cluster.awaitAnnounced(List.of());
+    cluster.webs().forEach(WebHost::register);
+    cluster.awaitAnnounced(cluster.webs());
   }
 
   /** Undoes {@link #letRegister}. */
   void stopRegistering() {
-    for (WebHost web : fleet.webs()) {
+    for (WebHost web : cluster.webs()) {
       String ignored =
           web.host()
               .run(
@@ -225,16 +225,16 @@ final class OperatorFleet implements AutoCloseable {
       configure(web, "");
       web.host().agent().signal("HUP");
     }
-    fleet.awaitAnnounced(fleet.webs());
+    cluster.awaitAnnounced(cluster.webs());
   }
 
-  RoutineFleet routine() {
-    return fleet;
+  RoutineCluster routine() {
+    return cluster;
   }
 
   /** Returns web1, web2 or web3. */
   WebHost web(int number) {
-    return fleet.webs().get(number - 1);
+    return cluster.webs().get(number - 1);
   }
 
   /** Returns the web server of a machine. */
@@ -259,12 +259,12 @@ final class OperatorFleet implements AutoCloseable {
   }
 
   /** Publishes {@code shop/web} on admin1. */
-  Output publish(Place place, String... options) {
-    Host admin = fleet.store();
+  Output publish(Endpoint endpoint, String... options) {
+    Host admin = cluster.store();
     admin.write(
         "web.json",
         "{\"listen\": \"%s\", \"address\": \"%s\", \"port\": %d, \"n\": %d}"
-            .formatted(place.listen, place.address, place.port, ++published));
+            .formatted(endpoint.listen, endpoint.address, endpoint.port, ++published));
     List<String> words =
         new ArrayList<>(List.of("config", "publish", "shop", "web", admin.here("FOLDER/web.json")));
     words.addAll(List.of(options));
@@ -273,7 +273,7 @@ final class OperatorFleet implements AutoCloseable {
 
   /** Commits a key of shop, and pushes it. */
   void push(String key, String content) {
-    Host admin = fleet.store();
+    Host admin = cluster.store();
     admin.write("work/shop/" + key + ".json", content);
     String ignored =
         admin.run(
@@ -288,11 +288,11 @@ final class OperatorFleet implements AutoCloseable {
 
   /** Updates the git checkout on admin1, as its systemd timer would. */
   void pull() {
-    String ignored = fleet.store().run(PULL, fleet.store().folder().toString());
+    String ignored = cluster.store().run(PULL, cluster.store().folder().toString());
   }
 
   @Override
   public void close() {
-    fleet.close();
+    cluster.close();
   }
 }

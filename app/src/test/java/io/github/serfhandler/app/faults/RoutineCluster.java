@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * services and a health check, and serf-handler on the load balancer writes HAProxy's server list.
  * Confined to the test's thread.
  */
-final class RoutineFleet implements AutoCloseable {
+final class RoutineCluster implements AutoCloseable {
   private static final Path TARGET = Path.of("target").toAbsolutePath();
 
   private final HostNetwork network;
@@ -45,19 +45,19 @@ final class RoutineFleet implements AutoCloseable {
   private int changes;
 
   /** Starts all programs, and waits until HAProxy uses all web servers. */
-  static RoutineFleet start(Path temp, Programs programs) {
-    RoutineFleet fleet = new RoutineFleet(temp, programs);
+  static RoutineCluster start(Path temp, Programs programs) {
+    RoutineCluster cluster = new RoutineCluster(temp, programs);
     try {
-      fleet.boot();
-      return fleet;
+      cluster.boot();
+      return cluster;
     } catch (RuntimeException | AssertionError e) {
-      e.addSuppressed(new AssertionError(fleet.logs()));
-      fleet.close();
+      e.addSuppressed(new AssertionError(cluster.logs()));
+      cluster.close();
       throw e;
     }
   }
 
-  private RoutineFleet(Path temp, Programs programs) {
+  private RoutineCluster(Path temp, Programs programs) {
     this.temp = temp;
     this.programs = programs;
     this.network = new HostNetwork("lan");
@@ -343,10 +343,11 @@ final class RoutineFleet implements AutoCloseable {
    * port.
    */
   void awaitInUse(int port, List<WebHost> expected) {
-    List<String> places = expected.stream().map(web -> web.host().address() + ":" + port).toList();
+    List<String> endpoints =
+        expected.stream().map(web -> web.host().address() + ":" + port).toList();
     Waiting.until(
         "the servers in use",
-        () -> assertThat(inUse()).containsExactlyInAnyOrderElementsOf(places));
+        () -> assertThat(inUse()).containsExactlyInAnyOrderElementsOf(endpoints));
   }
 
   /**

@@ -9,19 +9,19 @@ import java.util.HashSet;
 import java.util.Set;
 
 /** A simulated cluster that starts in sync and is used to measure the cost of repairs. */
-final class SimulatedFleet {
+final class SimulatedCluster {
   /** The cost of repairing one lost update. */
   record Healed(double seconds, long repairs, long digests) {}
 
   final Simulation simulation;
   private int version = 1;
 
-  private SimulatedFleet(Simulation simulation) {
+  private SimulatedCluster(Simulation simulation) {
     this.simulation = simulation;
   }
 
   /** Creates nodes with the same keys, and runs them for ten times Imax. */
-  static SimulatedFleet settled(int nodes, int keys, long seed) {
+  static SimulatedCluster settled(int nodes, int keys, long seed) {
     Simulation simulation = new Simulation(seed, Set.of(PRODUCT));
     for (int i = 0; i < nodes; i++) {
       SimNode node = simulation.add(false);
@@ -31,7 +31,7 @@ final class SimulatedFleet {
     }
     simulation.startAll();
     simulation.runTo(600 * SECOND);
-    return new SimulatedFleet(simulation);
+    return new SimulatedCluster(simulation);
   }
 
   /**

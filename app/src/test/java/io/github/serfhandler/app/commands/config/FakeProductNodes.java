@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  * node), {@code node2} and {@code node10} have the product shop, and {@code other} has no product.
  * Thread-safe.
  */
-public final class FakeFleet implements AutoCloseable {
+public final class FakeProductNodes implements AutoCloseable {
   private static final FakeMember NODE1 = FakeMember.named("node1").withTag("products", "shop");
 
   private final FakeAgent agent = FakeAgent.start();
@@ -36,7 +36,7 @@ public final class FakeFleet implements AutoCloseable {
   private final Queue<String> missing = new ConcurrentLinkedQueue<>();
   private final Set<String> slow = ConcurrentHashMap.newKeySet();
 
-  public FakeFleet() {
+  public FakeProductNodes() {
     members(NODE1);
     agent.on(
         "query",
@@ -72,7 +72,7 @@ public final class FakeFleet implements AutoCloseable {
   }
 
   /** Replaces the nodes with {@code count} nodes of the product shop that never respond. */
-  FakeFleet silentNodes(int count) {
+  FakeProductNodes silentNodes(int count) {
     agent.members(
         IntStream.range(0, count)
             .mapToObj(i -> FakeMember.named("silent" + i).withTag("products", "shop"))
@@ -81,13 +81,13 @@ public final class FakeFleet implements AutoCloseable {
   }
 
   /** Makes the local node advertise a peer port. */
-  public FakeFleet servingPeers() {
+  public FakeProductNodes servingPeers() {
     members(NODE1.withTag("config_peer", "7947"));
     return this;
   }
 
   /** Makes all nodes ignore the next query. */
-  public FakeFleet ignoresOneQuery() {
+  public FakeProductNodes ignoresOneQuery() {
     agent.once(
         "query",
         x -> {
@@ -98,13 +98,13 @@ public final class FakeFleet implements AutoCloseable {
   }
 
   /** Makes a node miss one query. Each call adds one more. */
-  FakeFleet missesOneQuery(String node) {
+  FakeProductNodes missesOneQuery(String node) {
     missing.add(node);
     return this;
   }
 
   /** Makes a node respond only to queries that use Serf's default timeout. */
-  FakeFleet isSlow(String node) {
+  FakeProductNodes isSlow(String node) {
     slow.add(node);
     return this;
   }
@@ -114,17 +114,17 @@ public final class FakeFleet implements AutoCloseable {
   }
 
   /** Sets the response of a node to a query. */
-  FakeFleet answer(String query, String node, String text) {
+  FakeProductNodes answer(String query, String node, String text) {
     return answer(query, node, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  private FakeFleet answer(String query, String node, byte[] payload) {
+  private FakeProductNodes answer(String query, String node, byte[] payload) {
     answers.computeIfAbsent(query, q -> new ConcurrentHashMap<>()).put(node, payload);
     return this;
   }
 
   /** Makes a node report this version of the key. */
-  public FakeFleet holds(String node, long version) {
+  public FakeProductNodes holds(String node, long version) {
     return key(node, status(version, "0123456789abcdef", "", Optional.empty()));
   }
 
@@ -158,7 +158,7 @@ public final class FakeFleet implements AutoCloseable {
   /**
    * Makes a node understand only requests in the first format, and report this version of the key.
    */
-  public FakeFleet holdsInFirstFormat(String node, long version, String hash) {
+  public FakeProductNodes holdsInFirstFormat(String node, long version, String hash) {
     String answer =
         "{\"key\":{\"deleted\":false,\"drift\":\"\",\"hash\":\"%s\",\"v\":%d},\"products\":[]}"
             .formatted(hash, version);
@@ -169,17 +169,17 @@ public final class FakeFleet implements AutoCloseable {
         "error: not a question for a status: line 1, column 1: expected a value");
   }
 
-  public FakeFleet key(String node, ConfigStatus.KeyStatus status) {
+  public FakeProductNodes key(String node, ConfigStatus.KeyStatus status) {
     return answer("config_status", node, answer(List.of(), Optional.of(status)));
   }
 
   /** Removes the key from a node. */
-  public FakeFleet doesNotHold(String node) {
+  public FakeProductNodes doesNotHold(String node) {
     return answer("config_status", node, answer(List.of(), Optional.empty()));
   }
 
   /** Makes a node report these rolling updates as in progress. */
-  FakeFleet hasHeard(String node, RolloutProgress... rollouts) {
+  FakeProductNodes hasHeard(String node, RolloutProgress... rollouts) {
     FailedMembers none = new FailedMembers(List.of(), false);
     return answer(
         NodeStatus.QUERY,
@@ -187,7 +187,7 @@ public final class FakeFleet implements AutoCloseable {
         new NodeStatus("1.0", List.of(), 0, none, Map.of(), "", List.of(rollouts)).payload());
   }
 
-  FakeFleet products(String node, ConfigStatus.ProductStatus... status) {
+  FakeProductNodes products(String node, ConfigStatus.ProductStatus... status) {
     return answer("config_status", node, answer(List.of(status), Optional.empty()));
   }
 
@@ -196,7 +196,7 @@ public final class FakeFleet implements AutoCloseable {
     return new ConfigStatus(products, false, key, Optional.empty(), false).payload();
   }
 
-  public FakeFleet status(String node, ConfigStatus answer) {
+  public FakeProductNodes status(String node, ConfigStatus answer) {
     return answer("config_status", node, answer.payload());
   }
 

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * A test cluster of real Serf agents with the same product, each with {@code serf-handler agent}.
  * Confined to the test's thread.
  */
-public final class ConfigFleet {
+public final class ConfigCluster {
   private final SerfCluster serf;
   private final Programs programs;
   private final Path temp;
@@ -43,12 +43,12 @@ public final class ConfigFleet {
    * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by
    * the node's address.
    */
-  public ConfigFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
+  public ConfigCluster(SerfCluster serf, Programs programs, Path temp, String... options) {
     this(serf, programs, temp, program -> {}, options);
   }
 
   /** Creates a cluster whose daemons start after these changes to their command line. */
-  ConfigFleet(
+  ConfigCluster(
       SerfCluster serf,
       Programs programs,
       Path temp,

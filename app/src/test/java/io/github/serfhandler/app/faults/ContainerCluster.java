@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
  * daemon, and {@code lb1} (10.99.0.2), from which the tests look up services and send requests. All
  * containers are removed after each test. Confined to the test's thread.
  */
-final class ContainerFleet
+final class ContainerCluster
     implements AfterEachCallback, AfterAllCallback, TestExecutionExceptionHandler {
   static final String ADDRESS = "10.99.0.1";
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * trusts the same key. It is accepted as long as {@code config.fleet} is not set, which allows such
  * clusters to be upgraded node by node.
  */
-public final class FleetIdentity {
+public final class ClusterIdentity {
   /** The length of an identity in base64url characters. */
   static final int LENGTH = 8;
 
@@ -32,26 +32,26 @@ public final class FleetIdentity {
   private final Path file;
   private volatile String id;
 
-  private FleetIdentity(String id, @Nullable FileStore store, Path file) {
+  private ClusterIdentity(String id, @Nullable FileStore store, Path file) {
     this.id = id;
     this.store = store;
     this.file = file;
   }
 
   /** Returns the identity for the given {@code config.fleet} name. */
-  public static FleetIdentity of(String name) {
+  public static ClusterIdentity of(String name) {
     byte[] hash = Sha256.of(("serf-handler fleet\n" + name).getBytes(StandardCharsets.UTF_8));
-    return new FleetIdentity(encode(Arrays.copyOf(hash, BYTES)), null, Path.of(FILE));
+    return new ClusterIdentity(encode(Arrays.copyOf(hash, BYTES)), null, Path.of(FILE));
   }
 
   /** Returns the identity stored in a configuration directory; it may not be known yet. */
-  public static FleetIdentity remembered(Path confDir, FileStore store) {
-    return new FleetIdentity("", store, confDir.resolve(StateFile.FOLDER).resolve(FILE));
+  public static ClusterIdentity remembered(Path confDir, FileStore store) {
+    return new ClusterIdentity("", store, confDir.resolve(StateFile.FOLDER).resolve(FILE));
   }
 
   /** Returns the identity that a valid signature names; empty if it names none. */
   public static Optional<String> ofSignature(String signature) {
-    return Optional.of(SignatureFormat.fleet(signature)).filter(FleetIdentity::isValid);
+    return Optional.of(SignatureFormat.cluster(signature)).filter(ClusterIdentity::isValid);
   }
 
   /** Returns the text of a new random identity. */
@@ -90,7 +90,7 @@ public final class FleetIdentity {
    * is saved and accepted.
    */
   boolean accepts(String other) {
-    if (other.equals(SignatureFormat.NO_FLEET)) {
+    if (other.equals(SignatureFormat.NO_CLUSTER)) {
       return store != null;
     }
     Optional<String> known = known();

@@ -6,7 +6,7 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.system.ConfDir;
-import io.github.serfhandler.app.system.ConfigFleet;
+import io.github.serfhandler.app.system.ConfigCluster;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.testkit.SerfCluster;
 import io.github.serfhandler.testkit.SerfNode;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * A test cluster whose nodes run {@code serf-handler agent} and have the service {@code p/web} and
  * the configuration of {@code p}. Tracks the expected final state. Confined to the test's thread.
  */
-final class FaultFleet {
+final class FaultCluster {
   /** The number of keys to publish. */
   static final int KEYS = 4;
 
@@ -39,7 +39,7 @@ final class FaultFleet {
 
   private final SerfCluster serf;
   private final Path temp;
-  private final ConfigFleet agents;
+  private final ConfigCluster agents;
   private final List<PackagedProgram> started = new ArrayList<>();
   private final Map<String, Update> newest = new TreeMap<>();
   private final Map<String, Integer> ports = new TreeMap<>();
@@ -57,23 +57,23 @@ final class FaultFleet {
    * Creates a cluster that polls and runs anti-entropy more often than by default, because the
    * tests wait for both.
    */
-  static FaultFleet quick(SerfCluster serf, Programs programs, Path temp) {
-    return new FaultFleet(serf, programs, temp, "--config-sync-max=5s", "--poll-members-max=1s");
+  static FaultCluster quick(SerfCluster serf, Programs programs, Path temp) {
+    return new FaultCluster(serf, programs, temp, "--config-sync-max=5s", "--poll-members-max=1s");
   }
 
   /**
    * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by
    * the node's address.
    */
-  FaultFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
+  FaultCluster(SerfCluster serf, Programs programs, Path temp, String... options) {
     this.serf = serf;
     this.temp = temp;
-    this.agents = new ConfigFleet(serf, programs, temp, options);
+    this.agents = new ConfigCluster(serf, programs, temp, options);
   }
 
   /** Starts and joins the Serf agents, and starts their daemons. */
   List<SerfNode> start(String... names) {
-    nodes = serf.startJoined(Stream.of(names).map(FaultFleet::options).toList());
+    nodes = serf.startJoined(Stream.of(names).map(FaultCluster::options).toList());
     for (SerfNode node : nodes) {
       ports.put(node.name(), FIRST_PORT);
       PackagedProgram ignored = handle(node);
@@ -137,7 +137,7 @@ final class FaultFleet {
    */
   Update next(Random random) {
     updates++;
-    Update update = ConfigFleet.update("key" + random.nextInt(KEYS), updates, text(updates));
+    Update update = ConfigCluster.update("key" + random.nextInt(KEYS), updates, text(updates));
     newest.put(update.key().name(), update);
     return update;
   }
@@ -145,7 +145,7 @@ final class FaultFleet {
   /** Publishes a newer version of a random key, or changes the port of the node. */
   void change(SerfNode by, Random random) {
     if (random.nextInt(4) > 0) {
-      ConfigFleet.publish(by, next(random));
+      ConfigCluster.publish(by, next(random));
     } else {
       movePort(by);
     }
@@ -264,7 +264,7 @@ final class FaultFleet {
   /** Waits until these nodes have the newest configuration. */
   void assertConfigured(List<SerfNode> some) {
     Map<String, String> files = new TreeMap<>();
-    newest.forEach((key, update) -> files.put(key, ConfigFleet.file(update)));
+    newest.forEach((key, update) -> files.put(key, ConfigCluster.file(update)));
     for (SerfNode node : some) {
       Waiting.until(
           "the configuration of " + node.name(),

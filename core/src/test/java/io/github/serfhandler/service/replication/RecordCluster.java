@@ -42,7 +42,7 @@ import java.util.random.RandomGenerator;
  * view up to a second late. A network partition separates the odd-numbered nodes from the
  * even-numbered ones.
  */
-final class RecordFleet {
+final class RecordCluster {
   static final long MILLIS = 1_000_000;
 
   private static final int MAX_VIEWS = 8;
@@ -93,7 +93,7 @@ final class RecordFleet {
 
   long bytes;
 
-  RecordFleet(int nodes, long seed) {
+  RecordCluster(int nodes, long seed) {
     random = new Random(seed);
     for (int i = 0; i < Math.min(nodes, MAX_VIEWS); i++) {
       views.add(new View(i));
@@ -386,8 +386,8 @@ final class RecordFleet {
       return records.apply(view().catalog);
     }
 
-    void register(String place, RecordedService service) {
-      services.put(place, service);
+    void register(String endpoint, RecordedService service) {
+      services.put(endpoint, service);
       update();
     }
 

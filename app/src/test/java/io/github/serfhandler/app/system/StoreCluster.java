@@ -22,11 +22,11 @@ import java.util.TreeMap;
  * Nodes of the product {@code p} with {@code serf-handler agent}, and watchers on nodes without
  * tags. Confined to the test's thread.
  */
-public final class StoreFleet {
+public final class StoreCluster {
   private final SerfCluster serf;
   private final Programs programs;
   private final Path temp;
-  private final ConfigFleet fleet;
+  private final ConfigCluster cluster;
   private final Path watcherRoot;
   private final String keyPrefix;
   private List<SerfNode> nodes = List.of();
@@ -36,20 +36,20 @@ public final class StoreFleet {
    * Creates a cluster whose daemons get these {@code agent} options. {@code HOST} is replaced by
    * the node's address.
    */
-  public StoreFleet(SerfCluster serf, Programs programs, Path temp, String... options) {
+  public StoreCluster(SerfCluster serf, Programs programs, Path temp, String... options) {
     this.serf = serf;
     this.programs = programs;
     this.temp = temp;
-    this.fleet = new ConfigFleet(serf, programs, temp, options);
+    this.cluster = new ConfigCluster(serf, programs, temp, options);
     this.watcherRoot = temp;
     this.keyPrefix = "";
   }
 
-  private StoreFleet(StoreFleet shared, Programs programs, Path watcherRoot, String keyPrefix) {
+  private StoreCluster(StoreCluster shared, Programs programs, Path watcherRoot, String keyPrefix) {
     this.serf = shared.serf;
     this.programs = programs;
     this.temp = shared.temp;
-    this.fleet = shared.fleet;
+    this.cluster = shared.cluster;
     this.watcherRoot = watcherRoot;
     this.keyPrefix = keyPrefix;
     this.nodes = shared.nodes;
@@ -63,9 +63,9 @@ public final class StoreFleet {
    * @param programs runs the watchers of the test
    * @param folder holds the state of these watchers, so that they start without any
    */
-  public StoreFleet forTest(Programs programs, Path folder) {
+  public StoreCluster forTest(Programs programs, Path folder) {
     views++;
-    return new StoreFleet(this, programs, folder, "t" + views + "-");
+    return new StoreCluster(this, programs, folder, "t" + views + "-");
   }
 
   /** Returns the key that the configuration source must use for this name. */
@@ -75,7 +75,7 @@ public final class StoreFleet {
 
   /** Starts the nodes of the product. */
   public List<SerfNode> start(String... names) {
-    nodes = fleet.start(names);
+    nodes = cluster.start(names);
     return nodes;
   }
 
@@ -99,13 +99,13 @@ public final class StoreFleet {
   }
 
   public ConfDir conf(SerfNode node) {
-    return fleet.conf(node);
+    return cluster.conf(node);
   }
 
   /** Returns the contents of a node's files by key, without versions. */
   public Map<String, String> contents(SerfNode node) {
     Map<String, String> contents = new TreeMap<>();
-    for (Map.Entry<String, String> file : fleet.files(node).entrySet()) {
+    for (Map.Entry<String, String> file : cluster.files(node).entrySet()) {
       String key = file.getKey();
       if (key.startsWith(keyPrefix)) {
         contents.put(key.substring(keyPrefix.length()), content(key, file.getValue()));
@@ -117,7 +117,9 @@ public final class StoreFleet {
   /** Returns the version of a key on a node. */
   public long version(SerfNode node, String name) {
     String key = key(name);
-    return parsed(key, fleet.files(node).getOrDefault(key, "{\"_version\":0}")).version().number();
+    return parsed(key, cluster.files(node).getOrDefault(key, "{\"_version\":0}"))
+        .version()
+        .number();
   }
 
   private static String content(String key, String file) {

@@ -23,7 +23,7 @@ import java.util.concurrent.locks.LockSupport;
  * Real nodes of product {@code p} with {@code agent}, more nodes without a product for watchers,
  * and a real etcd, all on loopback. Confined to one thread.
  */
-final class EtcdFleet implements AutoCloseable {
+final class EtcdCluster implements AutoCloseable {
   private static final long POLL_NANOS = 1_000_000;
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
@@ -36,7 +36,7 @@ final class EtcdFleet implements AutoCloseable {
   private final List<MeasuredProcess> watchers = new ArrayList<>();
 
   /** Creates {@code folder}; starts nothing yet. */
-  EtcdFleet(Path folder) throws IOException {
+  EtcdCluster(Path folder) throws IOException {
     this.folder = Files.createDirectory(folder);
     this.etcd = EtcdNode.in(Files.createDirectory(folder.resolve("store")));
   }

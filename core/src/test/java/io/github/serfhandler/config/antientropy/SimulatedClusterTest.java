@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Measures anti-entropy traffic and repair time in clusters of different sizes. */
-class FleetTest {
+class SimulatedClusterTest {
   /** Maximum number of digests per Imax in a cluster that is in sync. */
   private static final int SETTLED = 4;
 
@@ -24,18 +24,18 @@ class FleetTest {
   @ParameterizedTest
   @ValueSource(ints = {10, 500})
   void costDoesNotDependOnTheSize(int nodes) {
-    SimulatedFleet fleet = SimulatedFleet.settled(nodes, 8, nodes);
+    SimulatedCluster cluster = SimulatedCluster.settled(nodes, 8, nodes);
 
-    assertThat(fleet.digestsPerImax(10)).isLessThanOrEqualTo(SETTLED);
-    assertThat(fleet.isSettled(1)).isTrue();
+    assertThat(cluster.digestsPerImax(10)).isLessThanOrEqualTo(SETTLED);
+    assertThat(cluster.isSettled(1)).isTrue();
 
-    SimulatedFleet.Healed one = fleet.lose(1);
+    SimulatedCluster.Healed one = cluster.lose(1);
     assertThat(one.repairs()).isBetween(1L, (long) REPAIRS);
     assertThat(one.digests()).isLessThanOrEqualTo(DIGESTS);
 
     // 30 % of the nodes miss a change. The limit is relative to the gossip delay, and the number of
     // rounds grows with the logarithm of the cluster size.
-    SimulatedFleet.Healed many = fleet.lose(nodes * 3 / 10);
+    SimulatedCluster.Healed many = cluster.lose(nodes * 3 / 10);
     double delays = many.seconds() * SECOND / delay(nodes);
     assertThat(delays).isLessThan(8 * (1 + Math.log(nodes)));
     assertThat(many.repairs()).isBetween(1L, (long) REPAIRS);
@@ -50,9 +50,9 @@ class FleetTest {
   @ValueSource(ints = {2, 10, 500})
   @Tag("slow")
   void fewNodesBroadcastWhatAllFindInAStore(int nodes) {
-    SimulatedFleet fleet = SimulatedFleet.settled(nodes, 8, nodes);
+    SimulatedCluster cluster = SimulatedCluster.settled(nodes, 8, nodes);
     for (int change = 2; change < 22; change++) {
-      assertThat(fleet.findEverywhere(change)).isBetween(1L, (long) REPAIRS);
+      assertThat(cluster.findEverywhere(change)).isBetween(1L, (long) REPAIRS);
     }
   }
 
