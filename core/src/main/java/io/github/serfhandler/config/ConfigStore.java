@@ -339,7 +339,7 @@ public final class ConfigStore {
    * @param staged the publisher of the staged version, and the batch in which this node stages it
    * @throws RejectedException also if a newer version has been published in the meantime
    */
-  public void stage(Update update, LentVersion staged) throws InterruptedException {
+  public void stage(Update update, StagedVersion staged) throws InterruptedException {
     lock.acquire();
     try {
       new Staging(this, files).stage(update, staged).ifPresent(notices);
@@ -401,10 +401,10 @@ public final class ConfigStore {
    * Returns the staged versions, and the rolled-back versions that have not been superseded, by
    * key. Also writes any staged version that a crash kept from reaching its value file.
    */
-  public Map<Key, LentVersion> staged() throws InterruptedException {
-    Map<Key, LentVersion> found = new TreeMap<>();
+  public Map<Key, StagedVersion> staged() throws InterruptedException {
+    Map<Key, StagedVersion> found = new TreeMap<>();
     for (Key key : files.stagedKeys()) {
-      Optional<LentVersion> staged = lent(key);
+      Optional<StagedVersion> staged = staged(key);
       if (staged.isPresent()) {
         if (!staged.get().isReturned()) {
           KeyState unused = repair(key);
@@ -416,7 +416,7 @@ public final class ConfigStore {
   }
 
   /** Returns a key's staged version, or its rolled-back version if that has not been superseded. */
-  public Optional<LentVersion> lent(Key key) {
+  public Optional<StagedVersion> staged(Key key) {
     try {
       return files.readStaged(key, files.readRecord(key)).map(StagingFile::staged);
     } catch (BrokenException e) {
@@ -425,9 +425,9 @@ public final class ConfigStore {
   }
 
   /** Returns the version that was rolled back in the last ten minutes; empty if there is none. */
-  Optional<LentVersion> recentlyRolledBack(Key key) {
-    return lent(key)
-        .filter(LentVersion::isReturned)
+  Optional<StagedVersion> recentlyRolledBack(Key key) {
+    return staged(key)
+        .filter(StagedVersion::isReturned)
         .filter(any -> Math.abs(clock.millis() - stagedTouchMillis(key)) < ROLLED_BACK_MILLIS);
   }
 

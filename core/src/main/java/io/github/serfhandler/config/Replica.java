@@ -542,7 +542,7 @@ public final class Replica {
    * Stages a version before it is published and notifies the listeners; see {@link
    * ConfigStore#stage}.
    */
-  public void stage(Update received, LentVersion staged) throws InterruptedException {
+  public void stage(Update received, StagedVersion staged) throws InterruptedException {
     Key key = received.key();
     // The signature does not cover the field order.
     Update update = trust.requiresSignature() ? received.sorted() : received;
@@ -561,14 +561,14 @@ public final class Replica {
   /**
    * Rolls back from the staged version to the published version. If this fails, call it again.
    *
-   * @param fault see {@link LentVersion}
+   * @param fault see {@link StagedVersion}
    */
   public void giveBack(Key key, String fault) throws InterruptedException {
     String order = store.file(key).order();
     // The result is ignored: it is also false if an earlier call completed only part of the
     // rollback.
     boolean unused = store.giveBack(key, fault);
-    Optional<LentVersion> returned = store.lent(key);
+    Optional<StagedVersion> returned = store.staged(key);
     // If it is absent, a newer version has been published in the meantime.
     if (returned.isPresent()) {
       Version staged = returned.get().version();
@@ -773,7 +773,7 @@ public final class Replica {
             state.newest().isPresent() ? store.storedMillis(key) : 0,
             rejection == null ? pending : rejection.reason,
             state.newest().map(Entry::order),
-            store.recentlyRolledBack(key).map(LentVersion::version).map(Version::number),
+            store.recentlyRolledBack(key).map(StagedVersion::version).map(Version::number),
             store.previous(key).map(Version::number),
             !pending.isEmpty() && !effects.isStuck(key)));
   }

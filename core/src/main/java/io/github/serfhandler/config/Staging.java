@@ -27,7 +27,7 @@ final class Staging {
    *
    * @return a message for the user if something is unusual
    */
-  Optional<String> stage(Update update, LentVersion staged) {
+  Optional<String> stage(Update update, StagedVersion staged) {
     Key key = update.key();
     files.check(key);
     StoredKey stored = store.read(key);
@@ -59,7 +59,7 @@ final class Staging {
    * Rolls back to the published version. If the value file was edited in the meantime, a copy is
    * kept. If this method fails, another call completes the rollback.
    *
-   * @param fault see {@link LentVersion}
+   * @param fault see {@link StagedVersion}
    * @return false if no version was staged
    */
   boolean rollBack(Key key, String fault) {

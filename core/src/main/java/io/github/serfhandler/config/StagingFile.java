@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  *
  * @param content the content; empty after a rollback
  */
-record StagingFile(LentVersion staged, Optional<JsonObject> content) {
+record StagingFile(StagedVersion staged, Optional<JsonObject> content) {
   private static final long FORMAT = 1;
   private static final int MAX_BYTES = Update.MAX_FILE_BYTES + 128 * 1024;
 
@@ -52,8 +52,8 @@ record StagingFile(LentVersion staged, Optional<JsonObject> content) {
     if (content.isPresent() && !content.get().sha256().equals(version.sha256())) {
       return Optional.empty();
     }
-    LentVersion staged =
-        new LentVersion(
+    StagedVersion staged =
+        new StagedVersion(
             version,
             content.isPresent() ? Math.toIntExact(object.required("turn").asLong()) : 0,
             object.required("position").asText(),

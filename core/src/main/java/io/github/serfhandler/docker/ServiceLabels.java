@@ -149,19 +149,19 @@ final class ServiceLabels {
    * @param hasDefault whether a port without a check label gets a TCP check
    */
   Optional<JsonObject> check(int port, Endpoint endpoint, boolean hasDefault) {
-    String place = Addresses.text(new InetSocketAddress(endpoint.address(), endpoint.port()));
+    String target = Addresses.text(new InetSocketAddress(endpoint.address(), endpoint.port()));
     JsonObject.Builder check = JsonObject.builder();
     String scheme = find(port, "check_http").isPresent() ? "http" : "https";
     Optional<Label> path = find(port, "check_" + scheme);
     if (path.isPresent()) {
-      check.put("HTTP", url(scheme + "://" + place, path.get())).put("DisableRedirects", true);
+      check.put("HTTP", url(scheme + "://" + target, path.get())).put("DisableRedirects", true);
       find(port, "check_" + scheme + "_method").ifPresent(one -> check.put("Method", method(one)));
     } else if (find(port, "check_tcp").isEmpty() && find(port, "check_grpc").isPresent()) {
       Optional<Label> tls = find(port, "check_grpc_use_tls");
-      check.put("GRPC", place);
+      check.put("GRPC", target);
       check.put("GRPCUseTLS", tls.filter(one -> !one.value().equals("false")).isPresent());
     } else if (hasDefault || find(port, "check_tcp").isPresent()) {
-      check.put("TCP", place);
+      check.put("TCP", target);
     } else {
       return Optional.empty();
     }

@@ -56,9 +56,14 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
       }
     }
     if (isCutOff(after) && !isCutOff(before)) {
- receiver.accept(Change.of(time, Kind.GUARD, "partition", "most nodes have failed in this node's view, which is probably a network partition"));
-}
-for (Node old : before.nodes()) {
+      receiver.accept(
+          Change.of(
+              time,
+              Kind.GUARD,
+              "partition",
+              "most nodes have failed in this node's view, which is probably a network partition"));
+    }
+    for (Node old : before.nodes()) {
       if (after.node(old.name()).isEmpty() && old.status() != MemberStatus.LEFT) {
         add(Kind.LEFT, old, "is no longer a member");
         describeInstances(old.name(), states(before, old), Map.of());
@@ -70,10 +75,11 @@ for (Node old : before.nodes()) {
     return before.self().isEmpty();
   }
 
-private static boolean isCutOff(Snapshot snapshot) {
- List<MemberStatus> all = snapshot.catalog().nodes().stream().map(Node::status).toList();
- return Collections.frequency(all, MemberStatus.FAILED) > Collections.frequency(all, MemberStatus.ALIVE);
-}
+  private static boolean isCutOff(Snapshot snapshot) {
+    List<MemberStatus> all = snapshot.catalog().nodes().stream().map(Node::status).toList();
+    return Collections.frequency(all, MemberStatus.FAILED)
+        > Collections.frequency(all, MemberStatus.ALIVE);
+  }
 
   private void add(Kind kind, Node node, String what) {
     String subject = kind == Kind.TAGS ? "tags" : "";
@@ -218,8 +224,9 @@ private static boolean isCutOff(Snapshot snapshot) {
             : DownReasons.NONE
                 .of(service.product(), service.service(), instance)
                 .orElse(Reason.NONE);
-    if (snapshot.unreachable().contains(instance)) { return new State(name, id.name(), isIn, "unreachable", "this node cannot connect to it");
-} else if (!isAlive && isIn) {
+    if (snapshot.unreachable().contains(instance)) {
+      return new State(name, id.name(), isIn, "unreachable", "this node cannot connect to it");
+    } else if (!isAlive && isIn) {
       return new State(name, id.name(), true, "guard", "the mass-loss guard retains it");
     } else if (!isAlive) {
       return new State(
@@ -228,7 +235,7 @@ private static boolean isCutOff(Snapshot snapshot) {
           false,
           "node",
           node.status() == MemberStatus.FAILED ? "its node failed" : "its node left");
-    
+
     } else if (!service.down() && !id.isDown()) {
       boolean warns = service.metadata().isWarning();
       return new State(

@@ -151,9 +151,9 @@ public final class RoutePlan {
     for (Router mine : one.routers.values()) {
       for (Router theirs : other.routers.values()) {
         if (mine.protections().equals(theirs.protections()) || !mine.mayOverlap(theirs)) {
-continue;
-}
-boolean isRenamed =
+          continue;
+        }
+        boolean isRenamed =
             !mine.isRedirect()
                 && !other.tags.defines(mine.id())
                 && !one.tags.defines(theirs.id())

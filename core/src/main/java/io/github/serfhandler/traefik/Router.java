@@ -79,7 +79,8 @@ record Router(
             : Set.of(),
         path.matches() ? path.group(1) : "",
         priority.matches("-?[1-9]\\d{0,17}") ? Long.parseLong(priority) : rule.orElse("").length(),
-        entryPoints, types.isEmpty() ? Set.of() : types,
+        entryPoints,
+        types.isEmpty() ? Set.of() : types,
         isRedirect && !hasTls);
   }
 

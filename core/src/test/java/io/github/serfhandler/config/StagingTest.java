@@ -42,8 +42,8 @@ class StagingTest {
     file = SECURITY.file(folder);
   }
 
-  private static LentVersion staged(Update update) {
-    return new LentVersion(update.version(), 3, "0abc", "web1");
+  private static StagedVersion staged(Update update) {
+    return new StagedVersion(update.version(), 3, "0abc", "web1");
   }
 
   private void stage(Update update) throws InterruptedException {
@@ -124,8 +124,8 @@ class StagingTest {
     assertShows(update(1, "a"));
     assertThat(store.state(SECURITY).drift()).isEmpty();
     assertThat(store.giveBack(SECURITY, "")).isFalse();
-    assertThat(store.lent(SECURITY).orElseThrow().isReturned()).isTrue();
-    assertThat(store.lent(SECURITY).orElseThrow().version()).isEqualTo(update(2, "b").version());
+    assertThat(store.staged(SECURITY).orElseThrow().isReturned()).isTrue();
+    assertThat(store.staged(SECURITY).orElseThrow().version()).isEqualTo(update(2, "b").version());
     assertThat(notices).isEmpty();
   }
 

@@ -43,14 +43,14 @@ class ContainerServicesTest {
     return ContainerServices.of(container, container.network(), host);
   }
 
-  private List<String> places(TestContainer container) {
+  private List<String> endpoints(TestContainer container) {
     ContainerServices found = of(container);
     assertThat(found.problems).isEmpty();
     return found.services.stream().map(LocalService::toString).toList();
   }
 
   private LocalService only(TestContainer container) {
-    assertThat(places(container)).hasSize(1);
+    assertThat(endpoints(container)).hasSize(1);
     return of(container).services.get(0);
   }
 
@@ -99,13 +99,13 @@ class ContainerServicesTest {
 
   @Test
   void appendsThePortOnlyIfANameAppliesToSeveral() {
-    assertThat(places(web("SERVICE_NAME=web").port("81/tcp", ":81")))
+    assertThat(endpoints(web("SERVICE_NAME=web").port("81/tcp", ":81")))
         .containsExactly("web-80:32768", "web-81:81");
-    assertThat(places(web("SERVICE_NAME=web", "SERVICE_81_IGNORE=1").port("81/tcp", ":81")))
+    assertThat(endpoints(web("SERVICE_NAME=web", "SERVICE_81_IGNORE=1").port("81/tcp", ":81")))
         .containsExactly("web:32768");
-    assertThat(places(web("SERVICE_NAME=web", "SERVICE_81_NAME=admin").port("81/tcp", ":81")))
+    assertThat(endpoints(web("SERVICE_NAME=web", "SERVICE_81_NAME=admin").port("81/tcp", ":81")))
         .containsExactly("web:32768", "admin:81");
-    assertThat(places(web("SERVICE_81_NAME=admin").port("81/tcp", ":81")))
+    assertThat(endpoints(web("SERVICE_81_NAME=admin").port("81/tcp", ":81")))
         .containsExactly("admin:81");
   }
 
@@ -113,7 +113,7 @@ class ContainerServicesTest {
   void tagsAUdpPortAndDoesNotCheckIt() {
     TestContainer dns =
         new TestContainer("dns", "SERVICE_NAME=dns").port("53/tcp", ":53").port("53/udp", ":53");
-    assertThat(places(dns)).containsExactly("dns:53", "dns:53");
+    assertThat(endpoints(dns)).containsExactly("dns:53", "dns:53");
     LocalService udp = of(dns).services.get(1);
     assertThat(udp.id()).isEqualTo("web1:dns:53:udp");
     assertThat(udp.tags()).containsExactly("udp");
@@ -132,9 +132,10 @@ class ContainerServicesTest {
 
   @Test
   void usesTheContainersPortsOnTheHostNetwork() {
-    assertThat(places(new TestContainer("a", "SERVICE_NAME=web").mode("host").port("80/tcp")))
+    assertThat(endpoints(new TestContainer("a", "SERVICE_NAME=web").mode("host").port("80/tcp")))
         .containsExactly("web:80");
-    assertThat(places(new TestContainer("a", "SERVICE_8080_NAME=web").mode("host").port("80/tcp")))
+    assertThat(
+            endpoints(new TestContainer("a", "SERVICE_8080_NAME=web").mode("host").port("80/tcp")))
         .containsExactly("web:8080");
   }
 
@@ -256,11 +257,11 @@ class ContainerServicesTest {
 
   @Test
   void givesTraefikTheLowestPortOrNone() {
-    assertThat(places(web(TRAEFIK, "SERVICE_NAME=web").port("81/tcp", ":81")))
+    assertThat(endpoints(web(TRAEFIK, "SERVICE_NAME=web").port("81/tcp", ":81")))
         .containsExactly("web:32768", "web-81:81");
     assertThat(refusal(web(TRAEFIK).port("22/tcp")).reason())
         .contains("22 is not published", "loadbalancer.server.port");
-    assertThat(places(web(TRAEFIK, "SERVICE_22_IGNORE=1").port("22/tcp")))
+    assertThat(endpoints(web(TRAEFIK, "SERVICE_22_IGNORE=1").port("22/tcp")))
         .containsExactly("app:32768");
   }
 
@@ -274,7 +275,7 @@ class ContainerServicesTest {
             "SERVICE_CHECK_HTTP=/",
             ssh,
             "traefik.tcp.services.ssh.loadbalancer.server.port=2222");
-    assertThat(places(git.port("2222/tcp", ":22"))).containsExactly("app:32768", "app-2222:22");
+    assertThat(endpoints(git.port("2222/tcp", ":22"))).containsExactly("app:32768", "app-2222:22");
     List<LocalService> both = of(git).services;
     assertThat(both.get(0).tags())
         .containsOnly(
@@ -351,9 +352,11 @@ class ContainerServicesTest {
     assertThat(edge.tags()).contains(RULE, api);
     assertThat(only(new TestContainer("shared", TRAEFIK, MIDDLEWARE, SERVER_PORT + 9999)).tags())
         .containsOnly(TRAEFIK, MIDDLEWARE, UNUSED.formatted(1), UNUSED.formatted(2));
-    assertThat(places(web(TRAEFIK, RULE, MIDDLEWARE))).containsExactly("app-routes", "app:32768");
+    assertThat(endpoints(web(TRAEFIK, RULE, MIDDLEWARE)))
+        .containsExactly("app-routes", "app:32768");
     assertThat(
-            places(web(TRAEFIK, RULE, MIDDLEWARE, "traefik.http.routers.a.middlewares=m@docker")))
+            endpoints(
+                web(TRAEFIK, RULE, MIDDLEWARE, "traefik.http.routers.a.middlewares=m@docker")))
         .containsExactly("app:32768");
   }
 

@@ -75,10 +75,10 @@ class ContainerWatcherTest {
   }
 
   /** Starts a watcher that lists the containers only once, and waits for these services. */
-  private void follow(String... places) {
+  private void follow(String... endpoints) {
     watch(NEVER);
     await().until(engine::hasStream);
-    awaitServices(places);
+    awaitServices(endpoints);
   }
 
   private TestContainer add(String name, int port) {
@@ -88,13 +88,13 @@ class ContainerWatcherTest {
     return container;
   }
 
-  private void awaitServices(String... places) {
+  private void awaitServices(String... endpoints) {
     await()
         .untilAsserted(
             () ->
                 assertThat(services.services())
                     .map(state -> state.service().toString())
-                    .containsExactlyInAnyOrder(places));
+                    .containsExactlyInAnyOrder(endpoints));
   }
 
   private List<Problem> problems() {

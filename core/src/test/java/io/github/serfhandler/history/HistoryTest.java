@@ -117,13 +117,15 @@ class HistoryTest {
             "web1: shop/web:80 entered rotation: its node is back");
   }
 
-@Test
-void namesAProbablePartition() {
- show(member("web1", FAILED));
- Catalog alone = Catalog.of(List.of(member("web1", FAILED), member("web2", ALIVE), member("web3", FAILED)));
- recorder.snapshot(new Snapshot("web2", alone, View.EMPTY, Map.of()), new ZonePreference(Set.of(), 1));
- assertThat(texts()).filteredOn(text -> text.contains("network partition")).hasSize(1);
-}
+  @Test
+  void namesAProbablePartition() {
+    show(member("web1", FAILED));
+    Catalog alone =
+        Catalog.of(List.of(member("web1", FAILED), member("web2", ALIVE), member("web3", FAILED)));
+    recorder.snapshot(
+        new Snapshot("web2", alone, View.EMPTY, Map.of()), new ZonePreference(Set.of(), 1));
+    assertThat(texts()).filteredOn(text -> text.contains("network partition")).hasSize(1);
+  }
 
   @Test
   void omitsOutputThatMayQuoteAValue() {

@@ -8,10 +8,10 @@ import io.github.serfhandler.cluster.rollout.RolloutParticipant.Effects;
 import io.github.serfhandler.config.Authorship;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.LentVersion;
 import io.github.serfhandler.config.RejectedException;
 import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
+import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.exec.FailureCause;
 import io.github.serfhandler.files.StoreException;
@@ -173,7 +173,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
      * Both publishers then retry, and the key whose name sorts first proceeds.
      */
     @Nullable RolloutProgress waitsFor(Key key, Key other, long now) {
-      LentVersion staged = participant.stagedVersion();
+      StagedVersion staged = participant.stagedVersion();
       if (staged != null
           && participant.isStaged()) { // The rolling update may have lost its coordinator.
         return new RolloutProgress(key, staged.version().number(), 1, 0, staged.from(), false);
@@ -213,7 +213,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     }
 
     void addProblems(Key key, long now, List<Problem> problems) {
-      LentVersion staged = participant.stagedVersion();
+      StagedVersion staged = participant.stagedVersion();
       if (staged == null) {
         return;
       }
@@ -281,7 +281,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     this.stagesFrom = nanoTime.getAsLong() + stagingDelay.toNanos();
     this.log = log;
     synchronized (this) {
-      for (Map.Entry<Key, LentVersion> staged : replica.store().staged().entrySet()) {
+      for (Map.Entry<Key, StagedVersion> staged : replica.store().staged().entrySet()) {
         restore(staged.getKey(), staged.getValue());
       }
       // Content left behind by an earlier process or by a command.
@@ -296,7 +296,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   }
 
   @GuardedBy("this")
-  private void restore(Key key, LentVersion staged) throws InterruptedException {
+  private void restore(Key key, StagedVersion staged) throws InterruptedException {
     KeyRollout known = new KeyRollout(new RolloutParticipant());
     long now = nanoTime.getAsLong();
     long silent = Math.max(0, clock.millis() - replica.store().stagedTouchMillis(key));
@@ -571,7 +571,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   }
 
   private void rollBack(Key key, KeyRollout known) throws InterruptedException {
-    LentVersion staged = known.participant.stagedVersion();
+    StagedVersion staged = known.participant.stagedVersion();
     try {
       known.isFromSource = replica.store().entry(key).map(Entry::isFromStore).orElse(false);
       replica.giveBack(key, known.participant.fault());
@@ -689,8 +689,8 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   }
 
   /** Returns the versions that are currently staged on this node. */
-  public synchronized Map<Key, LentVersion> staged() {
-    Map<Key, LentVersion> staged = new HashMap<>();
+  public synchronized Map<Key, StagedVersion> staged() {
+    Map<Key, StagedVersion> staged = new HashMap<>();
     keys.forEach(
         (key, known) -> {
           if (known.participant.isStaged()) {

@@ -1,8 +1,8 @@
 package io.github.serfhandler.cluster.rollout;
 
 import io.github.serfhandler.cluster.rollout.BatchResponse.State;
-import io.github.serfhandler.config.LentVersion;
 import io.github.serfhandler.config.RolloutProgress.NodeState;
+import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Version;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +63,7 @@ public final class RolloutParticipant {
   }
 
   /** The current or most recent staged version; null before the first. */
-  private @Nullable LentVersion stagedVersion;
+  private @Nullable StagedVersion stagedVersion;
 
   /** The highest version number that was rolled back on all nodes; see {@link #ended}. */
   private long ended = -1;
@@ -86,7 +86,7 @@ public final class RolloutParticipant {
    */
   private String reason = "";
 
-  /** See {@link LentVersion#fault}. */
+  /** See {@link StagedVersion#fault}. */
   private String fault = "";
 
   /** Whether other keys were staged at the same time, so that any of them may be the faulty one. */
@@ -110,7 +110,7 @@ public final class RolloutParticipant {
    *
    * @param heardAt when that process received its last message, converted to this process's clock
    */
-  public void restore(LentVersion left, long heardAt, long now) {
+  public void restore(StagedVersion left, long heardAt, long now) {
     stagedVersion = left;
     reason = left.fault();
     this.heardAt = heardAt;
@@ -118,7 +118,7 @@ public final class RolloutParticipant {
   }
 
   /** Returns the current or most recent staged version; null before the first. */
-  public @Nullable LentVersion stagedVersion() {
+  public @Nullable StagedVersion stagedVersion() {
     return stagedVersion;
   }
 
@@ -177,7 +177,7 @@ public final class RolloutParticipant {
     if (published != null && next.number() <= published.number()) {
       return Action.NONE;
     }
-    LentVersion last = stagedVersion;
+    StagedVersion last = stagedVersion;
     if (last != null && !last.isReturned()) {
       if (isForeign(query, last, now) || isOfEarlierBatch(query, last) || hasEnded(query)) {
         return Action.NONE;
@@ -216,7 +216,7 @@ public final class RolloutParticipant {
    */
   boolean needsContent(BatchQuery query, @Nullable Version published) {
     Version next = query.version();
-    LentVersion last = stagedVersion;
+    StagedVersion last = stagedVersion;
     boolean isOver =
         (published != null && next.number() <= published.number())
             || isStaged()
@@ -238,7 +238,7 @@ public final class RolloutParticipant {
    * Returns whether a message is neither from the publisher that staged the version nor from a
    * legitimate successor.
    */
-  private boolean isForeign(BatchQuery query, LentVersion last, long now) {
+  private boolean isForeign(BatchQuery query, StagedVersion last, long now) {
     boolean isFree = publisher.isEmpty() || now - heardAt >= TAKEOVER_DELAY.toNanos();
     return !query.isAbout(last.version())
         || !(isFree || query.publisher().equals(publisher) || query.window().isRollback());
@@ -248,7 +248,7 @@ public final class RolloutParticipant {
    * Returns whether a message predates this node's batch and must therefore be a replay. Status
    * requests and manual aborts belong to no batch.
    */
-  private static boolean isOfEarlierBatch(BatchQuery query, LentVersion last) {
+  private static boolean isOfEarlierBatch(BatchQuery query, StagedVersion last) {
     return !query.version().deleted() && query.batch() > 0 && query.batch() < last.batch();
   }
 
@@ -277,8 +277,8 @@ public final class RolloutParticipant {
   }
 
   /** Returns the staged version that results from a query. */
-  public LentVersion next(BatchQuery query) {
-    return new LentVersion(query.version(), query.batch(), position, query.from());
+  public StagedVersion next(BatchQuery query) {
+    return new StagedVersion(query.version(), query.batch(), position, query.from());
   }
 
   /**
@@ -365,7 +365,7 @@ public final class RolloutParticipant {
     return reason;
   }
 
-  /** Returns why the version must not be tried again, see {@link LentVersion#fault}. */
+  /** Returns why the version must not be tried again, see {@link StagedVersion#fault}. */
   String fault() {
     return fault;
   }
@@ -376,7 +376,7 @@ public final class RolloutParticipant {
     if (answer == null) {
       return null;
     }
-    LentVersion last = stagedVersion;
+    StagedVersion last = stagedVersion;
     String known = last != null && hasFailed(query.version()) ? last.fault() : "";
     boolean isAboutLast = last != null && query.isAbout(last.version());
     return new BatchResponse(
@@ -399,7 +399,7 @@ public final class RolloutParticipant {
           "another publisher has published " + other + published + " in the meantime",
           now);
     }
-    LentVersion last = stagedVersion;
+    StagedVersion last = stagedVersion;
     if (last != null && !last.isReturned()) {
       if (!query.isAbout(last.version()) || !query.publisher().equals(publisher)) {
         String other =
@@ -428,7 +428,7 @@ public final class RolloutParticipant {
 
   private BatchResponse answer(State state, String why, long now) {
     long seconds = healthySince == null ? -1 : (now - healthySince) / SECOND;
-    LentVersion last = stagedVersion;
+    StagedVersion last = stagedVersion;
     boolean isAboutLast =
         last != null && state != State.READY && state != State.REJECTED && state != State.OTHER;
     return last != null && isAboutLast

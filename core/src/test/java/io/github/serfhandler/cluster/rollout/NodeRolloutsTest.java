@@ -738,7 +738,7 @@ class NodeRolloutsTest {
         new Announcement(
             KEY, update(2).version(), 1_000, Optional.empty(), "db1", Authorship.UNKNOWN));
     assertThat(replica.store().newest(KEY)).hasValue(update(2).version());
-    assertThat(replica.store().lent(KEY)).isEmpty();
+    assertThat(replica.store().staged(KEY)).isEmpty();
   }
 
   @Test

@@ -31,7 +31,7 @@ import io.github.serfhandler.cluster.status.ReasonQueries;
 import io.github.serfhandler.config.ConfigIndex;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.LentVersion;
+import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.metadata.CatalogMetadata;
 import io.github.serfhandler.config.metadata.MetadataWatcher;
@@ -959,7 +959,7 @@ class ConsulApiTest {
     await().until(() -> get("/v1/kv/shop/limits?raw").body().contains("5"));
     Update next =
         Update.of(new Key("shop", "limits"), 2, JsonValue.parse("{\"rate\":6}").asObject());
-    store.stage(next, new LentVersion(next.version(), 1, "0abc", "web1"));
+    store.stage(next, new StagedVersion(next.version(), 1, "0abc", "web1"));
     api.configurationChanged();
     await().until(() -> get("/v1/kv/shop/limits?raw").body().contains("6"));
     long index = index(get("/v1/kv/shop/limits"));

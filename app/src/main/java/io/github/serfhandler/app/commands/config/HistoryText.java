@@ -4,7 +4,7 @@ import io.github.serfhandler.cluster.rollout.RollbackMarker;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Entry;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.LentVersion;
+import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
@@ -43,9 +43,9 @@ final class HistoryText {
       throws InterruptedException {
     List<String> lines = new ArrayList<>();
     Version newest = history.get(0).version();
-    Optional<LentVersion> staged = store.lent(key);
+    Optional<StagedVersion> staged = store.staged(key);
     long marked = RollbackMarker.last(store, key, newest);
-    if (marked > staged.map(LentVersion::version).orElse(newest).number()) {
+    if (marked > staged.map(StagedVersion::version).orElse(newest).number()) {
       lines.add("version %d is not listed: %s".formatted(marked, rolledBack("")));
     }
     staged.ifPresent(

@@ -9,7 +9,7 @@ import io.github.serfhandler.cluster.rollout.BatchQuery;
 import io.github.serfhandler.config.ConfigStatus;
 import io.github.serfhandler.config.ConfigStore;
 import io.github.serfhandler.config.Key;
-import io.github.serfhandler.config.LentVersion;
+import io.github.serfhandler.config.StagedVersion;
 import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.UpdateResult;
 import io.github.serfhandler.config.Version;
@@ -225,7 +225,7 @@ class LocalCommandsTest {
     Update bad = Update.of(key, 14, json("{'port': 1}"));
     ConfigStore store =
         new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {});
-    store.stage(bad, new LentVersion(bad.version(), 1, "1a", "node1"));
+    store.stage(bad, new StagedVersion(bad.version(), 1, "1a", "node1"));
     assertThat(run("history", "shop", "db").err())
         .isEqualTo("version 14 is not listed: it is staged by a rolling update in progress\n");
 
@@ -450,7 +450,7 @@ class LocalCommandsTest {
   void doesNotMistakeAStagedVersionForAnEdit() throws InterruptedException {
     Update next = Update.of(new Key("shop", "db"), 14, json("{'a': 1}"));
     new ConfigStore(conf, new FileStore(CLOCK, notice -> {}), CLOCK, 10, notice -> {})
-        .stage(next, new LentVersion(next.version(), 1, "0abc", "web1"));
+        .stage(next, new StagedVersion(next.version(), 1, "0abc", "web1"));
     assertThat(run("get", "shop", "db").err()).contains("has staged a newer version");
     run("restore", "shop", "db").assertFailed(1, "not a local edit", "config rollback shop db");
   }

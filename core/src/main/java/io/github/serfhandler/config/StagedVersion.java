@@ -13,25 +13,25 @@ import java.util.Set;
  * @param fault why this content must not be retried automatically; empty if it may be retried
  * @param brokenBefore what was already unhealthy on this node before the version was staged
  */
-public record LentVersion(
+public record StagedVersion(
     Version version,
     int batch,
     String position,
     String from,
     String fault,
     Set<String> brokenBefore) {
-  public LentVersion {
+  public StagedVersion {
     brokenBefore = Set.copyOf(brokenBefore);
   }
 
   /** Creates a staged version with no fault and no pre-existing failures. */
-  public LentVersion(Version version, int batch, String position, String from) {
+  public StagedVersion(Version version, int batch, String position, String from) {
     this(version, batch, position, from, "", Set.of());
   }
 
   /** Returns a copy with the failures that existed before the version was staged. */
-  public LentVersion after(Set<String> broken) {
-    return new LentVersion(version, batch, position, from, fault, broken);
+  public StagedVersion after(Set<String> broken) {
+    return new StagedVersion(version, batch, position, from, fault, broken);
   }
 
   /** Returns whether the node has rolled the version back and will never stage it again. */
@@ -40,7 +40,7 @@ public record LentVersion(
   }
 
   /** Returns a copy that is marked as rolled back, with the given fault. */
-  public LentVersion returned(String why) {
-    return new LentVersion(version, 0, position, from, why, brokenBefore);
+  public StagedVersion returned(String why) {
+    return new StagedVersion(version, 0, position, from, why, brokenBefore);
   }
 }

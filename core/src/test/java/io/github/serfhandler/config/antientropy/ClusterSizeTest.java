@@ -20,10 +20,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and that both match the documented limits: a change reaches all nodes despite message loss within
  * a few rounds and with few messages, for any number of nodes.
  */
-class FleetSizeTest {
+class ClusterSizeTest {
   private static final Path FILE = Path.of("..", "docs", "convergence.csv");
   private static final String COMMAND =
-      "./test FleetSizeTest -Dregenerate && scripts/convergence-plot";
+      "./test ClusterSizeTest -Dregenerate && scripts/convergence-plot";
 
   /**
    * The cluster sizes in the CSV file. The larger sizes take most of a minute to simulate and are
@@ -48,10 +48,10 @@ class FleetSizeTest {
   @BeforeAll
   static void regenerate() throws IOException {
     if (System.getProperty("regenerate") != null) {
-      Stream<String> lines = IntStream.of(SIZES).mapToObj(nodes -> FleetSize.of(nodes).line());
+      Stream<String> lines = IntStream.of(SIZES).mapToObj(nodes -> ClusterSize.of(nodes).line());
       Files.writeString(
           FILE,
-          Stream.concat(Stream.of(FleetSize.COLUMNS), lines)
+          Stream.concat(Stream.of(ClusterSize.COLUMNS), lines)
               .collect(Collectors.joining("\n", "", "\n")));
     }
   }
@@ -60,13 +60,13 @@ class FleetSizeTest {
   @ValueSource(ints = {10, 50, 100})
   @Tag("slow")
   void theFileHasTheFiguresOfTheSimulation(int nodes) throws IOException {
-    assertThat(read()).as("Regenerate it: %s", COMMAND).contains(FleetSize.of(nodes).line());
+    assertThat(read()).as("Regenerate it: %s", COMMAND).contains(ClusterSize.of(nodes).line());
   }
 
   @Test
   void allSizesStayWithinTheDocumentedLimits() throws IOException {
     List<String> lines = read();
-    assertThat(lines).hasSize(1 + SIZES.length).first().isEqualTo(FleetSize.COLUMNS);
+    assertThat(lines).hasSize(1 + SIZES.length).first().isEqualTo(ClusterSize.COLUMNS);
     for (int i = 0; i < SIZES.length; i++) {
       String line = lines.get(i + 1);
       double[] figures = Stream.of(line.split(",")).mapToDouble(Double::parseDouble).toArray();
@@ -81,7 +81,7 @@ class FleetSizeTest {
   }
 
   private static int column(String name) {
-    return List.of(FleetSize.COLUMNS.split(",")).indexOf(name);
+    return List.of(ClusterSize.COLUMNS.split(",")).indexOf(name);
   }
 
   private static List<String> read() throws IOException {

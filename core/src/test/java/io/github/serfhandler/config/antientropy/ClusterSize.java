@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
  * @param round the length of a round in seconds, which is the shortest interval of TrickleTimer at
  *     that cluster size
  */
-record FleetSize(int nodes, double round, List<Run> runs) {
+record ClusterSize(int nodes, double round, List<Run> runs) {
   /**
    * The CSV header for {@link #line}. Message counts are totals for the cluster, except in the
    * per-node column.
@@ -48,10 +48,10 @@ record FleetSize(int nodes, double round, List<Run> runs) {
    */
   record Run(double seconds, long messages, double untilQuiet, double idle, double idleLossy) {}
 
-  static FleetSize of(int nodes) {
+  static ClusterSize of(int nodes) {
     ResponseDelays delays = ResponseDelays.of(AntiEntropySettings.DEFAULT, nodes, new Random(1));
     List<Run> runs = IntStream.range(0, RUNS).mapToObj(run -> run(nodes, run)).toList();
-    return new FleetSize(nodes, (double) delays.imin() / SECOND, runs);
+    return new ClusterSize(nodes, (double) delays.imin() / SECOND, runs);
   }
 
   private static Run run(int nodes, int number) {
