@@ -47,7 +47,11 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
             .anyMatch(one -> !one.unreachable().isEmpty() || !one.allZones().retained().isEmpty());
     for (Node node : after.nodes()) {
       Node old = before.node(node.name()).orElse(null);
-      if (old != node) {
+      if (before.lost().containsKey(node.name())
+          && !after.lost().containsKey(node.name())
+          && node.status() == MemberStatus.ALIVE) {
+        add(Kind.JOINED, node, "rejoined");
+      } else if (old != node) {
         describeNode(old, node);
       }
       // Other nodes decide whether an instance that is down fails open.

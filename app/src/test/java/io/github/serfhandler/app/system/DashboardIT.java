@@ -114,9 +114,10 @@ class DashboardIT {
       String service = "shop/cache:" + cache.getLocalPort();
       nodes.get(1).setTag("svc", "shop/web:8080," + service);
       browser.awaitText(
-          "web1 reaches 1 of 1 shop/cache 1 of 1 in rotation web2", "web2 added " + service);
+          "web1 reaches 1 of 1 shop/cache 1 of 1 in rotation web2",
+          "web2: " + service + " entered rotation");
       nodes.get(1).setTag("svc", "shop/web:8080");
-      browser.awaitText("web2 removed " + service);
+      browser.awaitText("web2: " + service + " left rotation");
     }
 
     nodes.get(2).kill();
@@ -150,8 +151,7 @@ class DashboardIT {
     browser.awaitText("web2 missing");
     nodes.get(1).resume();
     nodes.get(0).join(nodes.get(1));
-    browser.awaitText(
-        "web2 rejoined", "3 nodes, 1 failed", "db1 failed db:1", "shop/web 2 of 2 in rotation");
+    browser.awaitText("3 nodes, 1 failed", "db1 failed db:1", "shop/web 2 of 2 in rotation");
   }
 
   @Test

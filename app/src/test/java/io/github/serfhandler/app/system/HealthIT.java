@@ -198,8 +198,8 @@ class HealthIT {
           assertThat(why.status()).isEqualTo(1);
           assertThat(why.out())
               .startsWith("shop/jobs:9 on a1 is out of rotation: drained since 2")
-              .endsWith(
-                  "To put it back into rotation, run on a1: serf-handler undrain shop/jobs\n");
+              .contains("To put it back into rotation, run on a1: serf-handler undrain shop/jobs\n")
+              .containsPattern("(?s)Last changes.*a1: shop/jobs:9 .* rotation: ");
         });
     Waiting.until(
         "the reasons",
