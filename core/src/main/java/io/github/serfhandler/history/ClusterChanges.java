@@ -138,7 +138,12 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
 
   private void describeInstances(String node, Map<String, State> old, Map<String, State> now) {
     String arrival = before.node(node).isPresent() ? "it was registered" : "its node has joined";
-    String removal = after.node(node).isPresent() ? "was deregistered" : "is gone with its node";
+    boolean wasAlive =
+        before.node(node).filter(one -> one.status() == MemberStatus.ALIVE).isPresent();
+    String removal =
+        after.node(node).isEmpty()
+            ? "is gone with its node"
+            : wasAlive ? "was deregistered" : "is not announced; its node has probably restarted";
     old.forEach(
         (key, state) -> {
           if (!now.containsKey(key)) {

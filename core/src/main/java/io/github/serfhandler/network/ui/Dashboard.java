@@ -35,7 +35,7 @@ public final class Dashboard implements AutoCloseable {
   /**
    * The settings of the dashboard. Immutable.
    *
-   * @param monitor the name of the cluster; empty if it has none
+   * @param cluster the name of the cluster; empty if it has none
    * @param isSigned whether this node accepts only signed configuration
    * @param showsContents whether the page may show configuration values
    * @param plainFiles the files that are written without a check or a reload
