@@ -36,6 +36,9 @@ import java.util.stream.Collectors;
  * History}. It outlasts a reload. Only {@link #stored} is thread-safe; none of the methods blocks.
  */
 public final class ChangeRecorder {
+  /** The {@link Change#instance} of a failed reload. It is stored, so it must not change. */
+  public static final String RELOAD_FAILED = "could not be reloaded";
+
   /** While the disk hangs, further snapshots are skipped, and the next one shows their result. */
   private static final int MAX_SNAPSHOTS = 32;
 
@@ -44,6 +47,9 @@ public final class ChangeRecorder {
   /** The problems whose reasons can quote a configuration value. */
   private static final Set<Problem.Kind> QUOTING =
       EnumSet.of(Problem.Kind.FILE, Problem.Kind.CONFIG, Problem.Kind.HANDLER);
+
+  private static final Set<ProblemCode> RECORDED_ELSEWHERE =
+      EnumSet.of(ProblemCode.ROLLOUT_ROLLED_BACK, ProblemCode.NODE_ISOLATED);
 
   private final History history;
   private final String started;
@@ -103,7 +109,7 @@ public final class ChangeRecorder {
   public void problems(List<Problem> own) {
     Map<String, Problem> next = new LinkedHashMap<>();
     own.stream()
-        .filter(one -> !one.isNote() && one.code() != ProblemCode.ROLLOUT_ROLLED_BACK)
+        .filter(one -> !one.isNote() && !RECORDED_ELSEWHERE.contains(one.code()))
         .forEach(one -> next.putIfAbsent(one.text(), one));
     problems.forEach(
         (text, one) -> {
@@ -131,7 +137,7 @@ public final class ChangeRecorder {
   /** Records reloads and failed handlers, even if a retry has succeeded since. */
   public void work(List<GroupStatus> files, List<HandlerStatus> handlers) {
     for (GroupStatus group : files) {
-      count(group.name(), "could not be reloaded", group.counters().reloadsFailed(), group.cause());
+      count(group.name(), RELOAD_FAILED, group.counters().reloadsFailed(), group.cause());
       count(group.name(), "was reloaded", group.counters().reloads(), "");
       count(group.name(), "was updated without a reload", group.counters().liveUpdates(), "");
     }
@@ -175,13 +181,26 @@ public final class ChangeRecorder {
             ? " was deleted"
             : version.number() == 1 ? " was added" : " was changed to version " + version.number();
     try {
-      return store.history(key).stream()
+      List<Entry> entries = store.history(key);
+      String restored =
+          entries.stream()
+              .map(Entry::version)
+              .filter(
+                  old ->
+                      !old.deleted()
+                          && old.number() < version.number()
+                          && old.hasContentOf(version))
+              .findFirst()
+              .map(old -> " (the content of version " + old.number() + ")")
+              .orElse("");
+      return entries.stream()
           .filter(entry -> entry.version().equals(version) && entry.time().compareTo(started) >= 0)
           .findFirst()
           .filter(entry -> !version.equals(versions.put(key, version)))
           .map(
               entry ->
                   what
+                      + restored
                       + entry.authorship().describe()
                       + (entry.isFromStore()
                           ? " in " + entry.origin().substring(Entry.STORE.length())

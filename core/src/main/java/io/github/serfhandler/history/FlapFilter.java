@@ -79,7 +79,8 @@ final class FlapFilter {
   private void release(Series series) {
     Change last = series.latest;
     if (last != null) {
-      String count = series.held == 1 ? "" : "; flapping: the last of " + series.held + " changes";
+      String label = last.kind() == Kind.HEALTH ? "; flapping: " : "; ";
+      String count = series.held == 1 ? "" : label + "the last of " + series.held + " changes";
       next.accept(last.during(series.heldSince, last.text() + count));
     }
     series.latest = null;

@@ -124,6 +124,11 @@ public final class HistoryFiles {
     return damaged;
   }
 
+  /** Returns whether the disk is full, so that the latest changes may be missing. */
+  public boolean isDiskFull() {
+    return folder.toFile().getTotalSpace() > 0 && folder.toFile().getUsableSpace() == 0;
+  }
+
   /** Returns when the daemon was last known to run; 0 if there is no history. */
   public long lastSeen() throws IOException {
     return newest().toFile().lastModified();

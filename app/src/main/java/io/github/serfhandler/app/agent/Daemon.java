@@ -25,6 +25,7 @@ import io.github.serfhandler.exec.SelfRestart;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
+import io.github.serfhandler.history.Change;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.network.metrics.Metrics;
 import io.github.serfhandler.problem.OutOfMemory;
@@ -280,6 +281,7 @@ public final class Daemon {
     }
     if (!plan.note().isEmpty()) {
       LOG.log(Level.INFO, plan.note());
+      state.history().add(Change.Kind.AGENT, "settings", plan.note());
     }
     return running;
   }

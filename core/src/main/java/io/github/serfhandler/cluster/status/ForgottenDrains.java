@@ -41,7 +41,7 @@ final class ForgottenDrains {
         if (one.down()) {
           reasons
               .of(one.product(), one.service(), node.instance(one))
-              .ifPresent(reason -> named.put(one.product() + "/" + one.service(), reason));
+              .ifPresent(reason -> named.put(NamedInstance.drainName(node, one), reason));
         } else if (one.metadata().listing().entries().size() > 1) {
           NamedInstance.of(node.name(), one).forEach(id -> named.put(id.name(), id.reason()));
         }

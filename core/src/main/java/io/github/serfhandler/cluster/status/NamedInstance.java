@@ -1,6 +1,7 @@
 package io.github.serfhandler.cluster.status;
 
 import io.github.serfhandler.catalog.Listing;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
@@ -23,6 +24,21 @@ public record NamedInstance(String id, String name, Reason reason) {
       named.add(new NamedInstance(one.id(), name, entries.size() > 1 ? reason(one) : Reason.NONE));
     }
     return named.size() == 1 && named.get(0).id.equals(service.service()) ? List.of() : named;
+  }
+
+  /** Returns the argument for {@code undrain}: the instance's name if its siblings are not down. */
+  public static String drainName(Node node, ServiceRegistration service) {
+    List<NamedInstance> ids = of(node.name(), service);
+    boolean isSingledOut =
+        ids.size() == 1
+            && ids.get(0).name.matches("\\w[\\w.-]*")
+            && node.services().stream()
+                .anyMatch(
+                    one ->
+                        !one.down()
+                            && one.product().equals(service.product())
+                            && one.service().equals(service.service()));
+    return isSingledOut ? ids.get(0).name : service.product() + "/" + service.service();
   }
 
   private static Reason reason(Listing.Entry entry) {

@@ -13,6 +13,7 @@ import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
+import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.history.Change;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.history.HistoryFiles;
@@ -116,14 +117,20 @@ public final class HistoryCommand {
     if (invocation.value(Rows.FORMAT) && !invocation.value(FOLLOW)) {
       invocation.out().println(printed == 0 ? "[]" : "\n]");
     }
-    files.damaged().forEach(file -> invocation.warn("skipped the damaged lines of " + file));
+    warnIfIncomplete();
     agent.status(ProblemList.STATUS_FILE, List.<Problem>of(), ProblemList::parse).stream()
         .filter(one -> one.code() == ProblemCode.HISTORY_NOT_SAVED)
         .forEach(one -> invocation.warn(one.toString()));
     if (seen == 0) {
       invocation.warn("there is no history in " + files + "; serf-handler agent records it");
     } else if (!topic.hasMatched()) {
-      invocation.note("no matching change is recorded for this period");
+      String names = String.join(" on ", invocation.arguments());
+      invocation.note(
+          "no change%s is recorded%s%s"
+              .formatted(
+                  names.isEmpty() ? "" : " of " + SafeText.escape(names),
+                  since == 0 ? "" : " from " + time(since),
+                  until == Long.MAX_VALUE ? "" : " until " + time(until)));
     } else if (from.isEmpty() && printed >= WITHOUT_SINCE) {
       invocation.note(
           "these are the last " + WITHOUT_SINCE + " changes; for earlier ones, add --since");
@@ -147,8 +154,16 @@ public final class HistoryCommand {
         invocation.out().println("\nLast changes (for more, run serf-handler history):");
         print(last);
       }
+      warnIfIncomplete();
     } catch (IOException e) {
       invocation.warn("cannot read the history: " + FailedException.describe(e));
+    }
+  }
+
+  private void warnIfIncomplete() {
+    files.damaged().forEach(file -> invocation.warn("skipped the damaged lines of " + file));
+    if (files.isDiskFull()) {
+      invocation.warn("the disk of " + files + " is full, so the latest changes may be missing");
     }
   }
 

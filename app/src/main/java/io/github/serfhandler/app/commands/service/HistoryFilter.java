@@ -2,17 +2,20 @@ package io.github.serfhandler.app.commands.service;
 
 import io.github.serfhandler.history.Change;
 import io.github.serfhandler.history.Change.Kind;
+import io.github.serfhandler.history.ChangeRecorder;
 import java.util.function.Predicate;
 
 /**
  * Selects the changes of a service, container, key or node, and those that can explain them: the
- * configuration, the mass-loss guard, and the periods without a daemon. Not thread-safe.
+ * configuration, failed reloads, the mass-loss guard, and the periods without a daemon. Not
+ * thread-safe.
  */
 final class HistoryFilter implements Predicate<Change> {
   private final String name;
   private final String node;
   private final String product;
   private final String withoutProduct;
+  private final String asProduct;
   private final String inText;
   private boolean hasMatched;
 
@@ -22,6 +25,7 @@ final class HistoryFilter implements Predicate<Change> {
     this.node = node;
     this.product = name.substring(0, name.indexOf('/') + 1);
     this.withoutProduct = "/" + name;
+    this.asProduct = name + "/";
     this.inText = !name.contains(":") ? "" : (product.isEmpty() ? "/" : " ") + name + " ";
   }
 
@@ -32,6 +36,7 @@ final class HistoryFilter implements Predicate<Change> {
     return matches
         || switch (one.kind()) {
           case AGENT, GUARD -> true;
+          case FILE -> one.instance().equals(ChangeRecorder.RELOAD_FAILED);
           case CONFIG, ROLLOUT -> one.subject().startsWith(product);
           case JOINED, FAILED, LEFT -> !node.isEmpty() && one.node().equals(node);
           default -> one.subject().equals("serf_unavailable");
@@ -39,13 +44,14 @@ final class HistoryFilter implements Predicate<Change> {
   }
 
   boolean isOfInstance(Change one) {
-    return one.kind() == Kind.HEALTH && isNamed(one);
+    return (one.kind() == Kind.HEALTH || one.kind() == Kind.ZONE) && isNamed(one);
   }
 
   private boolean isNamed(Change one) {
     return (node.isEmpty() || one.node().isEmpty() || one.node().equals(node))
         && (one.subject().equals(name)
             || one.subject().endsWith(withoutProduct)
+            || one.subject().startsWith(asProduct)
             || one.instance().equals(name)
             || (!inText.isEmpty() && one.text().contains(inText)));
   }

@@ -16,7 +16,6 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Reason;
 import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.service.DownReasons;
-import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Names;
 import java.time.temporal.ChronoUnit;
@@ -200,7 +199,12 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
           "its health is unknown: serf-handler does not respond on " + node.name(),
           "check the daemon on " + node.name() + ": systemctl status serf-handler");
     } else if (!service.down()) {
-      return condition(Result.OK, "service", service + " is " + InstanceState.HEALTHY.word(), "");
+      String warning =
+          service.metadata().isWarning()
+              ? ", but a check warns: " + service.decodedReason().text()
+              : "";
+      return condition(
+          Result.OK, "service", service + " is " + InstanceState.HEALTHY.word() + warning, "");
     }
     Optional<Reason> reported = known.reasons.of(service.product(), service.service(), instance);
     Reason why =
@@ -235,7 +239,7 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
       return "to put it back into rotation, run"
           + there
           + "serf-handler undrain "
-          + ServiceTags.withoutPort(service.toString());
+          + NamedInstance.drainName(node, service);
     } else if (reason.code() == Code.SET_BY_HAND) {
       return "remove it from the Serf agent's configuration, then run"
           + there
