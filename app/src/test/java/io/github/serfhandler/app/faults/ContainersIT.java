@@ -207,7 +207,7 @@ class ContainersIT {
         .hasSize(2)
         .doesNotHaveDuplicates();
     cluster.awaitProblem("route_conflict", "the container blog", "payroll on docker1");
-    Host.Output why = cluster.host().command("why", "blog", Waiting.PATIENT);
+    Host.Output why = cluster.host().command("why", "blog");
     assertThat(why.out()).contains("on docker1 (blog)").doesNotContain("(payroll)");
 
     cluster.docker().run("rm", "--force", "payroll");

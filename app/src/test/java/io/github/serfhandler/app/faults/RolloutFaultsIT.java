@@ -13,12 +13,14 @@ import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -47,6 +49,8 @@ class RolloutFaultsIT {
    * plus two for each batch.
    */
   private static final int SILENCE_MINUTES = 7;
+
+  private static final Duration JUMP_INTERVAL = Duration.ofSeconds(20);
 
   @RegisterExtension static final SerfCluster SERF = SerfCluster.create();
   @RegisterExtension static final Programs PROGRAMS = new Programs();
@@ -179,12 +183,15 @@ class RolloutFaultsIT {
    */
   private static boolean assertEqual(PackagedProgram command, int before) {
     boolean isPublished = command.status() == 0;
-    if (!isPublished) {
-      passSilence(nodes);
-    }
+    AtomicLong nextJump = new AtomicLong(System.nanoTime());
     Waiting.until(
         "the same version on all nodes",
         () -> {
+          // Gossip can deliver the command's last query after a jump, which restarts the timeout.
+          if (!isPublished && System.nanoTime() - nextJump.get() >= 0) {
+            passSilence(nodes);
+            nextJump.set(System.nanoTime() + JUMP_INTERVAL.toNanos());
+          }
           assertThat(nodes.stream().map(RolloutFaultsIT::used).distinct()).hasSize(1);
           Run status =
               Run.of("config", "status", "p", "db", "--rpc-addr=" + nodes.get(0).rpcAddr());
