@@ -166,6 +166,11 @@ final class Host {
     return new ConfDir(folder.resolve("conf"));
   }
 
+  /** Returns a path at which the test sees a file on one of the machine's own mounts. */
+  Path seen(String file) {
+    return enclosure.seen(folder.resolve(file));
+  }
+
   /** Returns the service {@code serf}. */
   Unit serf() {
     return serf;

@@ -17,11 +17,15 @@ final class LiveHeap {
 
   /** Returns the KiB of all reachable objects: {@code jcmd} collects garbage before it counts. */
   static long kib(PackagedProgram program) throws IOException {
+    return kib(program.process().pid());
+  }
+
+  static long kib(long pid) throws IOException {
     Process jcmd =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
                 "-J-Dsun.tools.attach.attachTimeout=60000",
-                String.valueOf(program.process().pid()),
+                String.valueOf(pid),
                 "GC.class_histogram")
             .redirectErrorStream(true)
             .start();
