@@ -2,7 +2,9 @@ package io.github.serfhandler.service;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Instance;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.json.JsonObject;
@@ -48,6 +50,19 @@ public record DownReasons(Map<String, Map<String, Reason>> byNode) {
     return answer == null || (answer.code() == Code.DRAINED && recorded.code() == Code.DRAINED)
         ? Optional.of(recorded).filter(reason -> !reason.isEmpty())
         : Optional.of(answer);
+  }
+
+  /** Returns the reasons of all instances that are down, as {@link #of} selects them. */
+  public DownReasons withRecords(Catalog catalog) {
+    Map<String, Map<String, Reason>> all = new TreeMap<>();
+    for (Node node : catalog.nodes()) {
+      for (ServiceRegistration one : node.down()) {
+        of(one.product(), one.service(), node.instance(one))
+            .ifPresent(
+                why -> all.computeIfAbsent(node.name(), any -> new TreeMap<>()).put(key(one), why));
+      }
+    }
+    return new DownReasons(all);
   }
 
   /** Returns one attribute of the reasons, such as their text, as an object for each node. */

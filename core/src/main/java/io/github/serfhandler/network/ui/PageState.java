@@ -218,7 +218,8 @@ final class PageState implements AutoCloseable {
     sections.put("uses", ServiceSections.uses(monitor.uses()));
     sections.putAll(local.collect());
     if (snapshot != null) {
-      DownReasons why = monitor.reasons().reasons(snapshot.catalog());
+      DownReasons why =
+          monitor.reasons().reasons(snapshot.catalog()).withRecords(snapshot.catalog());
 
       sections.put("reasons", new Section(why, out -> why.json(Reason::text).writeTo(out)));
       sections.put(

@@ -14,7 +14,7 @@ const TARGETS = {
 }
 
 const Linked = ({ text, kind, about }) =>
-  about && TARGETS[kind] ? html`<a href=${link(TARGETS[kind], about)}>${safe(text)}</a>` : html`<span>${safe(text)}</span>`
+  about && TARGETS[kind] ? html`<a href=${link(TARGETS[kind], about)}>${explanation(text)}</a>` : html`<span>${explanation(text)}</span>`
 
 /** The nodes that a problem affects. */
 const Nodes = ({ names }) => {

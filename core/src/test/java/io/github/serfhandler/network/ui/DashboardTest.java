@@ -426,6 +426,18 @@ class DashboardTest {
   }
 
   @Test
+  void showsTheReasonInAServiceRecordWithoutAResponse() throws Exception {
+    answerQueries("services_down", Map.of("b", "{}"));
+    Catalog members =
+        Catalog.of(
+            List.of(member("a", ALIVE), member("b", ALIVE, "svc=shop/web:80", "down=shop/web")));
+    Node node = members.nodes().get(1).with(one -> one.withReason("drained since noon"));
+    show(members.with(List.of(node)));
+    assertThat(first().required("reasonCodes").compact())
+        .isEqualTo("{\"b\":{\"shop/web:80\":\"DRAINED\"}}");
+  }
+
+  @Test
   void keepsNodesThatARestartedAgentDoesNotKnow() throws Exception {
     show(member("a", ALIVE), member("b", ALIVE, WEB), member("c", FAILED, "svc=shop/db:1"));
     JsonValue state = first();
