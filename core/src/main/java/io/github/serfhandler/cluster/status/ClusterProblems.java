@@ -425,7 +425,7 @@ public final class ClusterProblems {
   }
 
   /** Returns the problem for a service that is down on every alive node. */
-  private static Problem out(String name, Service service, RotationCount count) {
+  private Problem out(String name, Service service, RotationCount count) {
     Set<String> nodes = new TreeSet<>(service.failed);
     nodes.addAll(service.reasons.keySet());
     String reason =
@@ -438,13 +438,16 @@ public final class ClusterProblems {
         service.isInUse()
             ? Problem.warning(ProblemCode.SERVICE_DRAINED, drainedText(List.of(name)))
             : Problem.critical(ProblemCode.SERVICE_DOWN, outText(List.of(name)));
+    List<String> whole = new ArrayList<>(service.reasons.keySet());
+    whole.removeIf(node -> snapshot.node(node).filter(NamedInstance::mayBeNodeDrain).isEmpty());
+    String undrain =
+        whole.isEmpty()
+            ? UNDRAIN + " " + name
+            : "to end the drain, run on " + Names.of(whole) + ": serf-handler undrain";
     return problem
         .because(
             service.failed.isEmpty() ? reason : Names.of(service.failed) + " failed; " + reason)
-        .fix(
-            service.isDrained()
-                ? UNDRAIN + " " + name
-                : "for details, run: serf-handler why " + name)
+        .fix(service.isDrained() ? undrain : "for details, run: serf-handler why " + name)
         .naming(name)
         .on(nodes);
   }

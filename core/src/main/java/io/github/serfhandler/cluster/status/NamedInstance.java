@@ -1,9 +1,12 @@
 package io.github.serfhandler.cluster.status;
 
+import static java.util.Comparator.comparing;
+
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.problem.Reason;
+import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,8 +44,21 @@ public record NamedInstance(String id, String name, Reason reason) {
     return isSingledOut ? ids.get(0).name : service.product() + "/" + service.service();
   }
 
+  /**
+   * Returns whether the whole node may be drained, in which case {@code undrain} rejects a name. A
+   * service record is explicit about that only for services with an ID.
+   */
+  public static boolean mayBeNodeDrain(Node node) {
+    return node.services().stream().allMatch(one -> one.decodedReason().code() == Code.DRAINED)
+        && node.services().stream()
+            .flatMap(one -> one.metadata().listing().entries().stream())
+            .allMatch(entry -> entry.checks().stream().anyMatch(Listing.Check::isOfNode));
+  }
+
   private static Reason reason(Listing.Entry entry) {
-    for (Listing.Check check : entry.checks()) {
+    List<Listing.Check> checks = new ArrayList<>(entry.checks()); // The ID's own drain comes first.
+    checks.sort(comparing(one -> one.isOfNode() || !one.type().equals(Listing.Check.MAINTENANCE)));
+    for (Listing.Check check : checks) {
       if (check.type().equals(Listing.Check.MAINTENANCE)) {
         // A full service record omits the output.
         return LegacyReasons.readDown(check.output().isEmpty() ? "drained" : check.output());

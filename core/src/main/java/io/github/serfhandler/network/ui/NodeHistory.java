@@ -49,7 +49,6 @@ final class NodeHistory {
       List<JsonValue> names = new ArrayList<>();
       for (ServiceRegistration service : node.services()) {
         for (NamedInstance one : NamedInstance.of(node.name(), service)) {
-
           names.add(JsonArray.ofTexts(List.of(service.toString(), one.name(), one.describe())));
         }
       }
@@ -64,6 +63,7 @@ final class NodeHistory {
           .put("products", JsonArray.ofTexts(node.products()))
           .put("services", JsonArray.ofTexts(services))
           .put("down", JsonArray.ofTexts(List.copyOf(down(node))))
+          .put("drained", !services.isEmpty() && NamedInstance.mayBeNodeDrain(node))
           .put("standby", JsonArray.ofTexts(standby))
           .put("tags", JsonArray.of(tags))
           .build();

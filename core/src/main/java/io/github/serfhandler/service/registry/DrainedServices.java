@@ -121,7 +121,7 @@ public record DrainedServices(Map<String, Drain> drains) {
 
   /**
    * Returns the drain of a service. If several apply, the result has the earliest start time and
-   * the first non-empty reason.
+   * the last non-empty reason, so that a drain of the node does not hide that of a service.
    *
    * @param owner the owner of the service; only drains by owners that may change it apply
    * @param products the node's products; an entry without a product refers to the first one
@@ -149,7 +149,7 @@ public record DrainedServices(Map<String, Drain> drains) {
             (one, other) ->
                 new Drain(
                     one.since.isBefore(other.since) ? one.since : other.since,
-                    one.reason.isEmpty() ? other.reason : one.reason,
+                    other.reason.isEmpty() ? one.reason : other.reason,
                     one.owner));
   }
 

@@ -111,7 +111,7 @@ final class Drains {
 
   /** Returns the drain that applies to a service; empty if the service is not drained. */
   Optional<Drain> of(Registration service) {
-    Optional<Drain> own = of(service.inCatalog(), service.owner()).or(() -> ofId(service));
+    Optional<Drain> own = ofId(service).or(() -> of(service.inCatalog(), service.owner()));
     return own.isPresent() || !service.isAnonymous()
         ? own
         : Optional.ofNullable(drained.drains().get(LocalServices.APPLICATIONS));

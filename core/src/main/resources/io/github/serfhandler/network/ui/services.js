@@ -102,7 +102,7 @@ export function InstanceDetails({ instance, children }) {
   const found = finding(isBroken || !why ? instance : { ...instance, word: isDrained ? explanation(why) : `${word}: ${explanation(why)}` })
   return html`<li><${Mark} of=${markOf(instance)}/> ${children}<${Names} of=${instance}/> <span class="address">${endpoint(instance)}</span>
     ${found && html`<p>${found}</p>`}
-    ${isDrained && html`<p class="remedy">To undrain it, run on ${node.name}: <${Command} text=${`serf-handler undrain ${service}`}/></p>`}
+    ${isDrained && html`<p class="remedy">To undrain it, run on ${node.name}: <${Command} text=${`serf-handler undrain${node.drained ? '' : ` ${service}`}`}/></p>`}
     <${Checks} node=${node} service=${text}/></li>`
 }
 

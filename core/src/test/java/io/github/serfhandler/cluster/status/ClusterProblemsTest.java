@@ -509,4 +509,21 @@ class ClusterProblemsTest {
                 + "; if the drain is no longer needed, run on that node: serf-handler undrain"
                 + " shop/web");
   }
+
+  @Test
+  void omitsTheServiceFromTheRemedyIfTheWholeNodeMayBeDrained() {
+    assertThat(remedies("down=shop/web,shop/api"))
+        .containsOnly("to end the drain, run on web1: serf-handler undrain");
+    assertThat(remedies("down=shop/api")).singleElement().asString().endsWith("undrain shop/api");
+  }
+
+  private List<String> remedies(String down) {
+    Catalog tags = Catalog.of(List.of(node(1, ALIVE, "svc=shop/web:80,shop/api:81", down)));
+    Node node =
+        tags.nodes().get(0).with(one -> one.withReason(one.down() ? "drained since noon" : ""));
+    Snapshot snapshot = new Snapshot("web1", tags.with(List.of(node)), View.EMPTY, Map.of());
+    ClusterProblems.Evidence evidence =
+        new ClusterProblems.Evidence(DownReasons.NONE, KnownNodes.NONE, Map.of());
+    return ClusterProblems.of(snapshot, evidence, 0).stream().map(Problem::remedy).toList();
+  }
 }

@@ -189,4 +189,21 @@ class InstanceDrainTest {
     assertThat(undrain("web").changed()).containsExactly("blog/web:3");
     assertThatThrownBy(() -> drain("x")).hasMessageContaining("has no service");
   }
+
+  @ParameterizedTest
+  @CsvSource({"1080, 2080", "0, 0"})
+  void aNodeDrainKeepsTheReasonOfAnId(int port, int otherPort) {
+    run("n1:a:0", "web", port);
+    run("n1:b:0", "web", otherPort);
+    services.drainer().setMaintenance("n1:a:0", true, "leak", Owner.OPERATOR);
+    services.drainer().drain(LocalServices.ALL, "kernel");
+    assertThat(services.services())
+        .map(one -> one.unmaskedReason().detail())
+        .containsExactly("leak", "kernel");
+    ServiceRegistration first = announced();
+    assertThat(
+            (port == 0 ? NamedInstance.of("n1", first).get(0).reason() : first.decodedReason())
+                .detail())
+        .isEqualTo("leak");
+  }
 }

@@ -238,8 +238,10 @@ public record WhyInstance(String name, List<String> names, List<Step> steps) {
     if (reason.code() == Code.DRAINED) {
       return "to put it back into rotation, run"
           + there
-          + "serf-handler undrain "
-          + NamedInstance.drainName(node, service);
+          + "serf-handler undrain"
+          + (NamedInstance.mayBeNodeDrain(node)
+              ? ""
+              : " " + NamedInstance.drainName(node, service));
     } else if (reason.code() == Code.SET_BY_HAND) {
       return "remove it from the Serf agent's configuration, then run"
           + there
