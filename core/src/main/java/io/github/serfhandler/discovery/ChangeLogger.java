@@ -9,7 +9,6 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
-import io.github.serfhandler.util.Names;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
@@ -33,8 +32,6 @@ public final class ChangeLogger implements SnapshotListener {
   public static final String STATUS_FILE = "status.json";
 
   private static final String STOPPED = "stopped";
-
-  private static final int MAX_SHOWN = 3;
 
   private final Logger log;
   private final Clock clock;
@@ -206,7 +203,7 @@ public final class ChangeLogger implements SnapshotListener {
         ? List.of()
         : List.of(
             Problem.critical(ProblemCode.FILE_OUTDATED, text)
-                .because(Names.of(failures, "; ", MAX_SHOWN)));
+                .because(failures.get(0) + (count == 1 ? "" : "; the log names the other files")));
   }
 
   /** Writes the status file if the status has changed, at most once a second. */

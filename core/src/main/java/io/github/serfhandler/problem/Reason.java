@@ -109,13 +109,14 @@ public record Reason(
     if (!verbatim.isEmpty()) {
       return verbatim + at;
     }
+    String note = detail.isEmpty() ? "" : ": " + detail;
     return switch (code) {
-      case DRAINED -> "drained since " + since + (detail.isEmpty() ? "" : ": " + detail);
+      case DRAINED -> "drained since " + since + note;
       case SET_BY_HAND -> "added to the Serf tag down manually";
       case AWAITING_CHECK -> "undrained; waiting for a passing check";
       case RETURNING -> "its checks pass again; it returns to rotation within seconds";
-      case CHECK_FAILED -> "check failed at " + since + ": " + detail;
-      case PORT_CLOSED -> "check failed at " + since + ": " + detail + " (it may be restarting)";
+      case CHECK_FAILED -> "check failed at " + since + note;
+      case PORT_CLOSED -> "check failed at " + since + note + " (it may be restarting)";
       case FAIL_OPEN -> subject + " stays in rotation because no instance is healthy (fail-open)";
       case UNREACHABLE -> consumer + " cannot reach " + subject + at + ": " + cause().text();
       case CONNECTING -> "connecting";

@@ -267,4 +267,14 @@ class ChangeLoggerTest {
     assertThat(status("state")).isEqualTo("\"stopped\"");
     assertThat(status("since")).isEqualTo("\"" + clock.instant() + "\"");
   }
+
+  @Test
+  void explainsOnlyTheFirstOfSeveralFailedFiles() throws IOException {
+    Files.createDirectory(folder.resolve("services.json"));
+    Files.createDirectory(folder.resolve("services.yml"));
+    pass(SELF);
+    assertThat(logger.problems().get(0).reason())
+        .containsOnlyOnce("cannot ")
+        .endsWith("; the log names the other files");
+  }
 }

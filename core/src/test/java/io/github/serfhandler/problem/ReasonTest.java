@@ -46,4 +46,9 @@ class ReasonTest {
     assertThat(Reason.NONE.text()).isEmpty();
     assertThat(Reason.verbatim(Code.DRAINED, "drained s...").text()).isEqualTo("drained s...");
   }
+
+  @Test
+  void omitsTheColonWithoutOutput() {
+    assertThat(Reason.since(Code.CHECK_FAILED, Instant.EPOCH, "").text()).endsWith("00Z");
+  }
 }
