@@ -1,11 +1,13 @@
 """Clusters of real processes. By default, each node has five services."""
 
 import base64
+import contextlib
 import json
 import os
 import pathlib
 import subprocess
 import sys
+import time
 import urllib.request
 from collections.abc import Iterable
 
@@ -14,6 +16,7 @@ from network import Loopback, Routed
 LAUNCHER = pathlib.Path(__file__).resolve().parents[2] / "serf-handler"
 SERVICES_PER_NODE = 5
 SERVICE_NAMES = 20
+CONVERGENCE_SECONDS = 300
 
 
 def services(node: int, prefix: str) -> list[dict]:
@@ -71,6 +74,28 @@ class Cluster:
         wanted = set(nodes)
         return [process for (node, _), process in self.processes.items() if node in wanted]
 
+    def cpu_millis(self) -> dict[int, int]:
+        """Returns the CPU time of each running process by its ID."""
+        times = {}
+        for process in self.processes.values():
+            if process.poll() is None:
+                fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
+                times[process.pid] = (int(fields[11]) + int(fields[12])) * 1000 // os.sysconf("SC_CLK_TCK")
+        return times
+
+    def converge(self, nodes: int) -> None:
+        """Waits until each of the first nodes shows the instances of exactly those nodes."""
+        deadline = time.monotonic() + CONVERGENCE_SECONDS
+        waiting = list(range(nodes))
+        while waiting:
+            with contextlib.suppress(OSError):  # The node has not started yet.
+                if self.shows(waiting[-1], nodes):
+                    waiting.pop()
+                    continue
+            if time.monotonic() > deadline:
+                sys.exit(f"n{waiting[-1]} does not show the instances of {nodes} nodes after {CONVERGENCE_SECONDS} s")
+            time.sleep(0.2)
+
     def kill(self, nodes: Iterable[int]) -> None:
         for process in self.of(nodes):
             process.kill()
@@ -78,7 +103,9 @@ class Cluster:
 
 
 class SerfHandler(Cluster):
-    """Serf agents and daemons with the settings that init and join write."""
+    """Serf agents and daemons with encryption, the peer port and the HTTP API."""
+
+    serf_settings: dict[str, object] = {}
 
     def tags(self, node: int) -> dict[str, str]:
         return {"products": "shop"}
@@ -98,6 +125,7 @@ class SerfHandler(Cluster):
             "retry_join": [self.address(0)] if node else [],
             "retry_interval": "1s",
             "tags": self.tags(node),
+            **self.serf_settings,
         }
         priority = ["nice", "-n", "-10"]  # As in the unit that init writes.
         self.start(node, "serf", *priority, "serf", "agent", "-config-file", self.write(node, "serf.json", settings))

@@ -22,8 +22,11 @@ def shell(script: str) -> None:
 class Loopback:
     """All nodes share the network namespace of this process."""
 
+    def __init__(self, subnet: int = 1) -> None:
+        self.subnet = subnet
+
     def address(self, node: int) -> str:
-        return f"127.1.{node // 200}.{node % 200 + 1}"
+        return f"127.{self.subnet}.{node // 200}.{node % 200 + 1}"
 
     def command(self, node: int, *command: str) -> list[str]:
         return list(command)

@@ -1,20 +1,13 @@
-"""Measures what DNS clients see when nodes are cut off, and prints one JSON object per figure for ./bench sites.
+"""Measures what DNS clients see when nodes are cut off.
 
-  sites.py FOLDER
-
-Each of 12 nodes runs a web server. Nine are in one zone, including Consul's servers, and three in another. The script
-runs itself in private namespaces, and therefore needs root. Consul is measured too if it is in the PATH.
+Each of 12 nodes runs a web server. Nine are in one zone, including Consul's servers, and three in another.
 """
 
 import concurrent.futures
 import contextlib
 import http.client
-import json
-import pathlib
 import random
-import shutil
 import socket
-import statistics
 import struct
 import subprocess
 import sys
@@ -24,16 +17,18 @@ from typing import NamedTuple
 
 from clusters import Cluster, Consul, SerfHandler
 from network import Routed, isolate
+from part import FOLDER, report, rounds
 
 NODES, LARGE_SITE, SMALL_SITE = range(12), range(9), range(9, 12)
 WEB_PORT, DNS_PORT = 8080, 8600
 CHECKS = [{"http": f"http://127.0.0.1:{WEB_PORT}/", "interval": "10s"}]
-FAULT_SECONDS = 60
-SETTLE_SECONDS = 10
+FAULT_SECONDS = rounds(15, 30)
+SETTLE_SECONDS = 8
 CONVERGENCE_SECONDS = 120
 TIMEOUT_SECONDS = 2
 REQUESTS_PER_SECOND = 10
-CRASHES = 5
+CRASHES = rounds(1, 5)
+LOST_MACHINES = LARGE_SITE[3 : rounds(4, 8)]  # None of them is a Consul server.
 
 
 class SerfHandlerSites(SerfHandler):
@@ -84,7 +79,6 @@ def responds(address: str) -> bool:
 
 
 class Request(NamedTuple):
-    node: int
     seconds_after_cut: float
     addresses: set[str]
     succeeded: bool
@@ -97,9 +91,7 @@ class Run:
         self.cluster, self.network, self.prefix = cluster, network, prefix
 
     def report(self, what: str, values: list[float], unit: str, goal: float | None = None) -> None:
-        row = {"group": "", "what": f"{self.prefix}{what}, 12 real nodes", "unit": unit, "n": len(values)}
-        figures = {"median": statistics.median(values), "p95": max(values), "max": max(values)}
-        print(json.dumps(row | figures | ({"limit": goal} if goal and not self.prefix else {})), flush=True)
+        report(f"{self.prefix}{what}, 12 real nodes", values, unit, None if self.prefix else goal)
 
     def start_web(self, node: int) -> None:
         empty = self.cluster.file(node, "www")
@@ -122,26 +114,40 @@ class Run:
         """Resolves the service on a node and tries the first address, without a cache or a retry."""
         self.network.enter(node)
         sent, addresses = time.monotonic(), resolve(self.network.address(node))
-        return Request(node, sent - cut, set(addresses), bool(addresses) and responds(addresses[0]))
+        return Request(sent - cut, set(addresses), bool(addresses) and responds(addresses[0]))
 
-    def partition(self, cut_off: range, clients: range) -> list[Request]:
-        """Sends requests during a partition at a steady rate, whether or not earlier ones have ended."""
+    def partition(self, clients: range) -> list[Request]:
+        """Cuts off nodes and sends requests from them at a steady rate, whether or not earlier ones have ended."""
         self.settle()
-        self.network.cut_off(cut_off)
+        self.network.cut_off(clients)
         cut, requests = time.monotonic(), []
         with concurrent.futures.ThreadPoolExecutor(2 * TIMEOUT_SECONDS * REQUESTS_PER_SECOND * len(clients)) as pool:
             for tick in range(FAULT_SECONDS * REQUESTS_PER_SECOND):
                 time.sleep(max(0, cut + tick / REQUESTS_PER_SECOND - time.monotonic()))
                 requests += [pool.submit(self.request, node, cut) for node in clients]
+        self.heal(clients)
+        return [request.result() for request in requests]
+
+    def heal(self, cut_off: Iterable[int]) -> None:
         self.network.heal()
         for node in cut_off:  # Without this, the nodes try to reconnect only every 30 s.
             subprocess.run(self.cluster.join_command(node), stdout=subprocess.DEVNULL, timeout=60, check=True)
-        return [request.result() for request in requests]
 
-    def report_side(self, name: str, side: range, requests: list[Request], goal: float | None = None) -> None:
-        """Reports what the clients on one side saw. The time is FAULT_SECONDS if DNS was wrong until the end."""
+    def lose(self, lost: int) -> float:
+        """Cuts off a node, and returns the seconds until it has left the DNS of three other nodes."""
+        self.settle()
+        self.network.cut_off([lost])
+        begin = time.monotonic()
+        for observer in SMALL_SITE:
+            self.await_dns(observer, set(NODES) - {lost})
+        seconds = time.monotonic() - begin
+        self.heal([lost])
+        return seconds
+
+    def report_side(self, name: str, side: range, goal: float | None = None) -> None:
+        """Cuts off a side and reports what its clients see. The time is FAULT_SECONDS if DNS is wrong until the end."""
         reachable = set(map(self.network.address, side))
-        own = [request for request in requests if request.node in side]
+        own = self.partition(side)
         wrong = [r.seconds_after_cut for r in own if not r.addresses or r.addresses - reachable]
         seconds = min(FAULT_SECONDS, max(wrong, default=0) + 1 / REQUESTS_PER_SECOND)
         self.report(f"{name}: until DNS has only reachable instances", [seconds], "s", goal)
@@ -152,12 +158,9 @@ class Run:
             self.start_web(node)
             self.cluster.boot(node)
             time.sleep(0.7)
-        # To the other nodes, a node that is cut off is a lost machine.
-        requests = self.partition(NODES[-1:], clients=NODES[-4:])
-        self.report_side("A machine is lost", NODES[:-1], requests)
-        self.report_side("One node is cut off", NODES[-1:], requests)
-        requests = self.partition(SMALL_SITE, clients=SMALL_SITE)
-        self.report_side("Three nodes are cut off", SMALL_SITE, requests, goal=30)
+        self.report("A machine is lost: until DNS has only reachable instances", list(map(self.lose, LOST_MACHINES)), "s")
+        self.report_side("One node is cut off", NODES[-1:])
+        self.report_side("Three nodes are cut off", SMALL_SITE, goal=30)
 
 
 def zone_failover(run: Run, cluster: SerfHandlerSites) -> None:
@@ -184,14 +187,14 @@ def zone_failover(run: Run, cluster: SerfHandlerSites) -> None:
 
 def main() -> None:
     isolate()
-    folder, network = pathlib.Path(sys.argv[1]), Routed(len(NODES))
-    cluster = SerfHandlerSites(folder / "serf-handler", network)
+    network = Routed(len(NODES))
+    cluster = SerfHandlerSites(FOLDER / "serf-handler", network)
     run = Run(cluster, network, "")
+    run.report("duration of a partition", [FAULT_SECONDS], "s")
     run.common_steps()
     zone_failover(run, cluster)
     cluster.kill(NODES)
-    if shutil.which("consul"):
-        Run(ConsulSites(folder / "consul", network), network, "Consul: ").common_steps()
+    Run(ConsulSites(FOLDER / "consul", network), network, "Consul: ").common_steps()
 
 
 if __name__ == "__main__":

@@ -45,7 +45,7 @@ final class ApiClient {
           throw e;
         }
       }
-      EtcdCluster.pause(Duration.ofMillis(50));
+      Watched.pause(Duration.ofMillis(50));
     }
   }
 
@@ -65,18 +65,6 @@ final class ApiClient {
     HttpResponse<String> response = http.send(change, BodyHandlers.ofString());
     if (response.statusCode() != 200) {
       throw new IOException(path + " failed: " + response.body());
-    }
-  }
-
-  /** Waits until the server's metrics show this number of waiting requests. */
-  void awaitWaiting(int requests) throws IOException, InterruptedException {
-    String metric = "serf_handler_http_waiting_requests " + requests + ".0";
-    long begin = System.nanoTime();
-    while (!http.send(request("/metrics"), BodyHandlers.ofString()).body().contains(metric)) {
-      if (System.nanoTime() - begin > TIMEOUT.toNanos()) {
-        throw new IOException("there are not " + requests + " waiting requests");
-      }
-      EtcdCluster.pause(Duration.ofMillis(100));
     }
   }
 }

@@ -4,114 +4,81 @@ import io.github.serfhandler.benchmarks.micro.HotPaths;
 import io.github.serfhandler.benchmarks.report.Machine;
 import io.github.serfhandler.benchmarks.report.Report;
 import io.github.serfhandler.json.JsonObject;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** Runs the benchmarks and prints each result with its goal. */
+/** Runs one part of {@code ./bench}, prints its results, and saves them if the part succeeds. */
 public final class Benchmarks {
   private Benchmarks() {}
 
-  /** One benchmark. */
-  private interface Step {
-    void run(Path folder, Report report) throws Exception;
-  }
-
   /**
-   * Returns all benchmarks by name, in order.
+   * Runs a part, and exits with status 1 if it fails or exceeds its timeout.
    *
-   * @param quick whether to return only those of a quick run
+   * @param args {@code quick} or {@code full}, the name of the part, its timeout in minutes, and
+   *     the file for the results
    */
-  private static Map<String, Step> all(boolean quick) {
-    Map<String, Step> all = new LinkedHashMap<>();
-    all.put("hot", (folder, report) -> new HotPaths(folder, report).run());
-    all.put("latency", (folder, report) -> new Latency(folder, report).run());
-    all.put("start", (folder, report) -> new Starts(folder, report).agent());
-    all.put("members", (folder, report) -> new Starts(folder, report).members());
-    all.put("event", (folder, report) -> new EventStart(folder, report).run());
-    all.put("deploy", (folder, report) -> new Deploy(folder, report).run());
-    all.put("idle", (folder, report) -> new AgentProcess(folder, report).idle());
-    all.put("churn", (folder, report) -> new AgentProcess(folder, report).churn());
-    all.put("files", (folder, report) -> new FilesFigures(folder, report).run());
-    all.put(
-        "fleet",
-        (folder, report) -> {
-          int nodes = report.rounds(5, 20);
-          new Propagation(folder, report, nodes, nodes).run();
-        });
-    all.put(
-        "changes",
-        (folder, report) -> {
-          new ChangeTimes(folder, report, 3).run();
-          new ChangeTimes(folder, report, report.rounds(5, 20)).run();
-        });
-    if (!quick) {
-      all.put("failover", (folder, report) -> new Failover(folder, report).run());
-      all.put(
-          "rollout",
-          (folder, report) -> {
-            new RolloutTime(folder, report, 3, report.rounds(1, 3), 60).run();
-            new RolloutTime(folder, report, 20, 1, Double.NaN).run();
-            new RolloutTime(folder, report, 40, 1, Double.NaN).run();
-          });
-      all.put("api", (folder, report) -> new ApiFigures(folder, report).run());
-      all.put("register", (folder, report) -> new RegistrationCost(folder, report).run());
-      all.put("containers", (folder, report) -> new ContainerFigures(folder, report).run());
-      all.put("scale", (folder, report) -> new Propagation(folder, report, 50, 5).run());
-      all.put("nodes", RealNodes::run);
-      all.put("sites", RealNodes::sites);
-      all.put("instances", (folder, report) -> new LargeCluster(folder, report).run());
-      all.put("config", (folder, report) -> new ConfigFigures(folder, report).run());
-      all.put("etcd", (folder, report) -> new EtcdFigures(folder, report).run());
-      all.put("peers", (folder, report) -> new Peers(folder, report).run());
-    }
-    return all;
-  }
-
-  /**
-   * Runs the benchmarks in the arguments.
-   *
-   * @param args {@code quick} or {@code full}, a folder for the results, and names of benchmarks;
-   *     without names all are run
-   */
-  public static void main(String[] args) throws Exception {
-    boolean quick = args[0].equals("quick");
-    Path results = Files.createDirectories(Path.of(args[1]));
-    List<String> names = new ArrayList<>(List.of(args).subList(2, args.length));
-    Map<String, Step> known = all(quick && names.isEmpty());
-    if (names.isEmpty()) {
-      names.addAll(known.keySet());
-    }
-    for (String name : names) {
-      if (!known.containsKey(name)) {
-        print("unknown benchmark: " + name + "; use " + String.join(", ", known.keySet()));
-        System.exit(2);
-      }
-    }
-    Report report = new Report(quick, Benchmarks::print);
+  public static void main(String[] args) throws IOException, InterruptedException {
+    String part = args[1];
     JsonObject machine = Machine.describe();
-    for (String name : names) {
-      Path folder = Files.createTempDirectory("serf-handler-benchmark");
-      report.begin(name);
-      try {
-        Objects.requireNonNull(known.get(name)).run(folder, report);
-      } finally {
-        delete(folder);
-        // Written after each benchmark, so that the results are kept if a later one fails.
-        Files.writeString(results.resolve("results.json"), report.json(machine).indented());
-      }
+    Report report = new Report(args[0].equals("quick"), Benchmarks::print);
+    Path folder = Files.createTempDirectory("serf-handler-benchmark");
+    FutureTask<JsonObject> results =
+        new FutureTask<>(
+            () -> {
+              run(part, folder, report);
+              return report.json(machine);
+            });
+    new Thread(results, part).start();
+    try {
+      JsonObject json = results.get(Long.parseLong(args[2]), TimeUnit.MINUTES);
+      Files.writeString(Path.of(args[3]), json.indented());
+    } catch (ExecutionException | TimeoutException e) {
+      String cause =
+          e instanceof TimeoutException ? "timeout of " + args[2] + " min" : e.getMessage();
+      print("%s failed: %s; see the logs in %s".formatted(part, cause, folder));
+      // Leftover nodes would distort the following parts.
+      ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+      System.exit(1);
     }
-    print(
-        report.missed() == 0
-            ? "all limits are kept; " + results.resolve("results.json")
-            : report.missed() + " limits are MISSED; " + results.resolve("results.json"));
+    delete(folder);
+    System.exit(0);
+  }
+
+  private static void run(String part, Path folder, Report report)
+      throws IOException, InterruptedException {
+    switch (part) {
+      case "failover" -> new Failover(folder, report).run();
+      case "changes" -> new ChangeTimes(folder, report, report.rounds(3, 20)).run();
+      case "instances" -> new LargeCluster(folder, report).run();
+      case "hot" -> new HotPaths(folder, report).run();
+      default -> runScript(part, folder, report);
+    }
+  }
+
+  /** Runs a script in {@code benchmarks/nodes}, which prints one JSON object per result. */
+  private static void runScript(String part, Path folder, Report report)
+      throws IOException, InterruptedException {
+    String file = "benchmarks/nodes/" + part + ".py";
+    Process script =
+        new ProcessBuilder(
+                "python3", "-B", file, folder.toString(), report.isQuick() ? "quick" : "full")
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
+    try (BufferedReader rows = script.inputReader(StandardCharsets.UTF_8)) {
+      rows.lines().forEach(report::addChild);
+    }
+    if (script.waitFor() != 0) {
+      throw new IOException(file + " exited with status " + script.exitValue());
+    }
   }
 
   private static void delete(Path folder) throws IOException {

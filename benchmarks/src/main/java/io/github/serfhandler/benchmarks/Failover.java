@@ -1,7 +1,6 @@
 package io.github.serfhandler.benchmarks;
 
 import com.sun.net.httpserver.HttpServer;
-import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.benchmarks.report.Figures;
 import io.github.serfhandler.benchmarks.report.Report;
 import io.github.serfhandler.testkit.FreePort;
@@ -32,12 +31,13 @@ import javax.naming.directory.InitialDirContext;
  * restart until DNS returns it again. Confined to one thread.
  *
  * <p>Each of ten services has an instance on both of two nodes, with an HTTP check at the default
- * interval of 10 s. If {@code consul} is in {@code PATH}, two Consul agents check the same
- * instances at the same time. A crash is simulated by closing the port of an HTTP server.
+ * interval of 10 s. Two Consul agents check the same instances at the same time. A crash is
+ * simulated by closing the port of an HTTP server.
  */
 final class Failover {
   private static final int SERVICES = 10;
   private static final int DNS_PORT = 8653;
+  private static final int CONSUL_DNS_PORT = 8600;
   private static final int CHECK_MILLIS = 10_000;
   private static final Duration POLL = Duration.ofMillis(20);
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -99,12 +99,7 @@ final class Failover {
       for (int service = 0; service < SERVICES; service++) {
         var unused = await(service, host, /* isReturned= */ true);
       }
-      // Measure before the crashes, so that both nodes have the same history.
-      new Load(report)
-          .of("serf-handler watching 10 ports", programs.get(0).pid())
-          .of("serf-handler with the same checks and no watch", programs.get(1).pid())
-          .idle();
-      for (int service = 0; service < report.rounds(3, SERVICES); service++) {
+      for (int service = 0; service < report.rounds(1, SERVICES); service++) {
         crashAndRestart(service, host);
       }
       print();
@@ -129,18 +124,13 @@ final class Failover {
     }
     String observer = nodes.get(1).host();
     for (SerfNode node : nodes) {
-      startDaemon(node, /* watches= */ !node.host().equals(observer));
+      startDaemon(node);
     }
     sides.add(new Side("", "serf", observer, DNS_PORT));
-    Optional<Path> consul = Executables.find("consul", System.getenv());
-    if (consul.isEmpty()) {
-      report.note("consul is not in PATH, so it was not measured");
-      return;
-    }
     for (SerfNode node : nodes) {
-      startConsul(consul.get(), node, nodes.get(0));
+      startConsul(node, nodes.get(0));
     }
-    sides.add(new Side("Consul: ", "consul", observer, ConsulNode.DNS_PORT));
+    sides.add(new Side("Consul: ", "consul", observer, CONSUL_DNS_PORT));
   }
 
   private void listen(InetSocketAddress address) throws IOException {
@@ -164,7 +154,7 @@ final class Failover {
     return services;
   }
 
-  private void startDaemon(SerfNode node, boolean watches) throws IOException {
+  private void startDaemon(SerfNode node) throws IOException {
     List<String> services =
         services("{name: shop/web%1$d, port: %2$d, checks: [{http: 'http://%3$s:%2$d/'}]}", node);
     Path settings =
@@ -176,23 +166,23 @@ final class Failover {
             "--config=" + settings,
             "--rpc-addr=" + node.rpcAddr(),
             "--conf-dir=" + folder.resolve(node.name()),
-            "--dns-listen=" + node.host() + ":" + DNS_PORT,
-            "--watch-ports=" + (watches ? "on" : "off")));
+            "--dns-listen=" + node.host() + ":" + DNS_PORT));
   }
 
-  private void startConsul(Path consul, SerfNode node, SerfNode server) throws IOException {
+  private void startConsul(SerfNode node, SerfNode server) throws IOException {
     List<String> services =
         services(
             "{\"name\": \"web%1$d\", \"port\": %2$d, \"check\": {\"http\": \"http://%3$s:%2$d/\", \"interval\": \"10s\"}}",
             node);
     Path definitions =
         Files.writeString(
-            folder.resolve(node.name() + ".json"), "{\"services\": " + services + "}");
+            folder.resolve(node.name() + ".json"),
+            "{\"disable_update_check\": true, \"services\": " + services + "}");
     programs.add(
         MeasuredProcess.start(
             folder,
             List.of(
-                consul.toString(),
+                "consul",
                 "agent",
                 node.equals(server) ? "-dev" : "-retry-join=" + server.host(),
                 "-retry-interval=1s",
@@ -207,10 +197,10 @@ final class Failover {
   private void crashAndRestart(int service, String host) throws IOException {
     InetSocketAddress address = new InetSocketAddress(host, ports[service]);
     // Both moments are random, because Consul's result depends on the time until its next check.
-    EtcdCluster.pause(Duration.ofMillis(random.nextInt(CHECK_MILLIS)));
+    Watched.pause(Duration.ofMillis(random.nextInt(CHECK_MILLIS)));
     Optional.ofNullable(applications.remove(address)).ifPresent(server -> server.stop(0));
     await(service, host, /* isReturned= */ false).forEach((side, millis) -> side.out.add(millis));
-    EtcdCluster.pause(Duration.ofMillis(random.nextInt(CHECK_MILLIS)));
+    Watched.pause(Duration.ofMillis(random.nextInt(CHECK_MILLIS)));
     listen(address);
     await(service, host, /* isReturned= */ true).forEach((side, millis) -> side.in.add(millis));
   }
@@ -240,7 +230,7 @@ final class Failover {
         }
         throw new IOException("DNS has not followed web" + service + " within " + TIMEOUT);
       }
-      EtcdCluster.pause(POLL);
+      Watched.pause(POLL);
     }
     if (!isReturned) {
       sides.forEach(side -> side.failed.add((double) failures.getOrDefault(side, 0)));

@@ -47,17 +47,13 @@ final class LargeCluster {
 
   void run() throws IOException, InterruptedException {
     double alone;
-    try (Cluster cluster = new Cluster(0, "shop")) {
+    try (Cluster cluster = new Cluster(0)) {
       alone = cluster.liveBytes();
     }
-    try (Cluster cluster = new Cluster(NODES, "shop")) {
+    try (Cluster cluster = new Cluster(NODES)) {
       double each = (cluster.liveBytes() - alone) / INSTANCES;
       report.add("live heap for an instance" + OF, "bytes", new Figures(each), 1024);
       cluster.changes();
-    }
-    try (Cluster cluster = new Cluster(NODES, "other")) {
-      double each = (cluster.liveBytes() - alone) / INSTANCES;
-      report.add("live heap for an instance of an unseen product" + OF, "bytes", new Figures(each));
     }
   }
 
@@ -69,13 +65,13 @@ final class LargeCluster {
     private final ApiClient api;
     private final Path conf;
 
-    Cluster(int size, String product) throws IOException {
+    Cluster(int size) throws IOException {
       conf = Files.createTempDirectory(folder, "conf");
       int serfPort = FreePort.find();
       List<FakeMember> members = new ArrayList<>();
       members.add(LocalCluster.member(0).withPort(serfPort));
       for (int i = 1; i <= size; i++) {
-        SimulatedNode node = new SimulatedNode(i, product);
+        SimulatedNode node = new SimulatedNode(i, "shop");
         node.save(conf);
         nodes.add(node);
         FakeMember member = FakeMember.named(node.name()).withAddr(LocalCluster.member(i).addr());
@@ -102,7 +98,7 @@ final class LargeCluster {
       Watched.await(daemon, conf.resolve("haproxy.cfg"), "serf-handler");
       Watched.await(daemon, conf.resolve(".serf-handler/guard"), "end");
       long unused = api.index("orders-api-0");
-      EtcdCluster.pause(Duration.ofSeconds(2));
+      Watched.pause(Duration.ofSeconds(2));
       String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
       Process process =
           new ProcessBuilder(jcmd, String.valueOf(daemon.pid()), "GC.class_histogram")
@@ -122,29 +118,26 @@ final class LargeCluster {
     void changes() throws IOException, InterruptedException {
       List<Double> millis = new ArrayList<>();
       List<Double> memory = new ArrayList<>();
-      int rounds = report.rounds(15, 60);
+      int rounds = report.rounds(3, 30);
       Path guard = conf.resolve(".serf-handler/guard"); // A pass writes this file last.
-      double before = daemon.cpuSeconds();
       for (int round = 0; round < rounds; round++) {
         Change change = new Change(round);
-        EtcdCluster.pause(Duration.ofSeconds(1));
+        Watched.pause(Duration.ofSeconds(1));
         memory.add(daemon.residentMiB());
         FileFingerprint written = FileFingerprint.of(guard);
         millis.add(change.send());
         while (written.equals(FileFingerprint.of(guard))) {
           daemon.check();
-          EtcdCluster.pause(Duration.ofMillis(50));
+          Watched.pause(Duration.ofMillis(50));
         }
       }
-      double each = (daemon.cpuSeconds() - before) * 1000 / rounds;
       report.add("direct message to API response" + OF, "ms", Figures.of(millis), 50);
-      report.add("CPU time for a change, with all files" + OF, "ms", new Figures(each));
       report.add("resident memory with API, DNS and HAProxy" + OF, "MiB", Figures.of(memory), 160);
       List<Double> delayed = new ArrayList<>();
-      for (int round = rounds; round < rounds + report.rounds(6, 20); round += 2) {
+      for (int round = rounds; round < rounds + report.rounds(2, 10); round += 2) {
         Change first = new Change(round);
         Change second = new Change(round + 1);
-        EtcdCluster.pause(Duration.ofSeconds(5));
+        Watched.pause(Duration.ofSeconds(5));
         double unused = first.send();
         delayed.add(second.send());
       }

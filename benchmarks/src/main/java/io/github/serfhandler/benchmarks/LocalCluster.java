@@ -15,10 +15,6 @@ import org.jspecify.annotations.Nullable;
  * once, so that the fake agent uses little CPU time.
  */
 public final class LocalCluster {
-  /** All products, as a value of {@code --products}. */
-  static final String PRODUCTS =
-      "product0,product1,product2,product3,product4,product5,product6,product7,product8,product9";
-
   private LocalCluster() {}
 
   public static FakeAgent agent(int size) {

@@ -46,7 +46,6 @@ class DocsIT {
           "apt-get ", "changes the machine",
           "apt ", "changes the machine",
           "./package", "scripts/check-units does it",
-          "benchmarks/", "takes minutes and judges nothing",
           "mvn ", "builds what is being tested");
 
   /** Prefixes of commands that run until they are stopped. */

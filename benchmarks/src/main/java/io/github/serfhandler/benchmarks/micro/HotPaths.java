@@ -1,6 +1,5 @@
 package io.github.serfhandler.benchmarks.micro;
 
-import io.github.serfhandler.benchmarks.JavaCommand;
 import io.github.serfhandler.benchmarks.report.Report;
 import io.github.serfhandler.benchmarks.report.Row;
 import java.io.IOException;
@@ -43,7 +42,8 @@ public final class HotPaths {
 
   /** Runs all benchmarks. */
   public void run() throws IOException {
-    List<String> flags = new ArrayList<>(JavaCommand.flags("resident_flags"));
+    List<String> flags =
+        new ArrayList<>(List.of(System.getProperty("daemon.flags", "").split(" ", -1)));
     flags.add("-Xmx256m");
     if (Runtime.version().feature() >= 23) {
       flags.add("--sun-misc-unsafe-memory-access=allow"); // JMH uses an API that prints a warning.
@@ -83,7 +83,6 @@ public final class HotPaths {
     }
     Statistics figures = result.getPrimaryResult().getStatistics();
     return new Row(
-        "hot",
         what,
         "ms",
         figures.getPercentile(50),

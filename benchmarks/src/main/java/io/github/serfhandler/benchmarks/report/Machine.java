@@ -19,14 +19,18 @@ public final class Machine {
   public static JsonObject describe() throws IOException, InterruptedException {
     return JsonObject.builder()
         .put("date", LocalDate.now(ZoneOffset.UTC).toString())
-        .put("commit", "serf-handler " + firstLine("git", "describe", "--always", "--dirty"))
-        .put("processor", Runtime.getRuntime().availableProcessors() + " cores, " + processor())
-        .put("memory", memory())
-        .put("kernel", System.getProperty("os.name") + " " + System.getProperty("os.version"))
-        .put("java", "JDK " + Runtime.version())
-        .put("serf", firstLine("serf", "version").replace("Serf v", "serf "))
-        .put("python", firstLine("python3", "--version"))
-        .put("etcd", firstLine("etcd", "--version").replace("etcd Version:", "etcd"))
+        .put("commit", firstLine("scripts/measured-commit"))
+        .put(
+            "machine",
+            "%d cores, %s, %s, Linux %s"
+                .formatted(
+                    Runtime.getRuntime().availableProcessors(),
+                    processor(),
+                    memory(),
+                    System.getProperty("os.version")))
+        .put("java", System.getProperty("java.version"))
+        .put("serf", firstLine("serf", "version").replace("Serf v", ""))
+        .put("consul", firstLine("consul", "version").replace("Consul v", ""))
         .build();
   }
 

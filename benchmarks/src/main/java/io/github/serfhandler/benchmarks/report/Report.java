@@ -12,8 +12,6 @@ public final class Report {
   private final Consumer<String> printer;
   private final boolean quick;
   private final List<Row> rows = new ArrayList<>();
-  private final List<JsonValue> notes = new ArrayList<>();
-  private String group = "";
 
   /**
    * Creates an empty report.
@@ -38,28 +36,14 @@ public final class Report {
     return quick;
   }
 
-  /** Assigns the next results to this benchmark. */
-  public void begin(String name) {
-    group = name;
-    printer.accept(name);
-  }
-
   /** Adds a result without a goal. */
   public void add(String what, String unit, Figures values) {
     add(what, unit, values, Double.NaN);
   }
 
-  /** Adds a result with a goal: a maximum, or a minimum if the unit is {@code /s}. */
+  /** Adds a result with a goal, which is a maximum for the median. */
   public void add(String what, String unit, Figures values, double limit) {
-    add(Row.of(group, what, unit, values, limit));
-  }
-
-  /**
-   * Adds the ratio of two medians of this run. It must stay below the limit, unless that is NaN.
-   */
-  public void ratio(String what, Figures ours, Figures theirs, double limit) {
-    double ratio = ours.median() / theirs.median();
-    add(new Row(group, what, "x", ratio, Double.NaN, Double.NaN, ours.count(), limit));
+    add(Row.of(what, unit, values, limit));
   }
 
   /** Adds a result. */
@@ -68,39 +52,29 @@ public final class Report {
     printer.accept(row.line());
   }
 
-  /** Adds a result of a child process, as written by {@link Row#json}. */
-  public void addChild(String json) {
-    Row row = Row.of(JsonValue.parse(json).asObject());
+  /** Adds a result of a script: a JSON object with a name, a unit, values and an optional goal. */
+  public void addChild(String line) {
+    JsonObject json = JsonValue.parse(line).asObject();
+    List<Double> values = new ArrayList<>();
+    for (JsonValue value : json.required("values").asArray()) {
+      values.add(number(value));
+    }
     add(
-        new Row(
-            group,
-            row.what(),
-            row.unit(),
-            row.median(),
-            row.p95(),
-            row.max(),
-            row.n(),
-            row.limit()));
+        json.required("what").asText(),
+        json.required("unit").asText(),
+        Figures.of(values),
+        json.member("limit").map(Report::number).orElse(Double.NaN));
   }
 
-  /** Adds a note, for example why something was not measured. */
-  public void note(String text) {
-    notes.add(JsonValue.of(group + ": " + text));
-    printer.accept("  " + text);
+  private static double number(JsonValue value) {
+    return Double.parseDouble(value.compact());
   }
 
   /** Returns the whole report as JSON. */
   public JsonObject json(JsonObject machine) {
     return JsonObject.builder()
         .put("machine", machine)
-        .put("form", quick ? "quick" : "full")
         .put("figures", JsonArray.of(rows.stream().<JsonValue>map(Row::json).toList()))
-        .put("notes", JsonArray.of(notes))
         .build();
-  }
-
-  /** Returns the number of results that missed their goal. */
-  public long missed() {
-    return rows.stream().filter(row -> row.verdict().equals("MISSED")).count();
   }
 }

@@ -9,30 +9,20 @@ import java.util.Locale;
 /**
  * One result of a run. Immutable.
  *
- * @param group the benchmark
  * @param what the name of the result
- * @param unit {@code ms}, {@code us}, {@code MiB}, {@code %}, {@code /s}, or {@code x} for a ratio
- * @param median the median; for a ratio, that of the medians
+ * @param unit for example {@code ms} or {@code MiB}; empty for a count
+ * @param median the median
  * @param p95 the 95th percentile
  * @param max the maximum
  * @param n the number of values
- * @param limit the goal for the median: a maximum, or a minimum if the unit is {@code /s}; NaN if
- *     there is none
+ * @param limit the goal, which is a maximum for the median; NaN if there is none
  */
 public record Row(
-    String group,
-    String what,
-    String unit,
-    double median,
-    double p95,
-    double max,
-    int n,
-    double limit) {
+    String what, String unit, double median, double p95, double max, int n, double limit) {
 
   /** Creates a result from values; {@link Double#NaN} means no limit. */
-  public static Row of(String group, String what, String unit, Figures values, double limit) {
+  public static Row of(String what, String unit, Figures values, double limit) {
     return new Row(
-        group,
         what,
         unit,
         values.median(),
@@ -42,25 +32,12 @@ public record Row(
         limit);
   }
 
-  /** Returns {@code ok}, {@code MISSED}, or an empty text if there is no goal. */
-  String verdict() {
-    if (Double.isNaN(limit)) {
-      return "";
-    }
-    boolean reached = isRate() ? median > limit : median < limit;
-    return reached ? "ok" : "MISSED";
-  }
-
-  private boolean isRate() {
-    return unit.equals("/s");
-  }
-
   /** Returns a line of a table. */
   String line() {
     String asked =
         Double.isNaN(limit)
             ? ""
-            : (isRate() ? "  over " : "  under ") + number(limit) + " " + verdict();
+            : "  under " + number(limit) + (median < limit ? " ok" : " MISSED");
     return String.format(
         Locale.ROOT,
         "  %-66s %9s %-4s p95 %9s  max %9s  n %4d%s",
@@ -87,37 +64,19 @@ public record Row(
     return new BigDecimal(value).round(new MathContext(3)).stripTrailingZeros().toPlainString();
   }
 
-  /** Returns the result as JSON; {@link #of(JsonObject)} reads it. */
+  /** Returns the result as JSON. */
   public JsonObject json() {
-    JsonObject.Builder json =
-        JsonObject.builder()
-            .put("group", group)
-            .put("what", what)
-            .put("unit", unit)
-            .put("median", decimal(median))
-            .put("p95", decimal(p95))
-            .put("max", decimal(max))
-            .put("n", n);
-    if (!Double.isNaN(limit)) {
-      json.put("limit", decimal(limit)).put("verdict", verdict());
-    }
-    return json.build();
+    return JsonObject.builder()
+        .put("what", what)
+        .put("unit", unit)
+        .put("median", decimal(median))
+        .put("p95", decimal(p95))
+        .put("max", decimal(max))
+        .put("n", n)
+        .build();
   }
 
   private static JsonValue decimal(double value) {
     return JsonValue.parse(Double.toString(Math.round(value * 1000) / 1000.0));
-  }
-
-  /** Reads the output of {@link #json()}. */
-  public static Row of(JsonObject json) {
-    return new Row(
-        json.required("group").asText(),
-        json.required("what").asText(),
-        json.required("unit").asText(),
-        Double.parseDouble(json.required("median").compact()),
-        Double.parseDouble(json.required("p95").compact()),
-        Double.parseDouble(json.required("max").compact()),
-        (int) json.required("n").asLong(),
-        json.member("limit").map(value -> Double.parseDouble(value.compact())).orElse(Double.NaN));
   }
 }

@@ -1,29 +1,24 @@
-"""Measures a cluster of real nodes, and prints one JSON object per figure for ./bench nodes.
+"""Measures what a boot, a power failure and overload cost in a cluster of real nodes.
 
-  measure.py FOLDER NODES SECONDS_BETWEEN_STARTS SECONDS_OF_EACH_FAULT
-
-If SECONDS_BETWEEN_STARTS is "auto", each node starts as soon as there is idle CPU time.
-
-It runs itself in private network and PID namespaces, and therefore needs root. Consul is measured
-too if it is in the PATH.
+BENCH_NODES sets the size, and BENCH_START_SECONDS the time between starts. With "auto", each node starts as soon as
+there is idle CPU time.
 """
 
 import contextlib
 import json
 import os
 import pathlib
-import shutil
 import signal
 import subprocess
-import sys
 import time
 from collections.abc import Iterator
 
 from clusters import Cluster, Consul, SerfHandler
 from network import Loopback, isolate
+from part import FOLDER, report, rounds
 
-CONVERGENCE_SECONDS = 300
-IDLE_SECONDS = 30
+FAULT_SECONDS = rounds(5, 60)
+IDLE_SECONDS = rounds(2, 30)
 TIME_SLICES = 20
 MIN_IDLE_SHARE = 0.15
 MAX_PAUSE_SECONDS = 30
@@ -33,15 +28,6 @@ def udp_packets() -> int:
     lines = pathlib.Path("/proc/net/snmp").read_text().splitlines()
     names, values = (line.split() for line in lines if line.startswith("Udp:"))
     return int(values[names.index("OutDatagrams")])
-
-
-def cpu_millis(cluster: Cluster) -> dict[int, int]:
-    times = {}
-    for process in cluster.processes.values():
-        if process.poll() is None:
-            fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
-            times[process.pid] = (int(fields[11]) + int(fields[12])) * 1000 // os.sysconf("SC_CLK_TCK")
-    return times
 
 
 def cpu_ticks() -> tuple[int, int]:
@@ -71,40 +57,26 @@ class Run:
 
     @contextlib.contextmanager
     def step(self, name: str) -> Iterator[None]:
-        broadcasts, cpu = self.cluster.broadcasts(), cpu_millis(self.cluster)
+        broadcasts, cpu = self.cluster.broadcasts(), self.cluster.cpu_millis()
         packets, begin = udp_packets(), time.monotonic()
         yield
         self.report(name, "time", time.monotonic() - begin, "s")
         self.report(name, "UDP packets per node", (udp_packets() - packets) / self.size, "")
-        used = sum(millis - cpu.get(pid, 0) for pid, millis in cpu_millis(self.cluster).items())
+        used = sum(millis - cpu.get(pid, 0) for pid, millis in self.cluster.cpu_millis().items())
         self.report(name, "CPU time per node", used / self.size, "ms")
         after = self.cluster.broadcasts()
         if broadcasts is not None and after is not None:
             self.report(name, "broadcasts", after - broadcasts, "")
 
     def report(self, step: str, figure: str, value: float, unit: str) -> None:
-        row = {"group": "", "what": f"{self.prefix}{step}: {figure}, {self.size} real nodes", "unit": unit, "n": 1}
-        print(json.dumps(row | dict.fromkeys(["median", "p95", "max"], round(value, 1))), flush=True)
-
-    def converge(self, nodes: int) -> None:
-        """Waits until each of the first nodes shows the instances of exactly those nodes."""
-        deadline = time.monotonic() + CONVERGENCE_SECONDS
-        waiting = list(range(nodes))
-        while waiting:
-            with contextlib.suppress(OSError):  # The node has not started yet.
-                if self.cluster.shows(waiting[-1], nodes):
-                    waiting.pop()
-                    continue
-            if time.monotonic() > deadline:
-                sys.exit(f"n{waiting[-1]} does not show the instances of {nodes} nodes after {CONVERGENCE_SECONDS} s")
-            time.sleep(0.2)
+        report(f"{self.prefix}{step}: {figure}, {self.size} real nodes", [round(value, 1)], unit)
 
     def boot(self, name: str, nodes: range) -> None:
         with self.step(name):
             for node in nodes:
                 self.cluster.boot(node)
                 pause_after_start(self.spacing)
-            self.converge(self.size)
+            self.cluster.converge(self.size)
 
     def idle(self, name: str) -> None:
         with self.step(name):
@@ -117,7 +89,7 @@ class Run:
         fifth = range(self.size - self.size // 5, self.size)
         with self.step("A fifth loses power"):
             self.cluster.kill(fifth)
-            self.converge(fifth.start)
+            self.cluster.converge(fifth.start)
         self.boot("They return", fifth)
 
 
@@ -150,22 +122,16 @@ def lose_packets(seconds: float) -> None:
     subprocess.run(["nft", "delete", "table", "ip", "loss"], check=True)
 
 
-def further_steps(run: Run, cluster: SerfHandler, fault_seconds: float) -> None:
+def further_steps(run: Run, cluster: SerfHandler) -> None:
     cluster.run("status", "--wait")
-    with run.step("One daemon restarts"):
-        cluster.restart_daemon(2)
-        time.sleep(IDLE_SECONDS)
-    with run.step("A member without serf-handler joins"):
-        cluster.start_serf(run.size)
-        time.sleep(2 * IDLE_SECONDS)
-    faults = {"CPU starvation": lambda: starve(cluster, run.size, fault_seconds), "packet loss": lambda: lose_packets(fault_seconds)}
+    faults = {"CPU starvation": lambda: starve(cluster, run.size, FAULT_SECONDS), "packet loss": lambda: lose_packets(FAULT_SECONDS)}
     for name, fault in faults.items():
         with run.step(f"During {name}"):
             fault()
         with run.step(f"Recovery from {name}"):
             cluster.run("status", "--wait")
-            run.converge(run.size)
-        run.idle(f"Idle after {name}")
+            cluster.converge(run.size)
+    run.idle("Idle after packet loss")
     with run.step("Publish 100 kB"):
         cluster.run("config", "publish", "shop", "large", "-", "--wait", stdin=json.dumps({"text": "x" * 100_000}))
     with run.step("Rotate the keys"):
@@ -174,14 +140,13 @@ def further_steps(run: Run, cluster: SerfHandler, fault_seconds: float) -> None:
 
 def main() -> None:
     isolate()
-    folder, size, spacing = pathlib.Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
-    cluster = SerfHandler(folder / "serf-handler", Loopback())
+    size, spacing = int(os.environ.get("BENCH_NODES") or rounds(5, 60)), os.environ.get("BENCH_START_SECONDS") or "0.7"
+    cluster = SerfHandler(FOLDER / "serf-handler", Loopback())
     run = Run(cluster, "", size, spacing)
     run.common_steps()
-    further_steps(run, cluster, float(sys.argv[4]))
-    cluster.kill(range(size + 1))
-    if shutil.which("consul"):
-        Run(Consul(folder / "consul", Loopback()), "Consul: ", size, spacing).common_steps()
+    further_steps(run, cluster)
+    cluster.kill(range(size))
+    Run(Consul(FOLDER / "consul", Loopback()), "Consul: ", size, spacing).common_steps()
 
 
 if __name__ == "__main__":
