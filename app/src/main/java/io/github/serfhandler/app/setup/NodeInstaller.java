@@ -1,39 +1,25 @@
 package io.github.serfhandler.app.setup;
 
 import io.github.serfhandler.app.cli.FailedException;
-import io.github.serfhandler.app.control.AgentClient;
 import io.github.serfhandler.app.dev.Executables;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Origin;
 import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.app.settings.SettingsException;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
-import io.github.serfhandler.catalog.Catalog;
-import io.github.serfhandler.client.Member;
-import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.client.SerfClient;
-import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.config.sync.PeerFetcher;
 import io.github.serfhandler.config.sync.PeerSecret;
 import io.github.serfhandler.discovery.GuardStateFile;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.handler.dispatch.MembersFile;
-import io.github.serfhandler.json.JsonValue;
-import io.github.serfhandler.membership.JoinEndpoint;
 import io.github.serfhandler.membership.Keyring;
 import io.github.serfhandler.membership.NodeIdentity;
-import io.github.serfhandler.service.registry.ServiceMonitor;
-import io.github.serfhandler.util.ConnectProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,13 +35,12 @@ public final class NodeInstaller {
 
   private static final Duration SERF_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration DAEMON_TIMEOUT = Duration.ofSeconds(90);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-  private static final Duration ANNOUNCE_TIMEOUT = Duration.ofSeconds(10);
 
   private final Machine machine;
   private final Optional<NodeSetup> saved;
   private final boolean isMember;
   private final boolean hasDocker;
+  private final NodeInspector inspector;
 
   /** Reads what earlier commands have set up. */
   public NodeInstaller(Machine machine) throws IOException {
@@ -65,6 +50,7 @@ public final class NodeInstaller {
         Files.exists(machine.path(NodeFiles.SERF_CONFIG))
             || Files.exists(machine.path(NodeFiles.KEYRING));
     this.hasDocker = Files.exists(machine.path(NodeFiles.DOCKER_UNIT_DROP_IN));
+    this.inspector = new NodeInspector(saved, this::settings);
   }
 
   /** Returns whether an earlier command has given the service access to the Docker socket. */
@@ -136,50 +122,9 @@ public final class NodeInstaller {
     return settings.with(SettingsTable.CONF_DIR, confDir, NodeFiles.SETTINGS);
   }
 
-  /** Creates a client for the Serf agent, which must have been set up. */
-  public SerfClient client() {
-    return Factories.client(settings(List.of(SettingsTable.RPC_AUTH)));
-  }
-
-  /**
-   * Returns whether the Serf agent runs and sees another alive member. An agent that has lost its
-   * address still lists the others as alive for a while, which does not count.
-   */
-  public boolean hasPeers() throws IOException {
-    NetworkInterfaces interfaces = NetworkInterfaces.local();
-    boolean isStranded =
-        saved.flatMap(setup -> setup.advertise().last()).isPresent()
-            && self().map(Member::addr).flatMap(interfaces::find).isEmpty();
-    return !isStranded && !peers().isEmpty();
-  }
-
-  /** Returns the other alive members in random order; none if the Serf agent cannot be queried. */
-  public List<Member> peers() {
-    try (SerfClient client = client()) {
-      String name = client.stats().agentName();
-      List<Member> peers = new ArrayList<>(client.members());
-      peers.removeIf(one -> one.status() != MemberStatus.ALIVE || one.name().equals(name));
-      Collections.shuffle(peers);
-      return peers;
-    } catch (SerfException | SettingsException e) {
-      return List.of();
-    }
-  }
-
-  /** Returns the other nodes as the daemon has saved them. */
-  public KnownNodes knownNodes() {
-    return new AgentClient(settings()).saved(KnownNodes.FILE, KnownNodes.NONE, KnownNodes::parse);
-  }
-
-  /** Returns the identity that the daemon has saved. */
-  public Optional<NodeIdentity> identity() {
-    return identity(settings());
-  }
-
-  /** Returns the identity that the daemon with these settings has saved. */
-  public static Optional<NodeIdentity> identity(Settings settings) {
-    return new AgentClient(settings)
-        .saved(NodeIdentity.FILE, Optional.empty(), json -> Optional.of(NodeIdentity.parse(json)));
+  /** Returns the queries of this machine's Serf agent and daemon. */
+  public NodeInspector inspector() {
+    return inspector;
   }
 
   /**
@@ -262,15 +207,17 @@ public final class NodeInstaller {
     }
     // The agent may predate its configuration, for example after a change of the host name.
     String name = nodeName(setup.name());
-    isSerfChanged |= isMember && self().filter(running -> !running.name().equals(name)).isPresent();
+    isSerfChanged |=
+        isMember && inspector.self().filter(running -> !running.name().equals(name)).isPresent();
     transaction.start(NodeFiles.SERF_UNIT, isSerfChanged);
     if (!transaction.isDryRun()) {
-      await(NodeFiles.SERF_UNIT, "start", SERF_TIMEOUT, () -> self().isPresent());
+      await(NodeFiles.SERF_UNIT, "start", SERF_TIMEOUT, () -> inspector.self().isPresent());
     }
     transaction.start(NodeFiles.DAEMON_UNIT, isDaemonChanged);
     if (!transaction.isDryRun()) {
       Settings settings = settings();
-      await(NodeFiles.DAEMON_UNIT, "start", DAEMON_TIMEOUT, () -> isDaemonReady(settings));
+      await(
+          NodeFiles.DAEMON_UNIT, "start", DAEMON_TIMEOUT, () -> inspector.isDaemonReady(settings));
     }
   }
 
@@ -304,32 +251,6 @@ public final class NodeInstaller {
     }
   }
 
-  /** Returns this node as its Serf agent lists it; empty if the agent cannot be queried. */
-  public Optional<Member> self() {
-    try (SerfClient client = client()) {
-      String name = client.stats().agentName();
-      return client.members().stream().filter(member -> member.name().equals(name)).findAny();
-    } catch (SerfException | SettingsException e) {
-      return Optional.empty();
-    }
-  }
-
-  private boolean isDaemonReady(Settings settings) {
-    if (!new AgentClient(settings).isRunning()) {
-      return false;
-    }
-    if (!settings.value(SettingsTable.EVENTS) || !settings.value(SettingsTable.CONFIG_SYNC)) {
-      return true; // With these settings, the daemon has no peer port.
-    }
-    // The daemon announces its peer port after it has read the members for the first time.
-    // A firewall may drop the connection, which the member's check of the ports reports better.
-    return self()
-        .map(PeerFetcher::address)
-        .map(port -> ConnectProbe.failures(Map.of("", port), POLL_INTERVAL))
-        .filter(failures -> !failures.containsValue(ConnectProbe.REFUSED))
-        .isPresent();
-  }
-
   /** Waits until the daemon has saved the address of another node, with which it can rejoin. */
   public void awaitRemembered(String node) throws InterruptedException {
 
@@ -337,40 +258,7 @@ public final class NodeInstaller {
         NodeFiles.DAEMON_UNIT,
         "save the list of nodes",
         DAEMON_TIMEOUT,
-        () -> knownNodes().nodes().containsKey(node));
-  }
-
-  /**
-   * Waits briefly until the daemon has announced its services to a new Serf agent. A timeout is no
-   * error, because a service is announced only after its first check.
-   */
-  public void awaitAnnounced() throws InterruptedException {
-    long end = System.nanoTime() + ANNOUNCE_TIMEOUT.toNanos();
-    long registered =
-        new AgentClient(settings())
-            .status(ServiceMonitor.STATUS_FILE, 0L, NodeInstaller::countServices);
-    while (registered > 0 && announced() < registered && end - System.nanoTime() > 0) {
-      Thread.sleep(POLL_INTERVAL.toMillis());
-    }
-  }
-
-  /** Counts the endpoints. The entry for the checks of the node has no product. */
-  private static long countServices(JsonValue checks) {
-    return checks.required("services").asArray().elements().stream()
-        .map(one -> one.required("service").asText())
-        .filter(endpoint -> endpoint.contains("/"))
-        .distinct()
-        .count();
-  }
-
-  /** Returns the number of instances in this node's tags and service record. */
-  public int announced() {
-    return self()
-        .map(
-            self ->
-                JoinEndpoint.servicesOf(
-                    self.name(), Factories.records(settings()).apply(Catalog.of(List.of(self)))))
-        .orElse(0);
+        () -> inspector.knownNodes().nodes().containsKey(node));
   }
 
   private void await(String unit, String action, Duration timeout, BooleanSupplier isDone)
@@ -390,7 +278,7 @@ public final class NodeInstaller {
                         ? "see the container's log"
                         : "its log ends with: " + machine.lastLog(unit)));
       }
-      Thread.sleep(POLL_INTERVAL.toMillis());
+      Thread.sleep(NodeInspector.POLL_INTERVAL.toMillis());
     }
   }
 }

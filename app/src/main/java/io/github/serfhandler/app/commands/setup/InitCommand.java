@@ -113,7 +113,7 @@ public final class InitCommand {
 
   private static void printInvitation(
       Invocation invocation, NodeInstaller node, NodeSetup setup, Keyring keyring) {
-    try (SerfClient client = node.client()) {
+    try (SerfClient client = node.inspector().client()) {
       JoinToken token =
           InviteCommand.issue(
               client, keyring, setup.clusterId(), invocation.value(InviteCommand.TTL));

@@ -9,7 +9,7 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.settings.ValueTypes;
-import io.github.serfhandler.app.setup.NodeInstaller;
+import io.github.serfhandler.app.setup.NodeInspector;
 import io.github.serfhandler.app.setup.NodeSetup;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.AgentStats;
@@ -84,7 +84,7 @@ public final class InviteCommand {
    * Returns why a command for the whole cluster has no effect here; empty unless this is a clone.
    */
   private static Optional<String> exclusion(Settings settings, SerfClient client) {
-    return NodeInstaller.identity(settings)
+    return NodeInspector.identity(settings)
         .flatMap(saved -> saved.original(client.stats().agentName()))
         .map(
             original ->

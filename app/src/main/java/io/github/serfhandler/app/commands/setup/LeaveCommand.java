@@ -82,14 +82,17 @@ public final class LeaveCommand {
   }
 
   private void leave(Transaction transaction) throws IOException, InterruptedException {
-    Optional<Member> self = node.self();
+    Optional<Member> self = node.inspector().self();
     if (self.isPresent()) {
       transaction.change("drain all services", this::drain);
     }
     String name = node.nodeName(node.setup().map(NodeSetup::name).orElse(""));
-    boolean isClone = node.identity().flatMap(saved -> saved.original(name)).isPresent();
+    boolean isClone =
+        node.inspector().identity().flatMap(saved -> saved.original(name)).isPresent();
     boolean isCutOff =
-        self.isEmpty() || (!node.hasPeers() && !node.knownNodes().addressesOfMembers().isEmpty());
+        self.isEmpty()
+            || (!node.inspector().hasPeers()
+                && !node.inspector().knownNodes().addressesOfMembers().isEmpty());
     if (node.isMember() && isCutOff && !isClone) {
       invocation.warn(
           "this node is not connected, so the other nodes cannot be told; if they report it as failed, run on one of them: serf-handler remove "
@@ -132,7 +135,7 @@ public final class LeaveCommand {
   }
 
   private void leaveSerf(String name) {
-    try (SerfClient client = node.client()) {
+    try (SerfClient client = node.inspector().client()) {
       NodeRemovals.announce(client, name);
       client.leave();
     }

@@ -82,7 +82,10 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
         new InetSocketAddress(setup.advertise().address().ip(), NodeFiles.SERF_PORT);
     JoinClient client = client();
     List<Member> witnesses =
-        node.peers().stream().filter(peer -> peerPort(peer) != 0).limit(WITNESSES).toList();
+        node.inspector().peers().stream()
+            .filter(peer -> peerPort(peer) != 0)
+            .limit(WITNESSES)
+            .toList();
     int failures = 0;
     for (Member peer : witnesses) {
       InetSocketAddress port = new InetSocketAddress(peer.addr(), peerPort(peer));
@@ -109,9 +112,9 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
 
   /** Connects the Serf agent to a member, unless another machine has this node's name. */
   void join(InetSocketAddress member) throws InterruptedException {
-    Member self = node.self().orElseThrow(() -> new FailedException(NO_AGENT));
+    Member self = node.inspector().self().orElseThrow(() -> new FailedException(NO_AGENT));
     claimName(self, member);
-    try (SerfClient agent = node.client()) {
+    try (SerfClient agent = node.inspector().client()) {
       int unused = agent.join(List.of(Addresses.text(member)), /* replay= */ false);
     }
     // Another machine may have joined under the same name at the same moment.
@@ -153,20 +156,21 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
    * that was asked lists another machine under its name.
    */
   void awaitSeen() throws InterruptedException {
-    node.awaitAnnounced();
+    node.inspector().awaitAnnounced();
     long begin = System.nanoTime();
     await(() -> notSeen(System.nanoTime() - begin < WAIT_FOR_ALL.toNanos()));
   }
 
   private Optional<String> notSeen(boolean needsAll) throws InterruptedException {
-    Optional<Member> self = node.self();
+    Optional<Member> self = node.inspector().self();
     if (self.isEmpty()) {
       return Optional.of(NO_AGENT);
     }
     String name = self.get().name();
-    List<Member> peers = node.peers();
+    List<Member> peers = node.inspector().peers();
     if (peers.isEmpty()) {
-      Optional<InetSocketAddress> original = node.identity().flatMap(saved -> saved.original(name));
+      Optional<InetSocketAddress> original =
+          node.inspector().identity().flatMap(saved -> saved.original(name));
       if (original.isPresent()) {
         throw nameTaken(name, Addresses.text(original.get().getAddress()), "");
       }
@@ -207,7 +211,7 @@ record MemberChecks(NodeInstaller node, Keyring keyring) {
     InetSocketAddress port = PeerFetcher.address(peer);
 
     try {
-      return port == null || client().servicesOf(port, self.name()) >= node.announced();
+      return port == null || client().servicesOf(port, self.name()) >= node.inspector().announced();
     } catch (JoinException e) {
       return true; // For an earlier release or a stopped daemon, the tags have to suffice.
     }

@@ -35,8 +35,8 @@ record NodeChange(
     MemberChecks checks = new MemberChecks(node, keyring);
     String name = node.nodeName(setup.name());
     Optional<Member> connected =
-        node.isMember() && node.hasPeers() ? node.self() : Optional.empty();
-    KnownNodes known = node.isMember() ? node.knownNodes() : KnownNodes.NONE;
+        node.isMember() && node.inspector().hasPeers() ? node.inspector().self() : Optional.empty();
+    KnownNodes known = node.isMember() ? node.inspector().knownNodes() : KnownNodes.NONE;
     if (connect.isEmpty()) {
       requireUnusedName(name, setup, known);
     }
@@ -85,7 +85,7 @@ record NodeChange(
   }
 
   private void retire(String formerName) {
-    try (SerfClient client = node.client()) {
+    try (SerfClient client = node.inspector().client()) {
       if (!formerName.equals(client.stats().agentName())) {
         NodeRemovals.announce(client, formerName);
       }

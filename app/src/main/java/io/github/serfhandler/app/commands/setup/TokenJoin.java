@@ -149,8 +149,9 @@ final class TokenJoin {
   /** Obtains the keys from a member; empty if this machine is connected and keeps its own. */
   private Optional<Handover> requestKeys(String name) throws IOException, InterruptedException {
     Optional<Keyring> own = node.keyring();
-    boolean keepsName = node.self().map(Member::name).equals(Optional.of(name));
-    boolean isConnected = (keepsName && node.hasPeers()) || node.isRestartingContainer(name);
+    boolean keepsName = node.inspector().self().map(Member::name).equals(Optional.of(name));
+    boolean isConnected =
+        (keepsName && node.inspector().hasPeers()) || node.isRestartingContainer(name);
     if (own.isEmpty() || !isConnected) {
       return Optional.of(retry(() -> client.requestKeys(name)));
     }
@@ -191,10 +192,12 @@ final class TokenJoin {
   private void requireSameMachine(Member namesake, InetAddress address) {
     InetAddress other = namesake.addr();
     boolean isThisMachine =
-        address.equals(other) || node.self().map(Member::addr).equals(Optional.ofNullable(other));
+        address.equals(other)
+            || node.inspector().self().map(Member::addr).equals(Optional.ofNullable(other));
     boolean hasMoved =
         namesake.status() == MemberStatus.FAILED
-            && node.identity()
+            && node.inspector()
+                .identity()
                 .filter(saved -> saved.name().equals(namesake.name()) && saved.origin().isEmpty())
                 .filter(saved -> saved.address().equals(NameClaim.gossipPort(namesake)))
                 .isPresent();
@@ -212,7 +215,9 @@ final class TokenJoin {
 
   private void connect(Handover handover) throws InterruptedException {
     Member self =
-        node.self().orElseThrow(() -> new FailedException("the Serf agent has stopped again"));
+        node.inspector()
+            .self()
+            .orElseThrow(() -> new FailedException("the Serf agent has stopped again"));
     InetSocketAddress serf = NameClaim.gossipPort(self);
     MemberChecks.requireOpen(
         retry(() -> client.blockedFrom(handover.peerPort(), serf, MemberChecks.peerPort(self))),
