@@ -7,7 +7,6 @@ import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.util.Addresses;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -487,12 +486,9 @@ public record KnownNodes(String self, String address, SortedMap<String, Known> n
     Collections.shuffle(all);
     Map<String, InetSocketAddress> socketAddresses = new HashMap<>();
     for (Map.Entry<String, String> node : all.subList(0, Math.min(MAX_PROBED, all.size()))) {
-      String address = node.getValue();
-      int colon = address.lastIndexOf(':');
-      InetAddress host = Addresses.parse(address.substring(0, colon).replaceAll("[\\[\\]]", ""));
-      if (host != null) {
-        int port = Integer.parseInt(address.substring(colon + 1));
-        socketAddresses.put(node.getKey(), new InetSocketAddress(host, port));
+      InetSocketAddress address = Addresses.parseWithPort(node.getValue());
+      if (address != null) {
+        socketAddresses.put(node.getKey(), address);
       }
     }
     return socketAddresses;

@@ -161,11 +161,8 @@ public final class NamesakeFinder {
   }
 
   private static Optional<Member> failedMember(String name, String address) {
-    int colon = address.lastIndexOf(':');
-    int port = Addresses.port(address.substring(colon + 1));
-    String host = address.substring(0, Math.max(0, colon)).replaceAll("[\\[\\]]", "");
-    return Optional.ofNullable(Addresses.parse(host))
-        .filter(ip -> port > 0)
-        .map(ip -> new Member(name, ip, port, Map.of(), MemberStatus.FAILED));
+    return Optional.ofNullable(Addresses.parseWithPort(address))
+        .filter(at -> at.getPort() > 0)
+        .map(at -> new Member(name, at.getAddress(), at.getPort(), Map.of(), MemberStatus.FAILED));
   }
 }

@@ -96,6 +96,14 @@ public final class Addresses {
     }
   }
 
+  /** Parses the output of {@link #text(InetSocketAddress)}; null if the text is malformed. */
+  public static @Nullable InetSocketAddress parseWithPort(String text) {
+    int colon = text.lastIndexOf(':');
+    InetAddress host = parse(text.substring(0, Math.max(0, colon)).replaceAll("[\\[\\]]", ""));
+    int port = number(text.substring(colon + 1).strip());
+    return host == null || port < 0 || port > MAX_PORT ? null : new InetSocketAddress(host, port);
+  }
+
   /**
    * Parses a port from 1 to 65535, ignoring surrounding whitespace. Returns 0 if the text is not a
    * valid port.
