@@ -1,7 +1,6 @@
 package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.catalog.Listing;
-import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.service.definition.LocalService;
@@ -9,12 +8,10 @@ import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.DrainRequest.Outcome;
 import io.github.serfhandler.service.tags.ServiceTags;
-import io.github.serfhandler.util.Names;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -24,8 +21,6 @@ import java.util.TreeSet;
  * HTTP API. This class authorizes the changes, and {@link Drains} stores them. Thread-safe.
  */
 public final class Drainer {
-  private static final int MAX_LISTED = 10;
-
   /** Also the lock that guards all other fields. */
   private final LocalServices services;
 
@@ -33,6 +28,7 @@ public final class Drainer {
   private final Drains drains;
   private final AnnouncedTags tags;
   private final Announcer announcer;
+  private final DrainTargetResolver targets;
 
   Drainer(
       LocalServices services,
@@ -45,6 +41,7 @@ public final class Drainer {
     this.drains = drains;
     this.tags = tags;
     this.announcer = announcer;
+    this.targets = new DrainTargetResolver(services, registrations, drains, tags, announcer);
   }
 
   /**
@@ -57,13 +54,10 @@ public final class Drainer {
       boolean unused = drains.refresh(); // Another command may have changed the file a moment ago.
       drains.expectRestarts();
       services.changed();
-      String typed = Objects.requireNonNullElse(request.typed(), LocalServices.ALL);
+      DrainTargetResolver.Target target = targets.resolve(request);
+      String service = target.service();
       boolean inUse = request.inUse();
-      List<Registration> named = named(typed);
-      List<String> entries = isService(typed) ? List.of() : entries(typed, named);
-      boolean isNamed = !entries.isEmpty();
-      String service =
-          isNamed || request.typed() == null ? typed : find(qualified(typed), request.mustExist());
+      boolean isNamed = !target.entries().isEmpty();
       boolean isAll = service.equals(LocalServices.ALL);
       if (inUse && !isAll && isNodeDrained()) {
         return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "", List.of());
@@ -72,11 +66,11 @@ public final class Drainer {
       String unsaved = "";
       try {
         if (!inUse) {
-          List<String> added = new ArrayList<>(isNamed ? entries : List.of(service));
+          List<String> added = new ArrayList<>(isNamed ? target.entries() : List.of(service));
           added.removeIf(entry -> request.keepsReason() && drains.isByOperator(entry));
           drains.add(added, request.reason(), announcer.report().known(), Owner.OPERATOR);
         } else if (isNamed) {
-          undrainOnly(named, entries);
+          undrainOnly(target.named(), target.entries());
         } else if (isAll) {
           undrainAll();
         } else {
@@ -97,46 +91,8 @@ public final class Drainer {
           List.copyOf(changed),
           byHand.stream().filter(one -> isAll || ServiceTags.matches(one, service)).toList(),
           unsaved,
-          isNamed ? awaited(named, inUse) : List.of(service));
+          isNamed ? awaited(target.named(), inUse) : List.of(service));
     }
-  }
-
-  private boolean isService(String name) {
-    String service = find(name, /* mustExist= */ false);
-    return name.startsWith(LocalServices.ALL)
-        || announcer.report().known().stream()
-            .anyMatch(one -> ServiceTags.matches(one.toString(), service));
-  }
-
-  /** Adds the product to a name that the first product lacks and exactly one other has. */
-  private String qualified(String name) {
-    Set<String> found = new TreeSet<>();
-    announcer.report().known().forEach(one -> found.add(one.product() + "/" + name));
-    found.removeIf(one -> name.contains("/") || !isService(one));
-    boolean isExact = isService(name) || drains.isByOperator(registrations.full(name));
-    return found.size() == 1 && !isExact ? found.iterator().next() : name;
-  }
-
-  /** Returns the services of the container with this name, or else the service with this ID. */
-  private List<Registration> named(String name) {
-    List<Registration> all = new ArrayList<>(registrations.all());
-    all.removeIf(one -> !Listing.isNamed(one.id(), name));
-    List<Registration> containers = all.stream().filter(Registration::isContainer).toList();
-    return containers.isEmpty() ? all : containers;
-  }
-
-  /**
-   * Returns the drain entries for a name: endpoints, or IDs where an endpoint covers others too.
-   */
-  private List<String> entries(String name, List<Registration> named) {
-    List<String> entries = new ArrayList<>(drains.now().entries()); // Finds stopped containers.
-    entries.removeIf(one -> !Drains.isOfId(one) || !Listing.isNamed(Drains.idOf(one), name));
-    for (Registration one : named) {
-      boolean isAlone =
-          one.service.port() > 0 && named.containsAll(registrations.at(one.endpoint()));
-      entries.add(isAlone ? one.endpoint() : Drains.entryOf(registrations.effectiveFor(one)));
-    }
-    return entries;
   }
 
   private void undrainOnly(List<Registration> named, List<String> entries) {
@@ -157,29 +113,6 @@ public final class Drainer {
         .filter(one -> !inUse && drains.of(one).isEmpty())
         .forEach(one -> endpoints.removeIf(one.endpoint()::equals));
     return endpoints.stream().distinct().toList();
-  }
-
-  /**
-   * Resolves a service name as typed: adds the product, and substitutes the legal name if the
-   * service registered an illegal one.
-   */
-  private String find(String name, boolean mustExist) {
-    Set<String> known = new TreeSet<>();
-    services.services().forEach(state -> known.add(state.service().toString()));
-    String legal = registrations.full(NameRules.withLegalService(name));
-    String service =
-        known.stream().anyMatch(one -> ServiceTags.withoutPort(one).equals(legal))
-            ? legal
-            : registrations.full(name);
-    tags.services().forEach(one -> known.add(one.toString()));
-    if (mustExist && known.stream().noneMatch(one -> ServiceTags.matches(one, service))) {
-      throw new IllegalArgumentException(
-          "this node has no service %s; it has %s"
-              .formatted(
-                  SafeText.quote(service),
-                  known.isEmpty() ? "none" : Names.of(known, ", ", MAX_LISTED)));
-    }
-    return service;
   }
 
   /** Returns the endpoint of each drained ID; it is empty for a stopped container. */
