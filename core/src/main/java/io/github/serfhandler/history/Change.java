@@ -26,7 +26,10 @@ public record Change(
     JOINED,
     FAILED,
     LEFT,
+    /** An instance is in any state other than the next two. */
     HEALTH,
+    HEALTHY,
+    GONE,
     TAGS,
     CONFIG,
     FILE,
@@ -37,14 +40,23 @@ public record Change(
     GUARD,
     ZONE;
 
+    public boolean isOfInstance() {
+      return this == HEALTH || this == HEALTHY || this == GONE;
+    }
+
     public String word() {
-      return name().toLowerCase(Locale.ROOT);
+      return (isOfInstance() ? HEALTH : this).name().toLowerCase(Locale.ROOT);
     }
   }
 
   /** Creates a change that concerns no single node. */
   public static Change of(long time, Kind kind, String subject, String text) {
     return new Change(time, time, kind, "", subject, "", text);
+  }
+
+  /** Identifies the node, instance, key or file that has changed. */
+  String key() {
+    return node + "\t" + subject + "\t" + instance;
   }
 
   /** Returns a copy that describes a period. */

@@ -44,6 +44,9 @@ public final class ChangeRecorder {
 
   private static final int MAX_AT_START = 50;
 
+  /** How long after the first snapshot the members and their service records may be incomplete. */
+  private static final long SETTLE_MILLIS = 60_000;
+
   /** The problems whose reasons can quote a configuration value. */
   private static final Set<Problem.Kind> QUOTING =
       EnumSet.of(Problem.Kind.FILE, Problem.Kind.CONFIG, Problem.Kind.HANDLER);
@@ -55,12 +58,14 @@ public final class ChangeRecorder {
   private final String started;
   private final AtomicInteger waiting = new AtomicInteger();
   private final Map<String, Long> counts = new HashMap<>();
+  private final Map<String, String> lastResults = new HashMap<>();
   private Snapshot last = Snapshot.of(View.EMPTY);
   private Map<String, Problem> problems = Map.of();
 
   // Confined to the history's thread.
   private final Map<Key, Version> versions = new HashMap<>();
   private Set<String> failovers = Set.of();
+  private long settledAt = Long.MAX_VALUE;
 
   public ChangeRecorder(History history) {
     this.history = history;
@@ -83,6 +88,9 @@ public final class ChangeRecorder {
     waiting.decrementAndGet();
     List<Change> changes = new ArrayList<>();
     new ClusterChanges(before, next, now, changes::add).describe();
+    changes.forEach(one -> history.unconfirmed.remove(one.key()));
+    settledAt = Math.min(settledAt, now + SETTLE_MILLIS);
+    new ClusterChanges(before, next, now, to).describeMissed(history.unconfirmed, now >= settledAt);
     int max = before.self().isEmpty() ? MAX_AT_START : changes.size();
     changes.stream().limit(max).forEach(to);
     if (changes.size() > max) {
@@ -157,8 +165,11 @@ public final class ChangeRecorder {
     if (count > Objects.requireNonNullElse(counts.put(text, count), 0L)) {
       long now = history.now();
       String reason = failure.isEmpty() ? "" : ": " + FailureCause.withoutOutput(failure);
-      history.find(
-          to -> to.accept(new Change(now, now, Kind.FILE, "", subject, what, text + reason)));
+      Change change = new Change(now, now, Kind.FILE, "", subject, what, text + reason);
+      boolean isRepeated = change.text().equals(lastResults.put(subject, change.text()));
+      if (!isRepeated || !what.equals(RELOAD_FAILED)) {
+        history.find(to -> to.accept(change));
+      }
     }
   }
 

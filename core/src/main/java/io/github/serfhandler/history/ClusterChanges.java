@@ -30,6 +30,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
   private static final int MAX_VALUES = 2;
 
   private static final int MAX_VALUE_CHARS = 40;
+  private static final String MISSED = " (noticed after serf-handler started)";
 
   /**
    * The state of an instance.
@@ -37,7 +38,11 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
    * @param cause what has to differ for a new entry; the output of a check alone does not
    * @param reason empty if the instance is healthy
    */
-  private record State(String service, String name, boolean isIn, String cause, String reason) {}
+  private record State(String service, String name, boolean isIn, String cause, String reason) {
+    Kind kind() {
+      return isIn && cause.isEmpty() ? Kind.HEALTHY : Kind.HEALTH;
+    }
+  }
 
   /** Describes all changes. For the first snapshot, it describes only what is not normal. */
   @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
@@ -69,7 +74,7 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
     }
     for (Node old : before.nodes()) {
       if (after.node(old.name()).isEmpty() && old.status() != MemberStatus.LEFT) {
-        add(Kind.LEFT, old, "is no longer a member");
+        add(Kind.LEFT, old, "is no longer in the member list");
         describeInstances(old.name(), states(before, old), Map.of());
       }
     }
@@ -147,7 +152,8 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
     old.forEach(
         (key, state) -> {
           if (!now.containsKey(key)) {
-            add(node, key, state, state.isIn ? "left rotation: it " + removal : removal);
+            String what = state.isIn ? "left rotation: it " + removal : removal;
+            receiver.accept(change(Kind.GONE, node, key, state, what));
           }
         });
     now.forEach(
@@ -170,26 +176,49 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
                           case "node", "guard" -> "its node is back";
                           case "unreachable" -> "it is reachable again";
                           case "check", "warning" -> "its checks pass";
+                          case "weight" -> "its weight is no longer 0";
                           case "tag" -> "it is no longer marked as down";
                           default -> "it was undrained";
                         };
-            add(node, key, state, what + " rotation: " + reason);
+            receiver.accept(change(state.kind(), node, key, state, what + " rotation: " + reason));
           }
         });
   }
 
-  private void add(String node, String key, State state, String what) {
+  private Change change(Kind kind, String node, String key, State state, String what) {
     String endpoint = key.split(" ", 2)[0];
     String title = node + ": " + endpoint + (state.name.isEmpty() ? " " : " (" + state.name + ") ");
-    receiver.accept(
-        new Change(
-            time,
-            time,
-            Kind.HEALTH,
-            node,
-            state.service,
-            state.name.isEmpty() ? endpoint : state.name,
-            title + what));
+    String instance = state.name.isEmpty() ? endpoint : state.name;
+    return new Change(time, time, kind, node, state.service, instance, title + what);
+  }
+
+  /**
+   * Corrects the previous daemon's last entries, and removes those that it has compared.
+   *
+   * @param isSettled whether an instance that the snapshot lacks is regarded as gone
+   */
+  void describeMissed(Map<String, Change> earlier, boolean isSettled) {
+    for (String node : earlier.values().stream().map(Change::node).distinct().toList()) {
+      for (var one : states(after, after.node(node).orElse(null)).entrySet()) {
+        State state = one.getValue();
+        String reason = state.reason.isEmpty() ? "it is healthy" : state.reason;
+        String what = (state.isIn ? "is in" : "is out of") + " rotation: " + reason + MISSED;
+        Change now = change(state.kind(), node, one.getKey(), state, what);
+        Change last = earlier.remove(now.key());
+        earlier.remove(node + "\t" + state.service + "\t" + one.getKey()); // From before its ID.
+        if (last != null && last.kind() != now.kind()) {
+          receiver.accept(now);
+        }
+      }
+    }
+    if (isSettled) {
+      for (Change old : earlier.values()) {
+        String text = old.node() + ": " + old.instance() + " is no longer announced" + MISSED;
+        receiver.accept(
+            new Change(time, time, Kind.GONE, old.node(), old.subject(), old.instance(), text));
+      }
+      earlier.clear();
+    }
   }
 
   /** Returns the states of a node's instances by endpoint, and by ID where they share one. */
@@ -238,21 +267,21 @@ record ClusterChanges(Snapshot before, Snapshot after, long time, Consumer<Chang
     } else if (!isAlive && isIn) {
       return new State(name, id.name(), true, "guard", "the mass-loss guard retains it");
     } else if (!isAlive) {
-      return new State(
-          name,
-          id.name(),
-          false,
-          "node",
-          node.status() == MemberStatus.FAILED ? "its node failed" : "its node left");
-
+      String what =
+          switch (node.status()) {
+            case FAILED -> "failed";
+            case LEAVING, LEFT -> "left";
+            default -> "is no longer in the member list";
+          };
+      return new State(name, id.name(), false, "node", "its node " + what);
     } else if (!service.down() && !id.isDown()) {
-      boolean warns = service.metadata().isWarning();
-      return new State(
-          name,
-          id.name(),
-          isIn,
-          warns ? "warning" : "",
-          warns ? "a check warns: " + reason.text() : "");
+      if (service.metadata().isWarning()) {
+        String output = reason.isEmpty() ? "" : ": " + reason.text();
+        return new State(name, id.name(), isIn, "warning", "a check warns" + output);
+      }
+      return service.weight() == 0
+          ? new State(name, id.name(), isIn, "weight", "its weight is 0")
+          : new State(name, id.name(), isIn, "", "");
     }
     boolean failsOpen = isIn && service.down();
     String cause =

@@ -46,11 +46,12 @@ final class FlapFilter {
   }
 
   void add(Change change) {
-    String key = change.node() + "\t" + change.subject() + "\t" + change.instance();
-    Series series = all.computeIfAbsent(key, unused -> new Series());
+    Series series = all.computeIfAbsent(change.key(), unused -> new Series());
     boolean isVersion = change.kind() == Kind.CONFIG || change.kind() == Kind.ROLLOUT;
-    if (series.passed++ < (isVersion ? UNSUMMARISED_VERSIONS : UNSUMMARISED)) {
-      next.accept(change);
+    long left = (isVersion ? UNSUMMARISED_VERSIONS : UNSUMMARISED) - series.passed++;
+    if (left > 0) {
+      String notice = left == 1 ? "; further changes are summarised" : "";
+      next.accept(change.during(change.since(), change.text() + notice));
     } else {
       series.longestPause = Math.max(series.longestPause, change.time() - series.lastTime);
       series.heldSince = series.held++ == 0 ? change.time() : series.heldSince;
@@ -79,7 +80,7 @@ final class FlapFilter {
   private void release(Series series) {
     Change last = series.latest;
     if (last != null) {
-      String label = last.kind() == Kind.HEALTH ? "; flapping: " : "; ";
+      String label = last.kind().isOfInstance() ? "; flapping: " : "; ";
       String count = series.held == 1 ? "" : label + "the last of " + series.held + " changes";
       next.accept(last.during(series.heldSince, last.text() + count));
     }

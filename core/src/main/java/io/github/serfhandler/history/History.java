@@ -15,7 +15,9 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -43,7 +45,8 @@ public final class History implements AutoCloseable {
 
   /** The kinds of change that no other component logs. */
   private static final Set<Kind> LOGGED =
-      EnumSet.of(Kind.JOINED, Kind.FAILED, Kind.LEFT, Kind.HEALTH, Kind.ZONE);
+      EnumSet.of(
+          Kind.JOINED, Kind.FAILED, Kind.LEFT, Kind.HEALTH, Kind.HEALTHY, Kind.GONE, Kind.ZONE);
 
   /** Work that finds changes, on the history's thread. */
   public interface Finder {
@@ -60,6 +63,9 @@ public final class History implements AutoCloseable {
   private volatile Runnable listener = () -> {};
 
   // Confined to the worker thread.
+  /** The previous daemon's last entry for each instance that this one has not seen yet, by key. */
+  final Map<String, Change> unconfirmed = new LinkedHashMap<>();
+
   private final List<Change> found = new ArrayList<>();
   private final FlapFilter flaps = new FlapFilter(found::add);
   private final Queue<Change> unwritten = new ArrayDeque<>();
@@ -77,7 +83,7 @@ public final class History implements AutoCloseable {
     if (!directory.equals(confDir)) {
       confDir = directory;
       long now = now();
-      find(unused -> resume(new HistoryFiles(directory), now));
+      find(unused -> resume(directory, now));
       worker.start("history", this::step, LOG);
     }
   }
@@ -101,7 +107,8 @@ public final class History implements AutoCloseable {
     return isQueued;
   }
 
-  private void resume(HistoryFiles next, long now) {
+  private void resume(Path directory, long now) {
+    HistoryFiles next = new HistoryFiles(directory);
     files = next;
     Change start = Change.of(now, Kind.AGENT, "started", "serf-handler started");
     try {
@@ -112,6 +119,7 @@ public final class History implements AutoCloseable {
         String cause = wasStopped ? "" : " after a crash, SIGKILL or power loss";
         start = start.during(Math.min(seen, now), start.text() + cause + "; it was not running");
       }
+      new HistoryFiles(directory).readNew(one -> one.kind().isOfInstance(), this::remember);
       next.damaged()
           .forEach(
               file ->
@@ -125,6 +133,11 @@ public final class History implements AutoCloseable {
       fail(e);
     }
     found.add(start);
+  }
+
+  private void remember(List<Change> earlier) {
+    earlier.forEach(one -> unconfirmed.put(one.key(), one));
+    unconfirmed.values().removeIf(one -> one.kind() == Kind.GONE);
   }
 
   private long step() throws InterruptedException {

@@ -8,10 +8,12 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.client.Member;
+import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.history.Change.Kind;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -209,9 +211,77 @@ class HistoryTest {
     assertThat(passed)
         .hasSizeLessThan(160)
         .map(Change::text)
-        .contains("state 6000")
+        .contains("state 6000", "state " + 9 * seconds + "; further changes are summarised")
         .anyMatch(text -> text.contains("flapping"));
     boolean unused = filter.flush(START + 87_001_000);
     assertThat(passed.get(passed.size() - 1).text()).startsWith("state 86400");
+  }
+
+  private static Change earlier(Kind kind, int port) {
+    return new Change(1, 1, kind, "web1", "shop/web", "shop/web:" + port, "earlier");
+  }
+
+  @Test
+  void recordsWhatChangedWhileItWasStopped() throws IOException {
+    new HistoryFiles(folder)
+        .append(
+            new ArrayDeque<>(
+                List.of(
+                    earlier(Kind.HEALTH, 80),
+                    earlier(Kind.HEALTH, 81),
+                    earlier(Kind.HEALTHY, 81),
+                    earlier(Kind.HEALTHY, 82),
+                    earlier(Kind.GONE, 83),
+                    earlier(Kind.HEALTH, 84))));
+    show(member("web1", ALIVE, "svc=shop/web:80,shop/web:81"));
+    Member complete = member("web1", ALIVE, "svc=shop/web:80,shop/web:81,shop/web:84");
+    show(complete);
+    now.set(START + 60_000);
+    show(complete);
+    show(complete);
+    assertThat(texts())
+        .filteredOn(text -> text.startsWith("web1"))
+        .containsExactly(
+            "web1: shop/web:80 is in rotation: it is healthy (noticed after serf-handler started)",
+            "web1: shop/web:84 entered rotation: it was registered",
+            "web1: shop/web:82 is no longer announced (noticed after serf-handler started)");
+  }
+
+  private static List<String> describe(Catalog before, Catalog after, Map<String, Node> lost) {
+    Snapshot first = new Snapshot("web2", before, View.EMPTY, Map.of());
+    Snapshot next = new Snapshot("web2", after, View.EMPTY, Map.of(), lost, first.subscription());
+    List<String> texts = new ArrayList<>();
+    new ClusterChanges(first, next, START, one -> texts.add(one.text())).describe();
+    return texts;
+  }
+
+  @Test
+  void doesNotClaimThatAForgottenNodeLeft() {
+    Catalog before = Catalog.of(List.of(member("web1", ALIVE, "svc=shop/web:80", "down=shop/web")));
+    assertThat(describe(before, Catalog.EMPTY, Map.of("web1", before.nodes().get(0))))
+        .containsExactly(
+            "web1: shop/web:80 is out of rotation: its node is no longer in the member list");
+  }
+
+  @Test
+  void recordsAWeightOfZero() {
+    Catalog normal = Catalog.of(List.of(member("web1", ALIVE, "svc=shop/web:80")));
+    Catalog zero = normal.with(List.of(normal.nodes().get(0).with(one -> one.withWeight(0))));
+    assertThat(describe(normal, zero, Map.of())).singleElement().asString().endsWith("weight is 0");
+    assertThat(describe(zero, normal, Map.of())).singleElement().asString().endsWith("no longer 0");
+  }
+
+  @Test
+  void recordsAFailedReloadOnceUntilItSucceeds() {
+    history.open(folder);
+    for (int[] counts : new int[][] {{0, 1}, {0, 2}, {1, 2}, {1, 3}}) {
+      GroupStatus.Counters counters = new GroupStatus.Counters(0, 0, counts[0], counts[1], 0);
+      recorder.work(
+          List.of(
+              new GroupStatus("a", List.of(), false, "", "", "", "", List.of(), false, counters)),
+          List.of());
+    }
+    assertThat(texts())
+        .containsExactly("a could not be reloaded", "a was reloaded", "a could not be reloaded");
   }
 }

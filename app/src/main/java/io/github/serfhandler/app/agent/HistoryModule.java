@@ -35,7 +35,6 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
 
   @Override
   public void register(Registry registry) {
-
     replica.ifPresent(one -> one.addListener(this));
     registry.listen(Stage.METADATA, this);
     registry.report(context.timing().restartGrace(), history::problems);

@@ -148,6 +148,9 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     /** The phase of a rolling update that the history has last received. */
     String phase = "";
 
+    /** The history's entry for the end of the rollback in progress; otherwise empty. */
+    String end = "";
+
     /**
      * When fetched content that this node may be keeping was last needed; null if there is none.
      */
@@ -209,7 +212,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
     }
 
     boolean isOver() {
-      return change == null && progress == null && failure.isEmpty();
+      return change == null && progress == null && failure.isEmpty() && end.isEmpty();
     }
 
     void addProblems(Key key, long now, List<Problem> problems) {
@@ -349,11 +352,14 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
         query.window().isRollback()
             ? !known.phase.equals(phase)
             : query.window().stages() && !known.phase.startsWith(name);
-    if (isNew) {
+    // A coordinator that takes over sends windows that roll back no node.
+    if (isNew && !query.window().after().equals(query.window().until())) {
+      boolean isRollback = query.window().isRollback();
       known.phase = phase;
-      history.accept(
-          query.key(),
-          phase + (note.by().isEmpty() ? " from " + query.from() : "") + note.describe());
+      known.end = isRollback ? name + "has ended: no further rollback requests arrive" : "";
+      String from = note.by().isEmpty() ? " from " + query.from() : "";
+      String order = isRollback ? "; a node on which it fails rolls back earlier, on its own" : "";
+      history.accept(query.key(), phase + from + note.describe() + order);
     }
   }
 
@@ -625,6 +631,12 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       known.forget(published(key), nanoTime.getAsLong());
       if (known.change != null) {
         observe(key, known, known.change);
+      }
+      boolean isSilent = nanoTime.getAsLong() - known.heardAt >= ROLLBACK_NANOS;
+      if (!known.end.isEmpty() && isSilent && !known.participant.isStaged()) {
+        history.accept(key, known.end);
+        known.phase = known.end;
+        known.end = "";
       }
       if (known.progress != null) {
         heard.add(known.progress.at(known.participant.nodeState(known.progress.version())));

@@ -752,4 +752,20 @@ class NodeRolloutsTest {
     node.step();
     assertThat(replica.store().offered()).isEmpty();
   }
+
+  @Test
+  void recordsTheEndOfARollbackButNoTakeover() throws Exception {
+    List<String> history = new ArrayList<>();
+    node.onChange((key, text) -> history.add(text));
+    assertThat(send(2, ALL).state()).isEqualTo(State.LENT);
+    byte[] unused = node.answer(query(2, Window.TAKEOVER).payload(Optional.empty()), "web1");
+    assertThat(history).hasSize(1);
+    assertThat(send(2, NOBODY).state()).isNotEqualTo(State.LENT);
+    node.step();
+    assertThat(history).hasSize(2).last().asString().contains("is being rolled back", "earlier");
+    clock.advance(Duration.ofSeconds(4));
+    node.step();
+    node.step();
+    assertThat(history).hasSize(3).last().asString().contains("version 2 has ended");
+  }
 }

@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.commands.service;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 
 import io.github.serfhandler.app.cli.Command;
 import io.github.serfhandler.app.cli.ExitStatus;
@@ -21,14 +22,17 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import java.io.IOException;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** {@code history}: prints the changes that this node has seen. Confined to one thread. */
@@ -45,6 +49,7 @@ public final class HistoryCommand {
   private static final Setting<Boolean> FOLLOW =
       Setting.ofSwitch("--follow", "keeps printing new changes");
   private static final int WITHOUT_SINCE = 1000;
+  private static final Pattern UTC = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z");
   private static final int IN_WHY = 5;
   private static final Duration POLL = Duration.ofMillis(200);
 
@@ -172,7 +177,7 @@ public final class HistoryCommand {
     StringBuilder out = new StringBuilder(changes.size() * (isJson ? 320 : 160));
     for (Change one : changes) {
       if (!isJson) {
-        out.append(time(one.time())).append("  ").append(one.text());
+        out.append(time(one.time())).append("  ").append(inZone(one.text(), zone));
         out.append(one.since() == one.time() ? "" : " (since " + time(one.since()) + ")")
             .append('\n');
       } else if (invocation.value(FOLLOW)) {
@@ -187,6 +192,19 @@ public final class HistoryCommand {
     invocation.out().flush();
   }
 
+  /** Converts the UTC times within a text, so that a line has one time zone. */
+  static String inZone(String text, ZoneId zone) {
+    try {
+      return text.indexOf('Z') < 0 || zone.normalized().equals(ZoneOffset.UTC)
+          ? text
+          : UTC.matcher(text)
+              .replaceAll(
+                  at -> ISO_OFFSET_DATE_TIME.format(Instant.parse(at.group()).atZone(zone)));
+    } catch (DateTimeException e) {
+      return text; // The output of a check only resembles a time.
+    }
+  }
+
   /** Appends a JSON object. Building a JsonObject would double the time for a long history. */
   private void json(Change one, StringBuilder out) {
     out.append("{\"time\":\"").append(time(one.time()));
@@ -195,7 +213,7 @@ public final class HistoryCommand {
     out.append("\",\"node\":\"").append(escaped(one.node()));
     out.append("\",\"subject\":\"").append(escaped(one.subject()));
     out.append("\",\"instance\":\"")
-        .append(one.kind() == Kind.HEALTH ? escaped(one.instance()) : "");
+        .append(one.kind().isOfInstance() ? escaped(one.instance()) : "");
     out.append("\",\"text\":\"").append(escaped(one.text())).append("\"}");
   }
 

@@ -44,7 +44,7 @@ final class HistoryFilter implements Predicate<Change> {
   }
 
   boolean isOfInstance(Change one) {
-    return (one.kind() == Kind.HEALTH || one.kind() == Kind.ZONE) && isNamed(one);
+    return (one.kind().isOfInstance() || one.kind() == Kind.ZONE) && isNamed(one);
   }
 
   private boolean isNamed(Change one) {
