@@ -118,13 +118,21 @@ public record Reason(
       case CHECK_FAILED -> "check failed at " + since + note;
       case PORT_CLOSED -> "check failed at " + since + note + " (it may be restarting)";
       case FAIL_OPEN -> subject + " stays in rotation because no instance is healthy (fail-open)";
-      case UNREACHABLE -> consumer + " cannot reach " + subject + at + ": " + cause().text();
+      case UNREACHABLE ->
+          isConnecting()
+              ? consumer + " is still connecting to " + subject + at
+              : consumer + " cannot reach " + subject + at + ": " + cause().text();
       case CONNECTING -> "connecting";
       case REFUSED -> "connection refused" + at;
       case BAD_RESPONSE -> "the instance responds " + detail + at;
       case WAITING -> (subject.isEmpty() ? "" : subject + ": ") + "waiting for " + detail;
       case OTHER -> at;
     };
+  }
+
+  /** Returns whether a consumer has no result yet for a service, which is not a failure. */
+  public boolean isConnecting() {
+    return code == Code.UNREACHABLE && cause().code() == Code.CONNECTING;
   }
 
   /** Returns the underlying reason, or {@link #NONE}. */

@@ -26,7 +26,7 @@ class ReasonTest {
   @Test
   void explainsWhyAnInstanceIsUnreachable() {
     assertThat(Reason.unreachable("shop/web", "10.0.0.1:80", Reason.of(Code.CONNECTING)).text())
-        .isEqualTo("the consumer cannot reach shop/web at 10.0.0.1:80: connecting");
+        .isEqualTo("the consumer is still connecting to shop/web at 10.0.0.1:80");
     assertThat(Reason.of(Code.REFUSED).at("10.0.0.1").text())
         .isEqualTo("connection refused at 10.0.0.1");
     assertThat(Reason.of(Code.BAD_RESPONSE, "", "too late").text())

@@ -38,9 +38,16 @@ final class Host {
    *
    * @param folder an existing folder for its files
    * @param jar the installed program
+   * @param jvmFlags additional flags for the daemon
    */
   Host(
-      String name, String address, Namespaces enclosure, Programs programs, Path folder, Path jar) {
+      String name,
+      String address,
+      Namespaces enclosure,
+      Programs programs,
+      Path folder,
+      Path jar,
+      String... jvmFlags) {
     this.name = name;
     this.nodeName = name;
     this.address = address;
@@ -62,6 +69,7 @@ final class Host {
             "-config-file=" + folder.resolve("serf.json"));
     List<String> command = Programs.command("agent", "--config=" + settings());
     command.set(command.indexOf("-cp") + 1, jar.toString());
+    command.addAll(command.indexOf("-cp"), List.of(jvmFlags));
     agent =
         unit(
             "serf-handler",

@@ -27,6 +27,8 @@ final class SoakCluster implements AutoCloseable {
   private static final int BALANCERS = 2;
   private static final Duration ROUND_TRIP = Duration.ofMillis(20);
   private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
+
+  private static final Path FLAGS_SCRIPT = Path.of("../scripts/archive.sh").toAbsolutePath();
   private static final String KEYRING = "[\"c29hay10ZXN0LWtleS0xNg==\"]";
 
   /** The program that reads shop/db fails with a value that contains "bad". */
@@ -81,8 +83,19 @@ final class SoakCluster implements AutoCloseable {
   private WebHost install(String name, Programs programs) throws IOException {
     String zone = name.replaceFirst("\\d+$", "");
     Path home = Files.createDirectory(folder.resolve(name));
+    Namespaces machine = network.add(zone);
+    // Memory usage depends on these flags.
+    String flags =
+        machine.run(". \"$1\"; resident_flags; echo $jvm_flags", FLAGS_SCRIPT.toString());
     Host host =
-        new Host(name, "10.99.0." + (webs.size() + 1), network.add(zone), programs, home, JAR);
+        new Host(
+            name,
+            "10.99.0." + (webs.size() + 1),
+            machine,
+            programs,
+            home,
+            JAR,
+            flags.strip().split(" ", -1));
     String ignored =
         host.run(
             host.here(

@@ -97,7 +97,7 @@ class SoakIT {
   private SoakUsage.Traffic measureIdleTraffic() throws IOException {
     List<SoakUsage.Traffic> measured =
         List.of(SoakUsage.traffic(cluster), SoakUsage.traffic(cluster), SoakUsage.traffic(cluster));
-    log("idle: " + measured);
+    log("idle: " + measured + "; failed requests: " + failedRequests());
     return Collections.min(measured, Comparator.comparingDouble(SoakUsage.Traffic::udpPackets));
   }
 
@@ -224,7 +224,8 @@ class SoakIT {
         .map(Host::name)
         .as("nodes whose daemon has exited by itself")
         .isEmpty();
-    log(failed + " failed requests so far; " + usage);
+    log("failed requests so far: " + cluster.clients().stream().map(Requests::reasons).toList());
+    log(usage.toString());
   }
 
   private void awaitAgreement() {

@@ -23,7 +23,7 @@ public final class ConsumerVerdict {
 
   /** Returns whether a reason from a consumer means that it failed to reach an instance. */
   public static boolean isUnreached(Reason reason) {
-    return reason.code() == Code.UNREACHABLE && reason.cause().code() != Code.CONNECTING;
+    return reason.code() == Code.UNREACHABLE && !reason.isConnecting();
   }
 
   /**

@@ -129,9 +129,12 @@ final class Peers {
     return all.get(name);
   }
 
-  /** Returns the nodes at positions that this object returned earlier. */
+  /** Returns the nodes at positions that this object returned earlier; a silent node has two. */
   List<Peer> at(List<NodePosition> positions) {
-    return positions.stream().map(at -> Objects.requireNonNull(all.get(at.node()))).toList();
+    return positions.stream()
+        .map(at -> Objects.requireNonNull(all.get(at.node())))
+        .distinct()
+        .toList();
   }
 
   /** Returns the silent nodes that have been queried fewer than {@code most} times. */

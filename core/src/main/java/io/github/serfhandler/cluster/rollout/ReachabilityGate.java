@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * healthy, the coordinator therefore queries all consumers about them, once for the whole batch.
  * While a consumer cannot confirm reachability, the node's response is passed on as "not healthy
  * yet". The rolling update fails if a consumer cannot reach a node, unless that failure predates
- * the batch. If a consumer does not respond, its last response still applies. A consumer that has
- * never responded may not run serf-handler, so it is waited for only three times, and not at all if
- * it is known to run only Serf.
+ * the batch. If a consumer does not respond, the failed connections that it last reported still
+ * apply. Otherwise it is waited for only three times, because it may not run serf-handler, and not
+ * at all if it is known to run only Serf.
  *
  * <p>A reload that restarts a service also waits for the consumers and fails if they cannot reach
  * it. The reload's output may contain secrets and stays on its node. The consumers are therefore
@@ -204,7 +204,9 @@ final class ReachabilityGate {
         (name, consumer) -> {
           for (UnconfirmedTarget doubt :
               consumer.doubts == null ? List.<UnconfirmedTarget>of() : consumer.doubts) {
-            if (trial.isAbout(doubt, now)) {
+            boolean isAbandoned =
+                consumer.silences >= QUERY_ATTEMPTS && doubt.reason().isConnecting();
+            if (trial.isAbout(doubt, now) && !isAbandoned) {
               found.add(Map.entry(doubt, doubt.reason().text(name)));
             }
           }

@@ -33,6 +33,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -192,6 +193,24 @@ class RolloutQueueTest {
     runFor(150);
     assertThat(web1.results).singleElement().asString().startsWith("FAILED");
     assertShown(OLD);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"connecting, published 13", "no answer, FAILED"})
+  void aConsumerThatFallsSilentFailsTheUpdateOnlyAfterAFailedConnection(
+      String report, String result) throws Exception {
+    Follower web1 = new Follower("web1");
+    usersSay(
+        web1,
+        node -> {
+          web1.host.users = query -> Map.of();
+          return List.of(
+              new UnconfirmedTarget(
+                  node, LegacyReasons.readDoubt("shop/web: " + report), 0, false));
+        });
+    web1.finds("new");
+    runFor(300);
+    assertThat(web1.results).singleElement().asString().startsWith(result);
   }
 
   @Test

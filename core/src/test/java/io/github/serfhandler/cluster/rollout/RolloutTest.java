@@ -9,9 +9,11 @@ import io.github.serfhandler.cluster.rollout.Rollout.Member;
 import io.github.serfhandler.cluster.rollout.Rollout.Step;
 import io.github.serfhandler.config.Key;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -125,5 +127,27 @@ class RolloutTest {
     rollout.members(both.stream().filter(member -> !first.contains(member.name())).toList(), 3);
     assertThat(rollout.step(3).expected()).hasSize(1).doesNotContainAnyElementsOf(first);
     assertThat(rollout.batches()).isEmpty();
+  }
+
+  @Test
+  void aRollbackNamesASilentNodeOnce() {
+    rollout.members(
+        IntStream.range(0, 12)
+            .mapToObj(i -> new Member("web" + i, true, List.of(), List.of()))
+            .toList(),
+        0);
+    List<String> rolledBack = new ArrayList<>();
+    for (long now = 0; rollout.step(now).kind() == Kind.ASK; now += Rollout.ROUND.toNanos()) {
+      assertThat(rollout.current()).doesNotHaveDuplicates();
+      if (rollout.failure().isPresent()) {
+        rolledBack.addAll(rollout.current());
+      } else if (!rollout.current().isEmpty()) {
+        rollout.fail("interrupted");
+      }
+      for (int i = 1; i < 12; i++) {
+        rollout.answered("web" + i, READY, now + 1);
+      }
+    }
+    assertThat(rolledBack).contains("web0");
   }
 }

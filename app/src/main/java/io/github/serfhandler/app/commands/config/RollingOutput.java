@@ -153,12 +153,13 @@ final class RollingOutput implements RolloutCoordinator.Observer {
   }
 
   void printPublished(Update update, Rollout rollout) {
+    int healthy =
+        rollout.stagedNodes().size(); // Nodes that failed before their batch do not count.
     if (invocation.value(Rows.FORMAT)) {
-      print(result(update, "published").put("nodes", rollout.nodes()));
+      print(result(update, "published").put("nodes", healthy));
     } else {
       invocation.print(
-          "published %s: healthy on %d of %d nodes"
-              .formatted(update, rollout.nodes(), rollout.size()));
+          "published %s: healthy on %d of %d nodes".formatted(update, healthy, rollout.size()));
     }
   }
 
