@@ -67,9 +67,7 @@ maven_tests() {
   shift
   for module in $folders; do
     rm -rf "$module"/target/*-reports
-    # The longest classes start first, so that the run does not wait for one of them at the end.
-    awk '!/^#/ { printf "1,%d000,%s,all\n", $1, $2 }' scripts/test-times |
-      tee "$module/.surefire-unit" >"$module/.surefire-integration"
+    order_tests "$module"
   done
   status=0
   maven "$@" -pl "$modules" -am -Dquick -Dunit.forks="$forks" -Dintegration.forks="$forks" \

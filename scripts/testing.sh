@@ -30,3 +30,8 @@ faults_skip() {
     echo allow
   fi
 }
+
+# order_tests MODULE: makes the longest classes start first, so that a run does not wait for one of them at the end.
+order_tests() {
+  awk '!/^#/ { printf "1,%d000,%s,all\n", $1, $2 }' scripts/test-times | tee "$1/.surefire-unit" >"$1/.surefire-integration"
+}

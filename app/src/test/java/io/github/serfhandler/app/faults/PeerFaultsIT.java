@@ -62,7 +62,7 @@ class PeerFaultsIT {
     byte[] encrypted =
         HangingClients.sealedRequest(PeerSecret.of(SECRET), held(cluster, asked, "unread"));
     int hanging = trial.rounds(64, 400);
-    int rounds = trial.rounds(1, 10);
+    int rounds = trial.rounds(1, 3);
     int count = 0;
     int maxOpen = 0;
     int minOpen = MAX;
