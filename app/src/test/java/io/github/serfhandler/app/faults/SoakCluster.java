@@ -77,6 +77,7 @@ final class SoakCluster implements AutoCloseable {
     webs.forEach(this::boot);
     hosts().forEach(host -> host.awaitMembers("alive", NAMES.size()));
     hosts().forEach(host -> host.agent().awaitLog("serf-handler is using the Serf agent"));
+    Waiting.until("all instances", this::assertAllInRotation);
     balancers().forEach(this::startHaproxy);
   }
 
@@ -116,7 +117,10 @@ final class SoakCluster implements AutoCloseable {
   private void startHaproxy(Host host) {
     Waiting.until(
         "HAProxy's file",
-        () -> assertThat(host.seen("disk/serf.cfg")).content().contains("shop_web"));
+        () ->
+            assertThat(host.seen("disk/serf.cfg"))
+                .content()
+                .contains(hosts().stream().map(one -> one.address() + ":8080").toList()));
     host.write("haproxy.cfg", host.here(RoutineCluster.HAPROXY));
     String script = host.here("exec haproxy -W -f FOLDER/haproxy.cfg -f FOLDER/disk/serf.cfg");
     Unit haproxy = host.unit("haproxy", "TERM", Optional.empty(), "sh", "-c", script);

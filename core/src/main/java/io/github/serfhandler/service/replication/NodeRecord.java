@@ -49,7 +49,7 @@ final class NodeRecord {
   /** The length of a record hash, in characters. */
   static final int HASH_CHARACTERS = 11;
 
-  // The terms of the memory estimate, in bytes. ADR 28 has the measurements.
+  // The terms of the memory estimate, in bytes; see ADR 28.
   private static final int MEMORY_PER_RECORD = 1000;
   private static final int MEMORY_PER_SERVICE = 700;
   private static final int MEMORY_PER_VALUE = 64;
