@@ -54,8 +54,10 @@ final class SoakCluster implements AutoCloseable {
           product: shop
           protocol: http
           services: [web]
+          graceful: on
           head: /dev/null
           socket: FOLDER/admin.sock
+          check: [haproxy, -c, -f, FOLDER/haproxy.cfg, -f, "{}"]
           reload: [sh, -c, "test ! -s FOLDER/haproxy.pid || kill -USR2 $(cat FOLDER/haproxy.pid)"]
       """;
 
@@ -110,6 +112,7 @@ final class SoakCluster implements AutoCloseable {
     host.configureSerf(name, host.here("\"keyring_file\": \"FOLDER/disk/keyring.json\","));
     host.addTag("zone", zone);
     WebHost web = new WebHost(host);
+    host.write("haproxy.cfg", host.here(RoutineCluster.HAPROXY));
     host.write("serf-handler.yml", host.here(SETTINGS + (webs.size() < BALANCERS ? BALANCER : "")));
     return web;
   }
@@ -121,7 +124,6 @@ final class SoakCluster implements AutoCloseable {
             assertThat(host.seen("disk/serf.cfg"))
                 .content()
                 .contains(hosts().stream().map(one -> one.address() + ":8080").toList()));
-    host.write("haproxy.cfg", host.here(RoutineCluster.HAPROXY));
     String script = host.here("exec haproxy -W -f FOLDER/haproxy.cfg -f FOLDER/disk/serf.cfg");
     Unit haproxy = host.unit("haproxy", "TERM", Optional.empty(), "sh", "-c", script);
     haproxy.start();
