@@ -42,6 +42,10 @@ import java.util.function.Supplier;
  */
 final class EventDeduplicator {
   private static final int MAX_EVENTS = 4096;
+
+  /** Serf sends a query again only while it is gossiped, but a user event of any age. */
+  private static final int MAX_QUERIES = 512;
+
   private static final int MAX_BYTES = 1 << 20;
   private static final Duration GOSSIP = Duration.ofSeconds(10);
 
@@ -51,17 +55,40 @@ final class EventDeduplicator {
     }
   }
 
+  /** Recent events, oldest first, each with the number of the connection that delivered it. */
+  private static final class Recent {
+    private final Map<EventKey, Integer> connections = new LinkedHashMap<>();
+    private final int limit;
+    private int bytes;
+
+    Recent(int limit) {
+      this.limit = limit;
+    }
+
+    void add(EventKey key, int connection) {
+      if (connections.put(key, connection) == null) {
+        bytes += key.size();
+      }
+      Iterator<EventKey> oldest = connections.keySet().iterator();
+      while (connections.size() > limit || bytes > MAX_BYTES) {
+        bytes -= oldest.next().size();
+        oldest.remove();
+      }
+    }
+
+    void clear() {
+      connections.clear();
+      bytes = 0;
+    }
+  }
+
   private final Supplier<AgentStats> agent;
   private final LongSupplier nanoTime;
   private final EventCounters counters;
   private final Logger log;
 
-  /**
-   * Recent events, oldest first, each with the sequence number of the connection that delivered it.
-   */
-  private final Map<EventKey, Integer> recent = new LinkedHashMap<>();
-
-  private int recentBytes;
+  private final Recent events = new Recent(MAX_EVENTS);
+  private final Recent queries = new Recent(MAX_QUERIES);
 
   private int connection;
   private long newestEvent;
@@ -122,15 +149,16 @@ final class EventDeduplicator {
       }
       return false;
     }
-    if (!NodeQueries.contains(event)
-        && seenOnEarlierConnection(key)
+    if (seenOnEarlierConnection(key)
         && !(checkClocks() && !isInGossipWindow())
         && seenOnEarlierConnection(key)) {
       counters.duplicates.incrementAndGet();
       log.log(Level.INFO, Messages.of(event) + " is a duplicate and is ignored");
       return false;
     }
-    remember(key);
+    if (!NodeQueries.contains(event)) {
+      recent(key).add(key, connection);
+    }
     hasSeenPeers |= !alone;
     if (key.query()) {
       newestQuery = later(newestQuery, key.ltime());
@@ -160,18 +188,11 @@ final class EventDeduplicator {
   }
 
   private boolean seenOnEarlierConnection(EventKey key) {
-    return recent.getOrDefault(key, connection) < connection;
+    return recent(key).connections.getOrDefault(key, connection) < connection;
   }
 
-  private void remember(EventKey key) {
-    if (recent.put(key, connection) == null) {
-      recentBytes += key.size();
-    }
-    Iterator<EventKey> oldest = recent.keySet().iterator();
-    while (recent.size() > MAX_EVENTS || recentBytes > MAX_BYTES) {
-      recentBytes -= oldest.next().size();
-      oldest.remove();
-    }
+  private Recent recent(EventKey key) {
+    return key.query() ? queries : events;
   }
 
   private static long later(long a, long b) {
@@ -207,8 +228,8 @@ final class EventDeduplicator {
     } else if (now.memberTime() > 1) {
       clocksChecked = true;
       log.log(Level.INFO, "the Serf cluster was restarted: its Lamport clocks were reset");
-      recent.clear();
-      recentBytes = 0;
+      events.clear();
+      queries.clear();
       hasSeenPeers = false;
       newestEvent = 0;
       newestQuery = 0;

@@ -100,6 +100,28 @@ class EventDeduplicatorTest {
   }
 
   @Test
+  void queriesDoNotDisplaceAUserEvent() {
+    accept(user(1));
+    for (int i = 0; i < 5000; i++) {
+      accept(new QueryEvent(1, i, 5, "load", Payload.ofText("" + i)));
+    }
+    accept(RECONNECTED);
+    accept(user(1));
+    assertThat(counters.duplicates).hasValue(1);
+  }
+
+  @Test
+  void reservedQueriesDoNotDisplaceAQueryForHandlers() {
+    accept(query(1, 1));
+    for (int i = 0; i < 5000; i++) {
+      accept(new QueryEvent(1, i, 5, NodeStatus.QUERY, Payload.ofText("" + i)));
+    }
+    accept(RECONNECTED);
+    accept(query(2, 1));
+    assertThat(counters.duplicates).hasValue(1);
+  }
+
+  @Test
   void detectsRepeatedEventsAfterAReconnection() {
     accept(user(1));
     accept(user(2));
