@@ -122,6 +122,9 @@ public final class CheckTracker {
   /** Until when a closed port may be due to a restart; null if it is not closed, or no longer. */
   private @Nullable Long restartEnd;
 
+  /** Whether a closed port has caused the current status, without {@code fall} failed runs. */
+  private boolean hasFailedEarly;
+
   private int quickRestarts;
   private boolean isTargetRestarting;
 
@@ -314,14 +317,16 @@ public final class CheckTracker {
 
   /**
    * Returns how much later the same check on another node may detect the same failure, in
-   * nanoseconds: two intervals. The observed interval applies if runs take longer than the
-   * configured one, and for a TTL check, which detects any failure within its TTL.
+   * nanoseconds: two intervals, plus those that a closed port has saved here. The observed interval
+   * applies if runs take longer than the configured one, and for a TTL check, which detects any
+   * failure within its TTL.
    */
   public long detectionSpread() {
     long period = spec.period().toNanos();
+    long saved = hasFailedEarly ? spec.fall() - 1 : 0;
     return isTtl()
         ? Math.max(2 * MIN_PAUSE.toNanos(), Math.min(period, 2 * resultGap))
-        : 2 * Math.max(period, resultGap);
+        : (2 + saved) * Math.max(period, resultGap);
   }
 
   public HealthStatus status() {
@@ -366,6 +371,7 @@ public final class CheckTracker {
     isPortOpen = false; // The watch may have missed a short outage.
     problem = "";
     set(HealthStatus.CRITICAL, result.output(), time, now);
+    hasFailedEarly = true;
   }
 
   private void apply(CheckResult result, Instant time, long now) {
@@ -410,6 +416,7 @@ public final class CheckTracker {
       status = next;
       since = time;
       changed = now;
+      hasFailedEarly = false;
     }
     phase =
         phase != Phase.SETTLED && next == HealthStatus.CRITICAL ? Phase.STARTING : Phase.SETTLED;

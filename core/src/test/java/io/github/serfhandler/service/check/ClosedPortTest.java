@@ -90,6 +90,15 @@ class ClosedPortTest {
   }
 
   @Test
+  void theGracePeriodOfFailOpenCoversNodesWhosePortStaysOpen() {
+    crash();
+    run(ERROR);
+    assertThat(Duration.ofNanos(check.detectionSpread())).hasSeconds(40);
+    recover();
+    assertThat(Duration.ofNanos(check.detectionSpread())).hasSeconds(20);
+  }
+
+  @Test
   void theProbeAloneTakesNoServiceOut() {
     assertThat(service.seePort(/* isOpen= */ false, now)).isTrue();
     run(REFUSED);
