@@ -237,6 +237,7 @@ class RolloutIT {
     }
     done(rollout);
     assertThat(rollout.out()).contains("healthy on 3 of 4 nodes");
+    assertThat(rollout.err()).contains("could not take part");
   }
 
   @Test

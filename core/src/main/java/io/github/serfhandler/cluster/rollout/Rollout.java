@@ -428,7 +428,6 @@ public final class Rollout {
         .or(() -> isBlocked() ? peers.obstacle(/* isFinal= */ false) : Optional.empty());
   }
 
-  /** Returns whether all updated nodes are healthy but an obstacle blocks the next batch. */
   /**
    * What a rolling update is waiting for.
    *
@@ -467,8 +466,16 @@ public final class Rollout {
                         .filter(peer -> peer.isOffered)
                         .flatMap(peer -> describeWait(peer).stream())
                         .findFirst())
+            .or(this::describeQuiet)
             .orElse("healthy, waiting for the soak time of %d s".formatted(soakSeconds));
     return Optional.of(new Wait(stage, detail));
+  }
+
+  private Optional<String> describeQuiet() {
+    return quiet.stream()
+        .filter(peer -> !peer.isOffered && peer.unansweredQueries > 1)
+        .findFirst()
+        .map(peer -> "healthy, waiting for a response from " + peer.name + " of the next batch");
   }
 
   /** Returns why a node that should have the version is not healthy; empty if it is healthy. */
@@ -484,6 +491,7 @@ public final class Rollout {
     return Optional.of("waiting for " + peer.name + " to become healthy" + reason);
   }
 
+  /** Returns whether all updated nodes are healthy but an obstacle blocks the next batch. */
   private boolean isBlocked() {
     return phase == Phase.STAGING
         && blockedSince != null
@@ -513,6 +521,11 @@ public final class Rollout {
   /** Returns the nodes on which the version may still be staged. */
   public List<String> stagedNodes() {
     return peers.positions(peer -> peer.isOffered).stream().map(NodePosition::node).toList();
+  }
+
+  /** Returns the nodes that have been in no batch. */
+  public List<String> skippedNodes() {
+    return peers.all().stream().filter(peer -> !peer.isOffered).map(peer -> peer.name).toList();
   }
 
   /** Advances the state machine and returns the caller's next action. */

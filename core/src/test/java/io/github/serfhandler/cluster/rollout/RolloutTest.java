@@ -150,4 +150,25 @@ class RolloutTest {
     }
     assertThat(rolledBack).contains("web0");
   }
+
+  @Test
+  void namesANodeThatFallsSilentBeforeItsBatch() {
+    List<String> nodes = new ArrayList<>(List.of("web1", "web2", "web3", "web4"));
+    rollout.members(
+        nodes.stream().map(name -> new Member(name, true, List.of(), List.of())).toList(), 0);
+    BatchResponse healthy = new BatchResponse(State.LENT, true, 1, 60, "");
+    Set<String> details = new HashSet<>();
+    for (long now = 0;
+        rollout.step(now).kind() == Kind.ASK;
+        now += Duration.ofSeconds(5).toNanos()) {
+      for (String node : nodes) {
+        rollout.answered(node, rollout.stagedNodes().contains(node) ? healthy : READY, now);
+      }
+      nodes.remove("web4");
+      rollout.waiting().ifPresent(wait -> details.add(wait.detail()));
+    }
+    assertThat(rollout.failure()).isEmpty();
+    assertThat(details).contains("healthy, waiting for a response from web4 of the next batch");
+    assertThat(rollout.skippedNodes()).containsExactly("web4");
+  }
 }

@@ -12,6 +12,7 @@ import io.github.serfhandler.config.Update;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.util.Names;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -160,6 +161,11 @@ final class RollingOutput implements RolloutCoordinator.Observer {
     } else {
       invocation.print(
           "published %s: healthy on %d of %d nodes".formatted(update, healthy, rollout.size()));
+    }
+    if (healthy < rollout.size()) {
+      invocation.warn(
+          "%s could not take part, and will get the version without a health gate; see: serf-handler config status"
+              .formatted(Names.of(rollout.skippedNodes())));
     }
   }
 
