@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -20,9 +21,24 @@ import java.util.stream.Stream;
 final class SoakUsage {
   private static final Duration WINDOW = Duration.ofSeconds(15);
 
-  /** How far each figure may vary without a leak. */
+  /**
+   * How far each figure may vary without a leak. Compiled code grows up to the launcher's limit.
+   */
   private static final Map<String, Long> TOLERANCES =
-      Map.of("heap KiB", 1024L, "resident KiB", 8192L, "threads", 2L, "descriptors", 2L);
+      Map.of(
+          "heap KiB",
+          256L,
+          "compiled KiB",
+          16_384L,
+          "other resident KiB",
+          8192L,
+          "threads",
+          2L,
+          "descriptors",
+          2L);
+
+  /** The code cache is the only mapping that is both writable and executable. */
+  private static final Pattern CODE_CACHE = Pattern.compile("(?s) rwxp .*?\\nRss: +(\\d+)");
 
   private final Map<String, List<Long>> samples = new TreeMap<>();
 
@@ -78,7 +94,15 @@ final class SoakUsage {
       add(host, "descriptors", open.count());
     }
     add(host, "heap KiB", LiveHeap.kib(host.agent().pid()));
-    add(host, "resident KiB", Long.parseLong(rows(host, "status", "VmRSS:").get(0).get(1)));
+    long resident = Long.parseLong(rows(host, "status", "VmRSS:").get(0).get(1));
+    long compiled =
+        CODE_CACHE
+            .matcher(Files.readString(process(host).resolve("smaps")))
+            .results()
+            .mapToLong(mapping -> Long.parseLong(mapping.group(1)))
+            .sum();
+    add(host, "compiled KiB", compiled);
+    add(host, "other resident KiB", resident - compiled);
     add(host, "threads", Long.parseLong(rows(host, "status", "Threads:").get(0).get(1)));
   }
 

@@ -43,8 +43,8 @@ import java.util.function.Supplier;
 final class EventDeduplicator {
   private static final int MAX_EVENTS = 4096;
 
-  /** Serf sends a query again only while it is gossiped, but a user event of any age. */
-  private static final int MAX_QUERIES = 512;
+  /** Serf discards events and queries that are more than this far behind their Lamport clock. */
+  private static final int SERF_BUFFER = 512;
 
   private static final int MAX_BYTES = 1 << 20;
   private static final Duration GOSSIP = Duration.ofSeconds(10);
@@ -58,20 +58,21 @@ final class EventDeduplicator {
   /** Recent events, oldest first, each with the number of the connection that delivered it. */
   private static final class Recent {
     private final Map<EventKey, Integer> connections = new LinkedHashMap<>();
-    private final int limit;
     private int bytes;
-
-    Recent(int limit) {
-      this.limit = limit;
-    }
 
     void add(EventKey key, int connection) {
       if (connections.put(key, connection) == null) {
         bytes += key.size();
       }
       Iterator<EventKey> oldest = connections.keySet().iterator();
-      while (connections.size() > limit || bytes > MAX_BYTES) {
-        bytes -= oldest.next().size();
+      while (oldest.hasNext()) {
+        EventKey old = oldest.next();
+        if (key.ltime() - old.ltime() <= SERF_BUFFER
+            && connections.size() <= MAX_EVENTS
+            && bytes <= MAX_BYTES) {
+          break;
+        }
+        bytes -= old.size();
         oldest.remove();
       }
     }
@@ -87,8 +88,8 @@ final class EventDeduplicator {
   private final EventCounters counters;
   private final Logger log;
 
-  private final Recent events = new Recent(MAX_EVENTS);
-  private final Recent queries = new Recent(MAX_QUERIES);
+  private final Recent events = new Recent();
+  private final Recent queries = new Recent();
 
   private int connection;
   private long newestEvent;

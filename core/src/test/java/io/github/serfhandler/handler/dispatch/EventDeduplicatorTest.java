@@ -100,6 +100,18 @@ class EventDeduplicatorTest {
   }
 
   @Test
+  void remembersOnlyWhatSerfCanDeliverAgain() {
+    accept(user(1));
+    accept(user(2));
+    accept(user(514));
+    accept(RECONNECTED);
+    taken.clear();
+    accept(user(1));
+    accept(user(2));
+    assertThat(taken).containsExactly(user(1));
+  }
+
+  @Test
   void queriesDoNotDisplaceAUserEvent() {
     accept(user(1));
     for (int i = 0; i < 5000; i++) {
