@@ -46,6 +46,9 @@ class SoakIT {
   /** Exceeds the time after which a node rolls back an update whose end it has missed. */
   private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(8);
 
+  /** A shorter run cannot tell a leak from warm-up, or from threads that come and go. */
+  private static final Duration MIN_LENGTH_FOR_GROWTH = Duration.ofHours(1);
+
   @RegisterExtension static final Programs PROGRAMS = new Programs();
 
   private final SoakWrites writes = new SoakWrites();
@@ -79,7 +82,9 @@ class SoakIT {
         causeFaults(round);
         awaitRecovery(idle);
       } while (System.nanoTime() - begin < length.toNanos());
-      usage.assertNoGrowth();
+      if (length.compareTo(MIN_LENGTH_FOR_GROWTH) >= 0) {
+        usage.assertNoGrowth();
+      }
       trial.report(
           "seed %d, %d minutes, %d faults, %d acknowledged writes, none lost; %d of %d requests failed, none in a quiet period",
           trial.seed(),
