@@ -5,6 +5,8 @@ import io.github.serfhandler.client.AgentStats;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Backoff;
 import java.time.Duration;
 import java.util.List;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Polls the local Serf agent and has {@link Discovery} update the files when something has changed.
- * Confined to one thread, except for {@link #hint} and {@link #refresh}.
+ * Confined to one thread, except for {@link #hint}, {@link #refresh} and {@link #problems}.
  *
  * <p>The poller relies on the current state and never on events, so a missed event causes at most a
  * delay. A step normally sends one request to the Serf agent. The agent's statistics are cheap to
@@ -28,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If CPU time is short, Serf's probes time out, members seem to fail, and processing those
  * changes takes yet more CPU time. In a larger cluster, the poller then reads the Serf agent less
  * often, and while the members keep changing, it pauses {@value #YIELD_FACTOR} times as long as its
- * last update took. Changes that arrive by direct message are still applied at once.
+ * last update took. Losses alone do not cause that pause, because Serf reports the machines of a
+ * failed rack one by one. Changes that arrive by direct message are still applied at once.
  *
  * <p>While the Serf agent does not respond, or a file cannot be written, the files stay unchanged.
  * Requests are retried with exponential backoff, and writes after 3 s.
@@ -54,6 +57,11 @@ public final class MembershipPoller {
    */
   private static final long BURST_ALLOWANCE_NANOS = Duration.ofSeconds(1).toNanos();
 
+  private static final Problem CPU_SHORTAGE =
+      Problem.of(Problem.Severity.NOTE, ProblemCode.CPU_SHORTAGE, "serf-handler lacks CPU time")
+          .because("it notices failed and new nodes later, and delays the repair of configuration")
+          .fix("reduce the load on the machine, or give serf-handler more CPU time");
+
   private final Supplier<AgentStats> stats;
   private final Supplier<List<Member>> members;
   private final Discovery discovery;
@@ -65,6 +73,7 @@ public final class MembershipPoller {
 
   private volatile boolean hinted;
   private volatile boolean isStale;
+  private volatile boolean wasYielding;
 
   /**
    * The statistics at the last read of the member list; null before the first read and after a lost
@@ -157,6 +166,7 @@ public final class MembershipPoller {
       return Duration.ofNanos(Math.min(pause, MAX_YIELD_NANOS));
     }
     try {
+      Catalog before = catalog;
       boolean stale = isStale;
       isStale = false;
       // A refresh skips the request to the Serf agent unless a read of the member list is due.
@@ -175,7 +185,8 @@ public final class MembershipPoller {
         }
       }
       if (polledAt == begin) {
-        churnNanos = changed && lastChanged ? nanoTime.getAsLong() - begin : 0;
+        boolean isChurn = changed && lastChanged && !catalog.hasOnlyLostNodesSince(before);
+        churnNanos = isChurn ? nanoTime.getAsLong() - begin : 0;
       }
       lastChanged = changed;
       Duration probe = isFast() ? fastProbe : settings.probe();
@@ -190,7 +201,14 @@ public final class MembershipPoller {
 
   /** Returns whether this thread should leave the CPU to the Serf agent as far as it can. */
   public boolean isYielding() {
-    return known != null && catalog.nodes().size() > MAX_FAST_MEMBERS && isCpuShort.getAsBoolean();
+    wasYielding =
+        known != null && catalog.nodes().size() > MAX_FAST_MEMBERS && isCpuShort.getAsBoolean();
+    return wasYielding;
+  }
+
+  /** Returns a note while a shortage of CPU time slows down polling. Thread-safe. */
+  public List<Problem> problems() {
+    return wasYielding ? List.of(CPU_SHORTAGE) : List.of();
   }
 
   /** Returns how long a shortage of CPU time delays the next request to the Serf agent. */

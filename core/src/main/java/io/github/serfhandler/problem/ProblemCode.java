@@ -131,7 +131,8 @@ public enum ProblemCode {
   CHECK_WARNING(116, Kind.SERVICE),
   ROUTE_CONFLICT(117, Kind.SERVICE),
   HISTORY_NOT_SAVED(118, Kind.MACHINE),
-  INSTANCE_DRAINED(119, Kind.SERVICE);
+  INSTANCE_DRAINED(119, Kind.SERVICE),
+  CPU_SHORTAGE(120, Kind.MACHINE);
 
   private final int number;
   private final Kind kind;

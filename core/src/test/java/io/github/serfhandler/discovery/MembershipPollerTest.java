@@ -11,6 +11,8 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.MembershipPoller.FollowSettings;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.JsonRenderer;
 import io.github.serfhandler.render.RenderException;
 import io.github.serfhandler.render.Renderer;
@@ -29,6 +31,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class MembershipPollerTest {
   private static final Duration PROBE = Duration.ofMillis(50);
@@ -153,17 +157,54 @@ class MembershipPollerTest {
     clock.advance(follower.step());
     assertThat(events.passes).hasSize(2);
     assertThat(agent.readings).isEqualTo(1);
+    assertThat(follower.problems()).map(Problem::code).containsExactly(ProblemCode.CPU_SHORTAGE);
     isCpuShort = false;
     assertThat(follower.step()).isEqualTo(PROBE);
+    assertThat(follower.problems()).isEmpty();
+    assertThat(agent.readings).isEqualTo(2);
+  }
+
+  /** Makes CPU time short and updates slow, and returns the members of a large cluster. */
+  private Member[] starveInLargeCluster() {
+    isCpuShort = true;
+    events.onPass = () -> clock.advance(Duration.ofSeconds(2));
+    Member[] members = new Member[100];
+    Arrays.setAll(members, i -> i == 0 ? SELF : web("web" + i, MemberStatus.ALIVE, 80));
+    return members;
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FAILED", "LEFT"})
+  void followsASeriesOfLossesWhileCpuTimeIsShort(MemberStatus status) throws IOException {
+    Member[] members = starveInLargeCluster();
+
+    for (int i = 1; i <= 10; i++) {
+      members[i] = web("web" + i, status, 80);
+      agent.changed(members);
+      clock.advance(follower.step());
+
+      assertThat(text()).doesNotContain("\"web" + i + "\"").contains("\"web11\"");
+    }
+  }
+
+  @Test
+  void yieldsLongerIfSomeMembersReturnWhileMoreFail() {
+    Member[] members = starveInLargeCluster();
+
+    for (int i = 1; i <= 5; i++) {
+      members[i] = web("web" + i, MemberStatus.ALIVE, 80);
+      members[2 * i] = web("web" + 2 * i, MemberStatus.FAILED, 80);
+      members[2 * i + 1] = web("web" + (2 * i + 1), MemberStatus.FAILED, 80);
+      agent.changed(members);
+      clock.advance(follower.step());
+    }
+
     assertThat(agent.readings).isEqualTo(2);
   }
 
   @Test
   void yieldsLongerWhileMembersFlapAndUpdatesAreSlow() {
-    isCpuShort = true;
-    events.onPass = () -> clock.advance(Duration.ofSeconds(2));
-    Member[] members = new Member[100];
-    Arrays.setAll(members, i -> i == 0 ? SELF : web("web" + i, MemberStatus.ALIVE, 80));
+    Member[] members = starveInLargeCluster();
 
     for (int port = 81; nanoTime() < Duration.ofSeconds(80).toNanos(); port++) {
       members[1] = web("web1", MemberStatus.ALIVE, port);

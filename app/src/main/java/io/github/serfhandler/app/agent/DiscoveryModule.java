@@ -88,6 +88,7 @@ final class DiscoveryModule implements AgentModule {
   public void register(Registry registry) {
     context.records().onChange(this::refresh);
     selection.start();
+    registry.report(context.timing().overloadGrace(), poller::problems);
     context.connection().onMemberEvent(this::pollSoon);
     if (context.workload().mode() == Mode.AGENT || !context.workload().files().isEmpty()) {
       MetadataWatcher published = context.state().configuration().metadata(context.settings());
