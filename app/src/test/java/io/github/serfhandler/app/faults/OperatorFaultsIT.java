@@ -592,7 +592,7 @@ class OperatorFaultsIT {
                     ProblemCode.SERVICE_DRAINED,
                     "warning " + WEB_SERVERS + ": .*shop/web.*",
                     "3 of 3 in rotation",
-                    "serf-handler undrain"))
+                    "to end the drain, run on web1, web2, web3: serf-handler undrain"))
             .and(() -> assertThat(why()).contains("shop/web: 3 of 3 in rotation")),
         () ->
             cluster.webs().forEach(web -> web.host().command("undrain", "shop/web").assertDone()));
