@@ -399,16 +399,6 @@ public final class Catalog {
     return alive;
   }
 
-  /** Returns whether nodes have failed or left, and none has joined or returned. */
-  public boolean hasOnlyLostNodesSince(Catalog before) {
-    return alive < before.alive
-        && byName.keySet().stream().filter(this::isAlive).allMatch(before::isAlive);
-  }
-
-  private boolean isAlive(String name) {
-    return node(name).filter(node -> node.status() == MemberStatus.ALIVE).isPresent();
-  }
-
   /** Returns the number of members that have left gracefully or are leaving. */
   int left() {
     return nodes.size() - alive - failed;

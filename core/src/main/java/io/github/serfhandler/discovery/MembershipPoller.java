@@ -6,7 +6,6 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.SerfClosedException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
-import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Backoff;
 import java.time.Duration;
 import java.util.List;
@@ -27,11 +26,8 @@ import org.jspecify.annotations.Nullable;
  * continuous change, the poller pauses three times as long as it worked, so that a large cluster
  * does not keep the CPU busy. The first changes of a burst are not delayed.
  *
- * <p>If CPU time is short, Serf's probes time out, members seem to fail, and processing those
- * changes takes yet more CPU time. In a larger cluster, the poller then reads the Serf agent less
- * often, and while the members keep changing, it pauses {@value #YIELD_FACTOR} times as long as its
- * last update took. Losses alone do not cause that pause, because Serf reports the machines of a
- * failed rack one by one. Changes that arrive by direct message are still applied at once.
+ * <p>While CPU time is short, a {@link CpuThrottle} delays the requests to the Serf agent. Changes
+ * that arrive by direct message are still applied at once.
  *
  * <p>While the Serf agent does not respond, or a file cannot be written, the files stay unchanged.
  * Requests are retried with exponential backoff, and writes after 3 s.
@@ -45,10 +41,7 @@ public final class MembershipPoller {
   private static final Duration PASS_MIN = Duration.ofSeconds(3);
   private static final Duration FIRST_RETRY = Duration.ofMillis(100);
   private static final int PAUSE_FACTOR = 3;
-  private static final long YIELD_NANOS_PER_MEMBER = Duration.ofMillis(30).toNanos();
-  private static final long MAX_YIELD_NANOS = Duration.ofSeconds(4).toNanos();
-  private static final int YIELD_FACTOR = 50;
-  private static final long MAX_STARVED_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long MAX_WAIT_NANOS = Duration.ofSeconds(4).toNanos();
   private static final Duration PAUSE_MAX = Duration.ofSeconds(2);
 
   /**
@@ -57,23 +50,17 @@ public final class MembershipPoller {
    */
   private static final long BURST_ALLOWANCE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private static final Problem CPU_SHORTAGE =
-      Problem.of(Problem.Severity.NOTE, ProblemCode.CPU_SHORTAGE, "serf-handler lacks CPU time")
-          .because("it notices failed and new nodes later, and delays the repair of configuration")
-          .fix("reduce the load on the machine, or give serf-handler more CPU time");
-
   private final Supplier<AgentStats> stats;
   private final Supplier<List<Member>> members;
   private final Discovery discovery;
   private final FollowSettings settings;
   private final Duration fastProbe;
   private final LongSupplier nanoTime;
-  private final BooleanSupplier isCpuShort;
+  private final CpuThrottle cpu;
   private final List<SnapshotListener> listeners;
 
   private volatile boolean hinted;
   private volatile boolean isStale;
-  private volatile boolean wasYielding;
 
   /**
    * The statistics at the last read of the member list; null before the first read and after a lost
@@ -91,10 +78,6 @@ public final class MembershipPoller {
   private long nextRead;
   private long nextPass;
   private long fastUntil;
-  private long polledAt;
-
-  /** How long the last poll and its update took if it continued a series of changes; else 0. */
-  private long churnNanos;
 
   /** The {@code nanoTime} at which the accumulated pause time will have elapsed. */
   private long throttledUntil;
@@ -120,7 +103,7 @@ public final class MembershipPoller {
     this.settings = settings;
     this.fastProbe = settings.probe().compareTo(FAST_PROBE) < 0 ? settings.probe() : FAST_PROBE;
     this.nanoTime = nanoTime;
-    this.isCpuShort = isCpuShort;
+    this.cpu = new CpuThrottle(isCpuShort, nanoTime);
     this.listeners = List.copyOf(listeners);
     this.retry = new Backoff(FIRST_RETRY, settings.retryMax());
     this.readInterval = new Interval(settings.membersMin(), settings.membersMax());
@@ -163,15 +146,16 @@ public final class MembershipPoller {
     long yielding = yieldNanos(begin);
     pause = Math.max(pause, isStale ? 0 : yielding);
     if (pause > 0) {
-      return Duration.ofNanos(Math.min(pause, MAX_YIELD_NANOS));
+      return Duration.ofNanos(Math.min(pause, MAX_WAIT_NANOS));
     }
     try {
-      Catalog before = catalog;
       boolean stale = isStale;
       isStale = false;
       // A refresh skips the request to the Serf agent unless a read of the member list is due.
       boolean isKnown = yielding > 0 || (known != null && !hinted && begin - nextRead < 0);
-      boolean changed = (stale && isKnown) || pollMembers(begin) || stale;
+      boolean polls = !stale || !isKnown;
+      boolean membersChanged = polls && pollMembers(begin);
+      boolean changed = membersChanged || stale;
       if (changed || begin - nextPass >= 0) {
         pass();
       }
@@ -184,14 +168,13 @@ public final class MembershipPoller {
               Math.min(begin + rest, end + PAUSE_MAX.toNanos() + BURST_ALLOWANCE_NANOS);
         }
       }
-      if (polledAt == begin) {
-        boolean isChurn = changed && lastChanged && !catalog.hasOnlyLostNodesSince(before);
-        churnNanos = isChurn ? nanoTime.getAsLong() - begin : 0;
+      if (polls) {
+        cpu.recordPoll(begin, membersChanged);
       }
       lastChanged = changed;
       Duration probe = isFast() ? fastProbe : settings.probe();
       return Duration.ofNanos(
-          Math.max(probe.toNanos(), Math.min(yieldNanos(begin), MAX_YIELD_NANOS)));
+          Math.max(probe.toNanos(), Math.min(yieldNanos(begin), MAX_WAIT_NANOS)));
     } catch (SerfClosedException e) {
       return settings.probe(); // This process closed the connection because it is stopping.
     } catch (SerfException e) {
@@ -201,27 +184,22 @@ public final class MembershipPoller {
 
   /** Returns whether this thread should leave the CPU to the Serf agent as far as it can. */
   public boolean isYielding() {
-    wasYielding =
-        known != null && catalog.nodes().size() > MAX_FAST_MEMBERS && isCpuShort.getAsBoolean();
-    return wasYielding;
+    return known != null && catalog.nodes().size() > MAX_FAST_MEMBERS && cpu.isShort();
   }
 
   /** Returns a note while a shortage of CPU time slows down polling. Thread-safe. */
   public List<Problem> problems() {
-    return wasYielding ? List.of(CPU_SHORTAGE) : List.of();
+    return cpu.problems();
   }
 
   /** Returns how long a shortage of CPU time delays the next request to the Serf agent. */
   private long yieldNanos(long now) {
-    long bySize = Math.min(MAX_YIELD_NANOS, catalog.nodes().size() * YIELD_NANOS_PER_MEMBER);
-    long byChurn = Math.min(MAX_STARVED_NANOS, YIELD_FACTOR * churnNanos);
-    return isYielding() ? polledAt + Math.max(bySize, byChurn) - now : 0;
+    return isYielding() ? cpu.nextPoll(catalog.nodes().size()) - now : 0;
   }
 
   /** Polls the Serf agent and returns whether the members have changed. */
   @SuppressWarnings("ReferenceEquality") // An unchanged catalog is the same object.
   private boolean pollMembers(long begin) {
-    polledAt = begin;
     boolean due = hinted || begin - nextRead >= 0;
     if (!due || known == null) {
       AgentStats now = stats.get();

@@ -31,8 +31,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 class MembershipPollerTest {
   private static final Duration PROBE = Duration.ofMillis(50);
@@ -157,10 +155,8 @@ class MembershipPollerTest {
     clock.advance(follower.step());
     assertThat(events.passes).hasSize(2);
     assertThat(agent.readings).isEqualTo(1);
-    assertThat(follower.problems()).map(Problem::code).containsExactly(ProblemCode.CPU_SHORTAGE);
     isCpuShort = false;
     assertThat(follower.step()).isEqualTo(PROBE);
-    assertThat(follower.problems()).isEmpty();
     assertThat(agent.readings).isEqualTo(2);
   }
 
@@ -173,33 +169,34 @@ class MembershipPollerTest {
     return members;
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"FAILED", "LEFT"})
-  void followsASeriesOfLossesWhileCpuTimeIsShort(MemberStatus status) throws IOException {
-    Member[] members = starveInLargeCluster();
+  @Test
+  void reportsAShortageOfCpuTimeUntilItHasEndedForTenSeconds() {
+    agent.changed(starveInLargeCluster());
+    clock.advance(follower.step());
+    isCpuShort = false;
+    follower.step();
+    assertThat(follower.problems()).map(Problem::code).containsExactly(ProblemCode.CPU_SHORTAGE);
 
-    for (int i = 1; i <= 10; i++) {
-      members[i] = web("web" + i, status, 80);
-      agent.changed(members);
-      clock.advance(follower.step());
+    clock.advance(Duration.ofSeconds(10));
 
-      assertThat(text()).doesNotContain("\"web" + i + "\"").contains("\"web11\"");
-    }
+    assertThat(follower.problems()).isEmpty();
   }
 
   @Test
-  void yieldsLongerIfSomeMembersReturnWhileMoreFail() {
+  void followsEachBurstOfFailuresAndReturnsWhileCpuTimeIsShort() throws IOException {
     Member[] members = starveInLargeCluster();
 
-    for (int i = 1; i <= 5; i++) {
-      members[i] = web("web" + i, MemberStatus.ALIVE, 80);
-      members[2 * i] = web("web" + 2 * i, MemberStatus.FAILED, 80);
-      members[2 * i + 1] = web("web" + (2 * i + 1), MemberStatus.FAILED, 80);
+    for (int i = 2; i < 14; i++) {
+      members[i - 1] = web("web" + (i - 1), MemberStatus.ALIVE, 80);
+      members[i] = web("web" + i, MemberStatus.FAILED, 80);
       agent.changed(members);
       clock.advance(follower.step());
-    }
 
-    assertThat(agent.readings).isEqualTo(2);
+      assertThat(text()).doesNotContain("\"web" + i + "\"").contains("\"web" + (i - 1) + "\"");
+      if (i % 3 == 0) { // A poll without a change ends the burst, even if a long gap follows.
+        clock.advance(follower.step().plusMinutes(1));
+      }
+    }
   }
 
   @Test
@@ -212,10 +209,10 @@ class MembershipPollerTest {
       clock.advance(follower.step());
     }
 
-    assertThat(agent.readings).as("two at first, then one in 30 s").isEqualTo(4);
+    assertThat(agent.readings).as("five in the first 20 s, then one in 30 s").isEqualTo(6);
     isCpuShort = false;
     follower.step();
-    assertThat(agent.readings).isEqualTo(5);
+    assertThat(agent.readings).isEqualTo(7);
   }
 
   @Test

@@ -246,7 +246,7 @@ public record ClusterStatus(
                             ProblemCode.NODE_LOST_MEMBERS,
                             "the node cannot reach members that other nodes can reach")
                         .because("only this node reports as failed: " + Names.of(names))
-                        .fix("check the network of that node")
+                        .fix("check the network and the CPU load of that node")
                         .naming(node)
                         .on(List.of(node)));
               }
