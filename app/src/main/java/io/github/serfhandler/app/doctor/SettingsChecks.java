@@ -203,7 +203,7 @@ final class SettingsChecks {
     if (wantsSecrets) {
       found.warn(
           "api token",
-          finding + "; their tags are not signed",
+          finding + "; a signing key does not protect these registrations",
           "to restrict access, write a token to a file and set api.token_file");
     } else {
       found.ok("api token", finding);

@@ -135,8 +135,9 @@ public final class Transaction {
       if (isDryRun || !hasChanges) {
         throw e;
       }
-      String reason = e instanceof IOException ? FailedException.describe(e) : e.getMessage();
-      throw new FailedException(reason + ". " + rollBack(), e);
+      String reason =
+          e instanceof IOException ? FailedException.describe(e) : String.valueOf(e.getMessage());
+      throw new FailedException(reason + (reason.endsWith(".") ? " " : ". ") + rollBack(), e);
     }
     if (!isDryRun) {
       Files.deleteIfExists(marker);

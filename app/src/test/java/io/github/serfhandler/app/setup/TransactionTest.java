@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TransactionTest {
   private static final SystemFile UNIT = SystemFile.of("/etc/systemd/system/a.service", "new\n");
@@ -84,8 +86,9 @@ class TransactionTest {
     assertThat(root.resolve("etc")).doesNotExist();
   }
 
-  @Test
-  void undoesEverythingAfterAFailure() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"it failed", "it failed."})
+  void undoesEverythingAfterAFailure(String reason) throws Exception {
     run(false, first -> first.write(new SystemFile(UNIT.path(), "old", Access.ROOT)));
     assertThatThrownBy(
             () ->
@@ -93,7 +96,7 @@ class TransactionTest {
                     false,
                     transaction -> {
                       install(transaction);
-                      throw new FailedException("it failed");
+                      throw new FailedException(reason);
                     }))
         .hasMessage("it failed. The changes to configuration files and services were undone");
     assertThat(machine().read(UNIT.path())).contains("old");
