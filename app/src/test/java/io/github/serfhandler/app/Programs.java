@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 /**
  * Runs the packaged program with the flags of the launcher {@code ./serf-handler}. All processes
  * end with the test, or with the class if the field is static. When a test fails, their output is
- * added to its error. Confined to the test's thread.
+ * added to its error. Any thread may start a program.
  */
 public final class Programs
     implements BeforeAllCallback,
@@ -118,7 +118,8 @@ public final class Programs
     assertThat(launcher.toFile().setExecutable(true)).isTrue();
   }
 
-  private PackagedProgram launch(List<String> command, Consumer<ProcessBuilder> changes) {
+  private synchronized PackagedProgram launch(
+      List<String> command, Consumer<ProcessBuilder> changes) {
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder().toFile());
     builder.environment().keySet().removeIf(Programs::couldChangeTheRun);
     // Ignore the settings of a serf-handler that is installed on this machine.
@@ -251,7 +252,7 @@ public final class Programs
   }
 
   /** Ends all started processes. */
-  void close() {
+  synchronized void close() {
     started.forEach(PackagedProgram::close);
     started.clear();
     if (folder == null) {
@@ -285,7 +286,7 @@ public final class Programs
   }
 
   @Override
-  public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
+  public synchronized void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
     thrown.addSuppressed(
         new Outputs(
