@@ -88,6 +88,7 @@ class OperatorFaultsIT {
     private final List<Named> everywhere;
     private final Map<Host, List<Named>> others = new HashMap<>();
     private final Set<Host> withoutPage = new HashSet<>();
+    private final List<Named> consequences = new ArrayList<>();
     private Runnable more = () -> {};
 
     Reading(Named... everywhere) {
@@ -106,6 +107,12 @@ class OperatorFaultsIT {
     /** Skips the dashboard and metrics of a machine on which serf-handler is not running. */
     Reading withoutPage(Host host) {
       withoutPage.add(host);
+      return this;
+    }
+
+    /** Allows a problem that the fault causes only sometimes. */
+    Reading possibly(Named consequence) {
+      consequences.add(consequence);
       return this;
     }
 
@@ -152,6 +159,8 @@ class OperatorFaultsIT {
       List<Named> expected = others.getOrDefault(host, everywhere);
       assertThat(problems)
           .as("%s on %s, for %s", view, host.name(), expected)
+          .isNotNull()
+          .filteredOn(problem -> consequences.stream().noneMatch(one -> one.is(problem, hasCodes)))
           .hasSameSizeAs(expected)
           .matches(
               all ->
@@ -365,11 +374,22 @@ class OperatorFaultsIT {
         trial,
         () -> shell(web2, "cat /dev/zero >conf/ballast || true"),
         new Reading(
-            new Named(
-                ProblemCode.DISK_NEARLY_FULL,
-                "warning web2: the file system of .* is nearly full",
-                " MiB are free",
-                "free some disk space")),
+                new Named(
+                    ProblemCode.DISK_NEARLY_FULL,
+                    "warning web2: the file system of .* is nearly full",
+                    " MiB are free",
+                    "free some disk space"))
+            // Shortly after other changes, the daemon still has state and history to write.
+            .possibly(
+                new Named(
+                    ProblemCode.FILE_OUTDATED,
+                    ".* web2: a file is out of date",
+                    ".serf-handler/guard: No space left on device"))
+            .possibly(
+                new Named(
+                    ProblemCode.HISTORY_NOT_SAVED,
+                    "warning web2: the history cannot be saved",
+                    "No space left on device")),
         () -> shell(web2, "rm conf/ballast"));
   }
 

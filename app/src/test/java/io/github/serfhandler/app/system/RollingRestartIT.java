@@ -6,6 +6,9 @@ import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
 import io.github.serfhandler.app.Waiting;
 import io.github.serfhandler.app.commands.config.Run;
+import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testkit.FreePort;
 import io.github.serfhandler.testkit.HaproxyProcess;
 import io.github.serfhandler.testkit.SerfCluster;
@@ -151,6 +154,7 @@ class RollingRestartIT {
           "no problem",
           () -> assertThat(Run.of("status", "--format=json", rpc, conf).out()).isEqualTo("[]\n"));
       PackagedProgram status = programs.start("status", "--watch", "--format=json", rpc, conf);
+      Waiting.until("the first poll", () -> assertThat(status.out()).isEqualTo("[]\n"));
       assertThat(folder.resolve("web.env")).content().contains("host=10.0.0.8");
       HaproxySocket socket = new HaproxySocket(folder.resolve("s"));
       socket.awaitInUse("shop_web", apps.toArray(WebApp[]::new));
@@ -172,7 +176,11 @@ class RollingRestartIT {
       }
       assertThat(traffic.failures()).isEmpty();
       assertThat(haproxy.loads()).isEqualTo(loads);
-      assertThat(status.out()).isEqualTo("[]\n"); // No problem was reported at any time.
+      // Nothing was reported at any time, except the note for a drain that lasted for two polls.
+      assertThat(status.out().lines())
+          .flatMap(line -> JsonValue.parse(line).asArray().elements())
+          .map(Problem::parse)
+          .allMatch(one -> one.isNote() && one.code() == ProblemCode.INSTANCE_DRAINED);
     }
   }
 }
