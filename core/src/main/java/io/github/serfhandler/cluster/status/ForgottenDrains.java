@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 
 /** Reports drains as notes, so that they are not forgotten. Stateless. */
 final class ForgottenDrains {
@@ -69,9 +70,17 @@ final class ForgottenDrains {
                               + (names.size() == 1 && node.down().size() < node.services().size()
                                   ? " " + Names.of(names)
                                   : ""))
-                      .on(List.of(node.name()))));
+                      .on(List.of(node.name()))
+                      .found(startMillis(reason))));
     }
     return notes;
+  }
+
+  /** Returns the start of a drain in epoch milliseconds, or 0 if it is unknown. */
+  private static long startMillis(Reason reason) {
+    Instant since = reason.since();
+    // Another node can send any time, and toEpochMilli() would throw on overflow.
+    return since == null ? 0 : TimeUnit.SECONDS.toMillis(Math.max(0, since.getEpochSecond()));
   }
 
   private static boolean isOld(Reason reason, long now) {

@@ -511,6 +511,20 @@ class ClusterProblemsTest {
   }
 
   @Test
+  void datesTheNoteFromTheStartOfTheDrain() {
+    assertThat(startOfDrainNote("1970-01-01T00:10:00Z")).isEqualTo(600_000);
+    assertThat(startOfDrainNote("noon")).isZero();
+    assertThat(startOfDrainNote(Instant.MIN.toString())).isZero();
+    assertThat(startOfDrainNote(Instant.MAX.toString())).isEqualTo(Long.MAX_VALUE);
+  }
+
+  private long startOfDrainNote(String time) {
+    reasons = Map.of("web2", Map.of("shop/web:80", "drained since " + time));
+    Member drained = node(2, ALIVE, "svc=shop/web:80", "down=shop/web:80");
+    return problems(node(1, ALIVE, "svc=shop/web:80"), drained).get(0).since();
+  }
+
+  @Test
   void omitsTheServiceFromTheRemedyIfTheWholeNodeMayBeDrained() {
     assertThat(remedies("down=shop/web,shop/api"))
         .containsOnly("to end the drain, run on web1: serf-handler undrain");
