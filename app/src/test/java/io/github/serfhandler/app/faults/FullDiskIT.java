@@ -1,6 +1,7 @@
 package io.github.serfhandler.app.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.github.serfhandler.app.PackagedProgram;
 import io.github.serfhandler.app.Programs;
@@ -15,6 +16,7 @@ import io.github.serfhandler.testkit.SerfOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -94,13 +96,10 @@ class FullDiskIT {
                     .hasSize(keys)
                     .containsEntry("key0", ConfigCluster.file(update(0, version))));
         filled.await(".record: " + REMEDY);
-        // A file that was being replaced when the disk became full may have freed a block.
         for (String file : List.of("services.json", "services.yml")) {
-          String old = whole.getOrDefault(file, "");
-          assertThat(conf.text(file)).isIn(old, old.replace("" + port, "" + (2000 + round)));
+          assertThat(conf.text(file)).isEqualTo(whole.get(file));
         }
-        assertThat(conf.text("p/key0.json"))
-            .isIn(ConfigCluster.file(before), ConfigCluster.file(update(0, version)));
+        assertThat(conf.text("p/key0.json")).isEqualTo(ConfigCluster.file(before));
         PackagedProgram doctor =
             programs.run(
                 disk.enclosure().inside(),
@@ -242,9 +241,22 @@ class FullDiskIT {
     }
   }
 
+  @Test
+  void theDiskStaysFullWhenAReplacementCompletes() throws IOException {
+    try (SmallDisk disk = new SmallDisk(temp.resolve("disk"), 64)) {
+      Path folder = disk.conf("").folder();
+      Path file = Files.writeString(folder.resolve("file"), "old");
+      Path replacement = Files.writeString(folder.resolve("file.tmp"), "new");
+      disk.fill();
+      Files.move(replacement, file, StandardCopyOption.ATOMIC_MOVE);
+      assertThatIOException()
+          .isThrownBy(() -> Files.writeString(replacement, "newer"))
+          .withMessageContaining("No space left on device");
+    }
+  }
+
   private static void write(Path tree, String name, String text) throws IOException {
     Path newFile = Files.writeString(tree.resolve("." + name + ".new"), text);
-    Path ignored =
-        Files.move(newFile, tree.resolve(name), java.nio.file.StandardCopyOption.ATOMIC_MOVE);
+    Path ignored = Files.move(newFile, tree.resolve(name), StandardCopyOption.ATOMIC_MOVE);
   }
 }

@@ -304,7 +304,6 @@ class RolloutFaultsIT {
       // The command is stopped before the soak time ends.
       PackagedProgram command = publish("--rolling", "--soak=1h");
       Waiting.until("its turn", () -> assertThat(used(full)).isEqualTo(content(last)));
-      // A file that is still being replaced would free some space later.
       command.awaitErr("waiting for the soak time");
       LogPoint filled = LogPoint.of(AGENTS.get(full.name()));
       disk.fill();

@@ -1,12 +1,18 @@
 package io.github.serfhandler.app.faults;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
 import io.github.serfhandler.app.LiveFiles;
 import io.github.serfhandler.app.system.ConfDir;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -15,6 +21,7 @@ import java.util.List;
 final class SmallDisk implements AutoCloseable {
   private final Namespaces enclosure;
   private final Path folder;
+  private final List<InputStream> openFiles = new ArrayList<>();
 
   /** Creates a folder and mounts a file system of this size in KiB on it. */
   SmallDisk(Path folder, int kib) {
@@ -51,10 +58,27 @@ final class SmallDisk implements AutoCloseable {
     return enclosure.seen(folder.resolve("ballast"));
   }
 
-  /** Uses all remaining space. */
+  /**
+   * Uses all remaining space until {@link #free} is called. All files are held open, because a
+   * program that is just replacing one would otherwise release its blocks and could keep writing.
+   */
   void fill() {
+    growBallast();
+    for (Path file : LiveFiles.below(enclosure.seen(folder), name -> true)) {
+      try {
+        openFiles.add(Files.newInputStream(file));
+      } catch (NoSuchFileException e) {
+        // The ballast takes over its blocks below.
+      } catch (IOException e) {
+        throw new UncheckedIOException("cannot open " + file, e);
+      }
+    }
+    growBallast();
+  }
+
+  private void growBallast() {
     byte[] block = new byte[4096];
-    try (OutputStream out = Files.newOutputStream(ballast())) {
+    try (OutputStream out = Files.newOutputStream(ballast(), CREATE, APPEND)) {
       while (true) {
         out.write(block);
       }
@@ -67,6 +91,7 @@ final class SmallDisk implements AutoCloseable {
 
   /** Frees the space. */
   void free() {
+    closeFiles();
     try {
       Files.delete(ballast());
     } catch (IOException e) {
@@ -81,6 +106,18 @@ final class SmallDisk implements AutoCloseable {
 
   @Override
   public void close() {
+    closeFiles();
     enclosure.close();
+  }
+
+  private void closeFiles() {
+    try {
+      for (InputStream file : openFiles) {
+        file.close();
+      }
+      openFiles.clear();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
