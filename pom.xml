@@ -323,7 +323,7 @@
         <configuration>
           <trimStackTrace>false</trimStackTrace>
           <!-- The C2 compiler does not pay off in short runs: it takes 40 % of the processor time. -->
-          <argLine>-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+          <argLine>-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UseTransparentHugePages</argLine>
           <environmentVariables>
             <!-- The same file names and error texts on every machine. -->
             <LC_ALL>C.UTF-8</LC_ALL>

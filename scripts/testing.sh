@@ -5,11 +5,11 @@
 export PATH="$PATH:/usr/sbin"
 unset JDK_JAVA_OPTIONS JAVA_TOOL_OPTIONS _JAVA_OPTIONS
 
-# Prints how many test classes run at the same time: TEST_FORKS if it is set, otherwise two per core, because
-# a class spends about half its time waiting. Each may start a whole cluster, so it also needs 1 GiB of memory.
+# test_forks N: prints how many test classes run at the same time: TEST_FORKS if it is set, otherwise N per core.
+# A class spends about half its time waiting. Each may start a whole cluster, so it also needs 1 GiB of memory.
 test_forks() {
   case ${TEST_FORKS:-} in
-    '') awk -v forks="$(($(nproc) * 2))" '/^MemTotal:/ {
+    '') awk -v forks="$(($(nproc) * $1))" '/^MemTotal:/ {
         limit = int($2 / 1048576 + 0.5)
         print (limit < 1 ? 1 : limit < forks ? limit : forks)
       }' /proc/meminfo ;;
