@@ -57,7 +57,7 @@ class ArchitectureTest {
           .layer("foundation")
           .definedBy(packages("client", "util", "json", "problem", "exec"))
           .layer("model")
-          .definedBy(packages("catalog", "render", "files", "gossip"))
+          .definedBy(packages("catalog", "render", "files", "gossip", "memberlist"))
           .layer("subsystems")
           .definedBy(
               packages(
@@ -149,9 +149,9 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_CLIENT_USES_ITS_INTERNALS =
       noClasses()
           .that()
-          .resideOutsideOfPackage(ROOT + "client..")
+          .resideOutsideOfPackages(ROOT + "client..", ROOT + "memberlist..")
           .and()
-          .haveNameNotMatching(".*\\.(SerfMessage|RemoteMembers|CannedAgent)(\\$.*)?")
+          .haveNameNotMatching(".*\\.CannedAgent(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAPackage(ROOT + "client.internal..");

@@ -2,8 +2,8 @@ package io.github.serfhandler.membership;
 
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.service.replication.RemoteMembers;
-import io.github.serfhandler.service.replication.SerfPing;
+import io.github.serfhandler.memberlist.RemoteMembers;
+import io.github.serfhandler.memberlist.SerfPing;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;

@@ -1,6 +1,6 @@
 package io.github.serfhandler.membership;
 
-import io.github.serfhandler.service.replication.SerfPing;
+import io.github.serfhandler.memberlist.SerfPing;
 import io.github.serfhandler.util.ConnectProbe;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;

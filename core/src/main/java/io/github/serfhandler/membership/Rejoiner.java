@@ -7,7 +7,7 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
 import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
-import io.github.serfhandler.service.replication.RemoteMembers;
+import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
 import io.github.serfhandler.util.ConnectProbe;

@@ -10,7 +10,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfClientOptions;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.service.replication.RemoteMembers;
+import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.testkit.ManualClock;
 import io.github.serfhandler.testkit.SerfCluster;

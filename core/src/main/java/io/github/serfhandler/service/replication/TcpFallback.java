@@ -1,6 +1,7 @@
 package io.github.serfhandler.service.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.memberlist.SerfMessage;
 import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -14,6 +14,7 @@ import io.github.serfhandler.client.SerfEvent;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.StreamGap;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.memberlist.SerfKey;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.testing.Budgets;
 import io.github.serfhandler.testing.RecordingLog;

@@ -14,6 +14,7 @@ import io.github.serfhandler.client.UserEvent;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.memberlist.SerfMessage;
 import io.github.serfhandler.problem.legacy.LegacyReasons;
 import io.github.serfhandler.testing.FrozenMessages;
 import io.github.serfhandler.testing.FrozenMessages.Message;

@@ -1,4 +1,4 @@
-package io.github.serfhandler.service.replication;
+package io.github.serfhandler.memberlist;
 
 import java.util.Arrays;
 

@@ -1,4 +1,4 @@
-package io.github.serfhandler.service.replication;
+package io.github.serfhandler.memberlist;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.client.KeyResponse;
@@ -129,7 +129,7 @@ public final class SerfKey {
    * @param keyring the keys in the agent's keyring file, the primary key first; empty without one
    * @throws IOException if the agent does not respond in time; the known keys are kept
    */
-  synchronized Optional<byte[]> primary(InetSocketAddress agent, List<byte[]> keyring)
+  public synchronized Optional<byte[]> primary(InetSocketAddress agent, List<byte[]> keyring)
       throws IOException {
     long now = nanoTime.getAsLong();
     boolean isInFile =
@@ -149,13 +149,13 @@ public final class SerfKey {
   }
 
   /** Replaces the known keys. None of them is used before {@link #primary} has confirmed it. */
-  synchronized void offer(List<byte[]> keys) {
+  public synchronized void offer(List<byte[]> keys) {
     candidates = keys;
     confirmedAt = null;
   }
 
   /** Lists the keys of the cluster. This is a query to which all members respond. */
-  static List<byte[]> list(SerfClient client) {
+  public static List<byte[]> list(SerfClient client) {
     try {
       return keys(client.listKeys());
     } catch (SerfKeyException e) {

@@ -1,4 +1,4 @@
-package io.github.serfhandler.service.replication;
+package io.github.serfhandler.memberlist;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -24,9 +24,9 @@ import javax.crypto.spec.SecretKeySpec;
  * security.go}), in one UDP packet or over TCP. All Serf versions (0.8 to 0.11) decode maps by
  * field name and accept strings in MessagePack's old format.
  */
-final class SerfMessage {
+public final class SerfMessage {
   /** The maximum packet size that memberlist itself uses ({@code UDPBufferSize}). */
-  static final int MAX_PACKET = 1400;
+  public static final int MAX_PACKET = 1400;
 
   private static final int USER_EVENT = 3; // messageUserEventType
   private static final int QUERY = 4; // messageQueryType
@@ -44,7 +44,7 @@ final class SerfMessage {
   private SerfMessage() {}
 
   /** Returns the longest payload of a query with this name that fits into one packet. */
-  static int maxPayload(String name) {
+  public static int maxPayload(String name) {
     int empty = query(name, new byte[0], 0).length;
     return MAX_PACKET
         - 1
@@ -60,7 +60,7 @@ final class SerfMessage {
    *
    * @param time a Lamport time
    */
-  static byte[] query(String name, byte[] payload, long time) {
+  public static byte[] query(String name, byte[] payload, long time) {
     MsgpackWriter out = start(QUERY, 5);
     out.string("LTime").uint64(time);
     out.string("ID").uint64(RANDOM.nextInt() & 0xffffffffL);
@@ -70,7 +70,7 @@ final class SerfMessage {
   }
 
   /** Encodes a user event as its original sender broadcast it. */
-  static byte[] userEvent(UserEvent event) {
+  public static byte[] userEvent(UserEvent event) {
     MsgpackWriter out = start(USER_EVENT, 3);
     out.string("LTime").uint64(event.ltime());
     out.string("Name").oldRaw(event.name().getBytes(UTF_8));
@@ -82,14 +82,14 @@ final class SerfMessage {
    *
    * @param key the cluster's encryption key; empty if the cluster is not encrypted
    */
-  static byte[] packet(byte[] message, byte[] key) {
+  public static byte[] packet(byte[] message, byte[] key) {
     byte[] content =
         ByteBuffer.allocate(message.length + 1).put((byte) USER_MESSAGE).put(message).array();
     return key.length == 0 ? content : encrypted(content, key, new byte[0]);
   }
 
   /** Wraps a message of any length for sending over TCP. */
-  static byte[] stream(byte[] message, byte[] key) {
+  public static byte[] stream(byte[] message, byte[] key) {
     byte[] head = start(USER_MESSAGE, 1).string("UserMsgLen").uint64(message.length).toByteArray();
     return framed(
         ByteBuffer.allocate(head.length + message.length).put(head).put(message).array(), key);

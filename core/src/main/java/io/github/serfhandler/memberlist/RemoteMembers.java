@@ -1,4 +1,4 @@
-package io.github.serfhandler.service.replication;
+package io.github.serfhandler.memberlist;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package io.github.serfhandler.service.replication;
+package io.github.serfhandler.memberlist;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.util.TimedExchange;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Sends bytes to the Serf ports of members over UDP or TCP. Thread-safe. Errors are only logged at
  * level DEBUG, because a node that misses a message requests the data again.
  */
-final class MemberPorts implements AutoCloseable {
+public final class MemberPorts implements AutoCloseable {
   /**
    * Timeout for a whole TCP exchange, and also the maximum time that a message waits in the queue.
    */
@@ -65,7 +65,7 @@ final class MemberPorts implements AutoCloseable {
   @GuardedBy("this")
   private boolean closed;
 
-  MemberPorts(Logger log) {
+  public MemberPorts(Logger log) {
     this.log = log;
     connections.allowCoreThreadTimeOut(true);
   }
@@ -80,7 +80,7 @@ final class MemberPorts implements AutoCloseable {
    * Returns the local address to which a UDP port is bound; empty if it is bound to all addresses
    * or not bound.
    */
-  static Optional<InetAddress> boundAt(int port) throws IOException {
+  public static Optional<InetAddress> boundAt(int port) throws IOException {
     Pattern local = Pattern.compile(" *[0-9]+: ([0-9A-F]{8}|[0-9A-F]{32}):%04X ".formatted(port));
     for (Path table : List.of(Path.of("/proc/net/udp"), Path.of("/proc/net/udp6"))) {
       for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
@@ -103,7 +103,7 @@ final class MemberPorts implements AutoCloseable {
    *
    * @param key empty if the cluster has none
    */
-  static byte[] ping(InetSocketAddress agent, byte[] key) throws IOException {
+  public static byte[] ping(InetSocketAddress agent, byte[] key) throws IOException {
     try (Socket connection = new Socket(Proxy.NO_PROXY)) {
       connection.connect(agent, PING_TIMEOUT_MILLIS);
       connection.setSoTimeout(PING_TIMEOUT_MILLIS);
@@ -117,7 +117,7 @@ final class MemberPorts implements AutoCloseable {
   }
 
   /** Sends a UDP packet. */
-  void packet(InetSocketAddress to, byte[] bytes) {
+  public void packet(InetSocketAddress to, byte[] bytes) {
     try {
       DatagramSocket open = socket();
       if (open != null) {
@@ -140,7 +140,7 @@ final class MemberPorts implements AutoCloseable {
    *
    * @param key supplies the key at the time of sending; if it returns none, the message is dropped
    */
-  void stream(InetSocketAddress to, byte[] bytes, Supplier<Optional<byte[]>> key) {
+  public void stream(InetSocketAddress to, byte[] bytes, Supplier<Optional<byte[]>> key) {
     long begin = System.nanoTime();
     if (!queueCapacity.tryAcquire(bytes.length)) {
       log.log(Level.DEBUG, "too many large messages are queued; dropping a message to " + to);

@@ -1,4 +1,4 @@
-package io.github.serfhandler.service.replication;
+package io.github.serfhandler.memberlist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
