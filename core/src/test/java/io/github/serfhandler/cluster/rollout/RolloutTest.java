@@ -130,6 +130,33 @@ class RolloutTest {
   }
 
   @Test
+  void aCanaryThatDiesAfterReportingHealthBlocksTheNextBatch() {
+    List<String> nodes = List.of("web3", "web4");
+    rollout.members(membersWithFailed(nodes, ""), 0);
+    assertThat(rollout.step(0).window()).isEqualTo(Window.STATUS_REQUEST);
+    nodes.forEach(node -> rollout.answered(node, READY, 1));
+    assertThat(rollout.step(2).expected()).hasSize(1);
+    String canary = rollout.current().get(0);
+    String other = nodes.get(1 - nodes.indexOf(canary));
+
+    rollout.answered(canary, new BatchResponse(State.LENT, true, 1, 60, ""), 3);
+    rollout.members(membersWithFailed(nodes, canary), 4);
+
+    for (long now = 5; rollout.failure().isEmpty(); now += Rollout.ROUND.toNanos()) {
+      rollout.answered(other, READY, now);
+      assertThat(rollout.step(now).kind()).isNotEqualTo(Kind.PUBLISH);
+      assertThat(rollout.stagedNodes()).doesNotContain(other);
+    }
+    assertThat(rollout.failure()).hasValue(canary + " stopped responding");
+  }
+
+  private static List<Member> membersWithFailed(List<String> nodes, String failed) {
+    return nodes.stream()
+        .map(name -> new Member(name, !name.equals(failed), List.of(), List.of()))
+        .toList();
+  }
+
+  @Test
   void aRollbackNamesASilentNodeOnce() {
     rollout.members(
         IntStream.range(0, 12)
