@@ -16,12 +16,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,29 +123,45 @@ public final class SerfKey {
   }
 
   /**
-   * Returns the primary key of an agent; empty if it is not among the known keys.
+   * Returns the primary key of an agent; empty if it is not among the known keys. Blocks while it
+   * pings the agent.
    *
    * @param agent the Serf port of the local agent
-   * @param keyring the keys in the agent's keyring file, the primary key first; empty without one
+   * @param keyring supplies the current keys of the agent's keyring file, the primary key first;
+   *     none if they are unavailable. It is called only if it can save a ping or provide the key,
+   *     and must not wait for a disk
    * @throws IOException if the agent does not respond in time; the known keys are kept
    */
-  public synchronized Optional<byte[]> primary(InetSocketAddress agent, List<byte[]> keyring)
-      throws IOException {
+  public synchronized Optional<byte[]> primary(
+      InetSocketAddress agent, Supplier<List<byte[]>> keyring) throws IOException {
     long now = nanoTime.getAsLong();
-    boolean isInFile =
-        !candidates.isEmpty()
-            && !keyring.isEmpty()
-            && MessageDigest.isEqual(candidates.get(0), keyring.get(0));
-    long valid = isInFile ? CONFIRMED_BY_FILE_NANOS : CONFIRMED_NANOS;
-    List<byte[]> keys = new ArrayList<>(candidates);
-    keys.addAll(keyring);
-    if (!keys.isEmpty() && (confirmedAt == null || now - confirmedAt > valid)) {
-      byte[] response = ping.send(agent, keys.get(0));
-      candidates =
-          keys.stream().filter(key -> SerfMessage.isEncryptedWith(response, key)).limit(1).toList();
-      confirmedAt = now;
+    if (isConfirmed(now, keyring)) {
+      return Optional.of(candidates.get(0));
     }
-    return candidates.stream().findFirst();
+    List<byte[]> keys = candidates.isEmpty() ? keyring.get() : candidates;
+    if (keys.isEmpty()) {
+      return Optional.empty();
+    }
+    byte[] response = ping.send(agent, keys.get(0));
+    Optional<byte[]> key = keyOf(response, keys).or(() -> keyOf(response, keyring.get()));
+    candidates = key.stream().toList();
+    confirmedAt = key.isPresent() ? now : null;
+    return key;
+  }
+
+  @GuardedBy("this")
+  private boolean isConfirmed(long now, Supplier<List<byte[]>> keyring) {
+    if (confirmedAt == null || now - confirmedAt > CONFIRMED_BY_FILE_NANOS) {
+      return false;
+    } else if (now - confirmedAt <= CONFIRMED_NANOS) {
+      return true;
+    }
+    List<byte[]> inFile = keyring.get();
+    return !inFile.isEmpty() && MessageDigest.isEqual(candidates.get(0), inFile.get(0));
+  }
+
+  private static Optional<byte[]> keyOf(byte[] response, List<byte[]> keys) {
+    return keys.stream().filter(key -> SerfMessage.isEncryptedWith(response, key)).findFirst();
   }
 
   /** Replaces the known keys. None of them is used before {@link #primary} has confirmed it. */

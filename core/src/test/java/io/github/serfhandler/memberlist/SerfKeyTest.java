@@ -57,7 +57,7 @@ class SerfKeyTest {
 
   private Optional<String> primary() throws IOException {
     now += Duration.ofSeconds(1).toNanos();
-    return key.primary(AGENT, List.of()).map(Base64.getEncoder()::encodeToString);
+    return key.primary(AGENT, List::of).map(Base64.getEncoder()::encodeToString);
   }
 
   private Path writeLegacyFile(String text) throws IOException {
@@ -94,7 +94,7 @@ class SerfKeyTest {
     for (String current : List.of(OLD, OLD, NEW, NEW)) {
       agentKey = current;
       now += Duration.ofSeconds(1).toNanos();
-      assertThat(key.primary(AGENT, List.of(bytes(current))).orElseThrow())
+      assertThat(key.primary(AGENT, () -> List.of(bytes(current))).orElseThrow())
           .isEqualTo(bytes(current));
     }
     assertThat(pings).isEqualTo(2);
@@ -102,10 +102,19 @@ class SerfKeyTest {
 
   @Test
   void doesNotKeepUsingAKeyringFileThatTheAgentCannotRewrite() throws IOException {
-    assertThat(key.primary(AGENT, List.of(bytes(OLD)))).isPresent();
+    assertThat(key.primary(AGENT, () -> List.of(bytes(OLD)))).isPresent();
     agentKey = NEW;
     now += Duration.ofSeconds(11).toNanos();
-    assertThat(key.primary(AGENT, List.of(bytes(OLD)))).isEmpty();
+    assertThat(key.primary(AGENT, () -> List.of(bytes(OLD)))).isEmpty();
+  }
+
+  @Test
+  void isConfirmedByAPingWhileTheKeyringFileIsUnavailable() throws IOException {
+    assertThat(key.primary(AGENT, () -> List.of(bytes(OLD)))).isPresent();
+    assertThat(primary()).contains(OLD);
+    assertThat(pings).isEqualTo(2);
+    agentKey = NEW;
+    assertThat(primary()).isEmpty();
   }
 
   @Test
@@ -114,7 +123,7 @@ class SerfKeyTest {
     assertThat(primary()).contains(OLD);
     isSilent = true;
     assertThatThrownBy(this::primary).isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> key.primary(AGENT, List.of())).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> key.primary(AGENT, List::of)).isInstanceOf(IOException.class);
     isSilent = false;
     assertThat(primary()).contains(OLD);
   }
@@ -130,7 +139,7 @@ class SerfKeyTest {
   void aBurstOfMessagesSharesOnePing() throws IOException {
     key.offer(List.of(bytes(OLD)));
     for (int i = 0; i < 100; i++) {
-      assertThat(key.primary(AGENT, List.of())).isPresent();
+      assertThat(key.primary(AGENT, List::of)).isPresent();
     }
     assertThat(pings).isOne();
   }

@@ -22,6 +22,7 @@ import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.Backoff;
+import io.github.serfhandler.util.OnDemandWorker;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -40,6 +41,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +53,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A message is a Serf query that members do not pass on ({@link SerfMessage}), encrypted with
  * the primary key of the local agent ({@link SerfKey}). When that key changes, nothing is sent
  * until the new key is known.
+ *
+ * <p>No method that sends waits for a disk or for the local agent. A message that needs the agent's
+ * Lamport time or a confirmation of its key waits in a {@link SendQueue}. Each of the two has its
+ * own queue, so that a change, which uses the cached time, never waits for an RPC request.
  *
  * <p>Serf does not promise this interface. A self-test therefore sends a message to the local agent
  * and expects it on the event stream, before any message is sent to others, and again from time to
@@ -82,6 +88,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * returns true.
    */
   private static final Duration FAILURE_GRACE_PERIOD = Duration.ofMinutes(5);
+
+  /** How long the search for an unknown key waits for the keyring file before it asks Serf. */
+  private static final Duration KEYRING_TIMEOUT = Duration.ofSeconds(1);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
@@ -119,7 +128,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   private final SerfClient client;
   private final SerfKey serfKey;
-  private final Supplier<List<byte[]>> keyring;
+  private final KeyringReader keyring;
   private final GossipBudget budget;
   private final LongSupplier failureClock;
   private final Logger log;
@@ -127,7 +136,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   private final int maxPacket = SerfMessage.maxPayload(NAME);
   private final byte[] test = (new String(TEST, UTF_8) + UUID.randomUUID()).getBytes(UTF_8);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private final WorkerThread worker = new WorkerThread();
+  private final OnDemandWorker worker;
+  private final SendQueue awaitingTime;
+  private final SendQueue awaitingKey;
 
   // Confined to the worker.
   private final Backoff pause = new Backoff(FIRST_PAUSE, MAX_PAUSE);
@@ -143,11 +154,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   /** Tests sent since the last success. */
   private int testsSent;
 
-  /** Whether a change of this node is waiting for a new key. */
-  private final AtomicBoolean isKeyUrgent = new AtomicBoolean();
-
   /** Whether no self-test has started yet on the current connection. */
   private final AtomicBoolean isNew = new AtomicBoolean();
+
+  /** How often the event stream has been established. */
+  private final AtomicInteger connections = new AtomicInteger();
 
   /** Tests that have failed since the last success. */
   private final AtomicInteger failures = new AtomicInteger();
@@ -201,7 +212,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    * @param client the client of the local Serf agent; the caller closes it after closing this
    *     sender
    * @param serfKey may already know the key, for example after a reload
-   * @param keyring reads the keys in {@code keyring_file}; returns none if there is no such file
+   * @param keyring reads the keys in {@code keyring_file}; returns none if there is no such file.
+   *     It runs on a thread of its own
    */
   public DirectMessages(
       SerfClient client,
@@ -221,14 +233,16 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       LongSupplier failureClock) {
     this.client = client;
     this.serfKey = serfKey;
-    this.keyring = keyring;
+    this.keyring = new KeyringReader(keyring, log);
     this.budget = budget;
     this.keyQuery = new ClusterQueryTimer(budget);
     this.clockQuery = new ClusterQueryTimer(budget);
     this.failureClock = failureClock;
     this.log = log;
     this.ports = new MemberPorts(log);
-    worker.start("direct-messages", this::work, log);
+    this.awaitingTime = new SendQueue("direct-messages-time", System::nanoTime, log);
+    this.awaitingKey = new SendQueue("direct-messages-key", System::nanoTime, log);
+    this.worker = new OnDemandWorker("direct-messages", this::work, log);
   }
 
   /**
@@ -238,6 +252,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     synchronized (this) {
       time = -1;
     }
+    connections.incrementAndGet();
     isNew.set(true);
     testSoon();
   }
@@ -310,9 +325,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /**
    * Sends a payload to members, in one UDP packet each or over TCP if it is too long. This method
-   * never waits for a member and does not report delivery. It does nothing while {@link
-   * #isAvailable} is false. If the same payload is sent again within half a second, only members
-   * that missed it receive it.
+   * does not block and does not report delivery. It does nothing while {@link #isAvailable} is
+   * false. If the same payload is sent again within half a second, only members that missed it
+   * receive it.
    */
   @Override
   public void send(Collection<Member> members, byte[] payload) {
@@ -325,7 +340,17 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
   }
 
   private void send(Collection<Member> members, byte[] payload, boolean overTcp) {
-    if (!isAvailable() || members.isEmpty()) {
+    if (isAvailable() && !members.isEmpty()) {
+      List<InetSocketAddress> to = addresses(members);
+      withTime(
+          payload.length,
+          /* isChange= */ false,
+          ltime -> send(to, payload, ltime, overTcp ? Route.TCP : Route.ANY));
+    }
+  }
+
+  private void send(List<InetSocketAddress> to, byte[] payload, long ltime, Route route) {
+    if (ltime < 0) {
       return;
     }
     long now = System.nanoTime();
@@ -337,9 +362,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     if (message == null
         || now - message.time > REPEAT_TIME.toNanos()
         || !message.payload.equals(content)) {
-      message = new Sent(content, Payload.of(query(payload)), now);
+      message = new Sent(content, Payload.of(SerfMessage.query(NAME, payload, ltime)), now);
     }
-    transmit(addresses(members), message.query.bytes(), overTcp);
+    transmit(to, message.query.bytes(), route);
     boolean isTestDue;
     synchronized (this) {
       last = message;
@@ -359,27 +384,53 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    */
   @Override
   public void sendFirst(Collection<Member> members, byte[] payload) {
+    if (!isAvailable() || members.isEmpty()) {
+      return;
+    }
+    List<InetSocketAddress> to = addresses(members);
     long known;
     synchronized (this) {
       known = time;
     }
-    if (isAvailable() && !members.isEmpty() && known >= 0) {
-      byte[] query = SerfMessage.query(NAME, payload, known);
-      isKeyUrgent.set(true); // Set this before the worker can detect that the key has changed.
-      transmit(addresses(members), query, /* overTcp= */ false);
-      isKeyUrgent.set(!isAvailable());
-      long behind = lamportTime() - known;
-      synchronized (this) {
-        last =
-            behind == 0
-                ? new Sent(Payload.of(payload), Payload.of(query), System.nanoTime())
-                : null;
-      }
-      if (behind >= 0 && behind < MAX_BEHIND) {
-        return;
-      }
+    if (known < 0) {
+      withTime(
+          payload.length, /* isChange= */ true, ltime -> send(to, payload, ltime, Route.CHANGE));
+      return;
     }
-    send(members, payload);
+    byte[] query = SerfMessage.query(NAME, payload, known);
+    transmit(to, query, Route.CHANGE);
+    Sent sent = new Sent(Payload.of(payload), Payload.of(query), System.nanoTime());
+    withTime(
+        payload.length,
+        /* isChange= */ true,
+        ltime -> {
+          long behind = ltime - known;
+          synchronized (this) {
+            last = behind == 0 ? sent : null;
+          }
+          if (behind < 0 || behind >= MAX_BEHIND) {
+            send(to, payload, ltime, Route.CHANGE);
+          }
+        });
+  }
+
+  /**
+   * Passes the current Lamport time, or -1, to an action. Unless the cached time is recent, the
+   * action runs later on another thread. The actions of one caller run in order.
+   */
+  private void withTime(int length, boolean isChange, LongConsumer action) {
+    long recent = awaitingTime.isEmpty() ? recentTime() : -1;
+    if (recent >= 0) {
+      action.accept(recent);
+      return;
+    }
+    awaitingTime.add(
+        length,
+        isChange,
+        () -> {
+          action.accept(lamportTime());
+          return true;
+        });
   }
 
   private static Optional<InetSocketAddress> address(Member member) {
@@ -389,18 +440,13 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         : Optional.empty();
   }
 
-  /** Encodes a payload as a Serf query. Returns an empty array if the Lamport time is unknown. */
-  private byte[] query(byte[] payload) {
-    long now = lamportTime();
-    return now < 0 ? new byte[0] : SerfMessage.query(NAME, payload, now);
-  }
-
   /**
    * Forwards a user event to members. Their Serf agents drop it if they have already received it.
+   * Does not block.
    */
   public void forward(Collection<Member> members, UserEvent event) {
     if (isAvailable() && !members.isEmpty()) {
-      transmit(addresses(members), SerfMessage.userEvent(event), /* overTcp= */ false);
+      transmit(addresses(members), SerfMessage.userEvent(event), Route.ANY);
     }
   }
 
@@ -408,13 +454,38 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return members.stream().flatMap(member -> address(member).stream()).toList();
   }
 
-  private void transmit(List<InetSocketAddress> to, byte[] message, boolean overTcp) {
-    byte[] key = message.length == 0 ? null : currentKey().orElse(null);
-    if (key == null) {
+  private enum Route {
+    /** UDP if the message fits into a packet, otherwise TCP. */
+    ANY,
+    /** The same for a change of this node's record, which does not expire while it is queued. */
+    CHANGE,
+    TCP
+  }
+
+  /** Sends a message at once if the cluster is not encrypted, and otherwise queues it. */
+  private void transmit(List<InetSocketAddress> to, byte[] message, Route route) {
+    LocalPort port = local;
+    if (port != null && !port.isEncrypted && awaitingKey.isEmpty()) {
+      transmit(to, message, route, new byte[0]);
       return;
     }
+    int connection = connections.get();
+    awaitingKey.add(
+        message.length,
+        route == Route.CHANGE,
+        () -> {
+          if (connection != connections.get()) {
+            return true; // Its Lamport time may be that of a cluster that has restarted since.
+          }
+          Optional<byte[]> key = currentKey();
+          key.ifPresent(confirmed -> transmit(to, message, route, confirmed));
+          return key.isPresent();
+        });
+  }
+
+  private void transmit(List<InetSocketAddress> to, byte[] message, Route route, byte[] key) {
     byte[] packet = SerfMessage.packet(message, key);
-    if (overTcp || packet.length > SerfMessage.MAX_PACKET) {
+    if (route == Route.TCP || packet.length > SerfMessage.MAX_PACKET) {
       to.forEach(address -> ports.stream(address, message, this::currentKey));
     } else {
       to.forEach(address -> ports.packet(address, packet));
@@ -423,7 +494,8 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /**
    * Returns the key to send with, which has no bytes if the cluster is not encrypted. If the key
-   * cannot be confirmed, returns none, and suspends sending until the worker has found the key.
+   * cannot be confirmed, returns none, and suspends sending until the worker has found the key. May
+   * wait for the local Serf agent.
    */
   private Optional<byte[]> currentKey() {
     LocalPort port = local;
@@ -432,7 +504,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       if (port != null) {
         key =
             port.isEncrypted
-                ? serfKey.primary(port.address, keyring.get())
+                ? serfKey.primary(port.address, keyring::readIfReady)
                 : Optional.of(new byte[0]);
       }
     } catch (IOException e) {
@@ -444,6 +516,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return key;
   }
 
+  /** Returns the cached Lamport time if it is recent, and otherwise -1. */
+  private synchronized long recentTime() {
+    return System.nanoTime() - timeRead < LAMPORT_CACHE_TIME.toNanos() ? time : -1;
+  }
+
   /**
    * Returns the Lamport time of the last query that the Serf agent has seen, or -1 if it is
    * unknown. A later time would advance the members' clocks, and members ignore queries that are
@@ -451,11 +528,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    */
   private long lamportTime() {
     synchronized (this) {
-      long now = System.nanoTime();
-      if (time >= 0 && now - timeRead < LAMPORT_CACHE_TIME.toNanos()) {
+      if (recentTime() >= 0) {
         return time;
       }
-      timeRead = now; // Other threads use the cached time instead of waiting for a hanging agent.
+      // Other threads use the cached time instead of waiting for a hanging agent.
+      timeRead = System.nanoTime();
     }
     try {
       long read = client.stats().queryTime() - 1;
@@ -505,7 +582,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       }
       due = null;
     }
-    Duration next = worker.interruptibly(this::test);
+    Duration next = test();
     synchronized (this) {
       if (!next.isZero() && due == null) {
         due = System.nanoTime() + next.toNanos();
@@ -596,7 +673,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         return keyQuery.isDelayingFirst() ? Outcome.WAITING_FOR_KEY : Outcome.FAILED;
       }
       keyQuery.reset();
-      isKeyUrgent.set(false);
+      awaitingKey.resume();
       if (hasPassed || isRunningScript) {
         setEnabled(true); // A new key needs no test before it is used.
       }
@@ -640,11 +717,14 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
 
   /** Returns whether the primary key is known. If it is not, lists the keys when that is due. */
   private boolean findKey(InetSocketAddress port, long members) throws IOException {
-    if (serfKey.primary(port, keyring.get()).isPresent()) {
+    if (serfKey.primary(port, keyring::readIfReady).isPresent()) {
       return true;
     }
-
-    Duration delay = QUERY_DELAY_PER_MEMBER.multipliedBy(isKeyUrgent.get() ? 0 : members);
+    List<byte[]> inFile = keyring.read(KEYRING_TIMEOUT);
+    if (serfKey.primary(port, () -> inFile).isPresent()) {
+      return true;
+    }
+    Duration delay = QUERY_DELAY_PER_MEMBER.multipliedBy(awaitingKey.hasChange() ? 0 : members);
     if (!keyQuery.tryStart(System.nanoTime(), delay)) {
       return false;
     }
@@ -654,7 +734,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     } catch (SerfException e) {
       log.log(Level.DEBUG, "cannot list Serf's keys: " + e.getMessage());
     }
-    return serfKey.primary(port, keyring.get()).isPresent();
+    return serfKey.primary(port, keyring::readIfReady).isPresent();
   }
 
   /**
@@ -709,10 +789,14 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       }
       time = -1; // The agent may have been restarted.
     }
-    byte[] query = query(test);
-    transmit(List.of(port), query, /* overTcp= */ false);
-    if (testsSent++ >= UDP_TESTS) {
-      transmit(List.of(port), query, /* overTcp= */ true);
+    long ltime = lamportTime();
+    boolean usesTcp = testsSent++ >= UDP_TESTS;
+    if (ltime >= 0) {
+      byte[] query = SerfMessage.query(NAME, test, ltime);
+      transmit(List.of(port), query, Route.ANY);
+      if (usesTcp) {
+        transmit(List.of(port), query, Route.TCP);
+      }
     }
     synchronized (this) {
       while (returned == null || returned - first < 0) {
@@ -747,10 +831,16 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return new InetSocketAddress(client.options().address().getHostString(), announced.getPort());
   }
 
-  /** Stops immediately. Messages that are waiting for a TCP connection are dropped. */
+  /**
+   * Waits up to a second for queued messages, and stops. Messages that are waiting for a TCP
+   * connection are dropped.
+   */
   @Override
   public void close() {
     worker.close();
+    awaitingTime.close();
+    awaitingKey.close();
+    keyring.close();
     ports.close();
   }
 }

@@ -95,6 +95,36 @@ class DirectMessagesTest {
             });
   }
 
+  @Test
+  @Tag("slow")
+  void sendChangesWhileTheAgentDoesNotReportItsTime() throws Exception {
+    messages.connected();
+    messages.received(next());
+    await().until(messages::isAvailable);
+    List<Member> members = client.members();
+    CountDownLatch asked = new CountDownLatch(1);
+    CountDownLatch release = new CountDownLatch(1);
+    agent.on(
+        "stats",
+        x -> {
+          asked.countDown();
+          x.await(release);
+          x.proceed();
+        });
+    await("the cached time to expire")
+        .until(
+            () -> {
+              messages.sendFirst(members, new byte[] {1});
+              return next()[0] == 1 && asked.getCount() == 0;
+            });
+    messages.send(members, new byte[] {2});
+    messages.sendFirst(members, new byte[] {3});
+    assertThat(next()).containsExactly(3);
+    release.countDown();
+    assertThat(next()).containsExactly(2);
+    assertThat(log.lines().toString()).doesNotContain("cannot read the time");
+  }
+
   /** In a cloud, Serf often binds to the private address and advertises the public one. */
   @Test
   void areTestedBehindNatWhereTheAgentListens() throws Exception {

@@ -2,6 +2,7 @@ package io.github.serfhandler.service.replication;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.github.serfhandler.memberlist.SerfMessage;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.DatagramPacket;
@@ -9,16 +10,31 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.security.GeneralSecurityException;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
 
-/** Simulates the UDP and TCP port of a Serf agent without encryption. Thread-safe. */
+/** Simulates the UDP and TCP port of a Serf agent. Thread-safe. */
 final class FakeSerfPort implements AutoCloseable {
   private final ServerSocket tcp;
   private final DatagramSocket udp;
   private final BlockingQueue<byte[]> streams = new LinkedBlockingQueue<>();
 
   volatile boolean answersPings = true;
+
+  /** The primary key; empty without encryption. With a key, every connection counts as a ping. */
+  volatile byte[] key = {};
+
+  /** Responses to encrypted pings wait for this latch. */
+  volatile CountDownLatch hang = new CountDownLatch(0);
+
+  /** Gets a permit for each encrypted ping. */
+  final Semaphore pings = new Semaphore(0);
 
   private FakeSerfPort(ServerSocket tcp, DatagramSocket udp) {
     this.tcp = tcp;
@@ -49,13 +65,21 @@ final class FakeSerfPort implements AutoCloseable {
       try (Socket connection = tcp.accept()) {
         byte[] bytes = new byte[1500];
         int length = connection.getInputStream().read(bytes);
-        if (bytes[0] != 0) {
+        if (key.length > 0) {
+          pings.release();
+          hang.await();
+          if (answersPings) {
+            connection.getOutputStream().write(SerfMessage.stream(new byte[1], key));
+          }
+        } else if (bytes[0] != 0) {
           streams.add(payload(bytes, length));
         } else if (answersPings) {
           connection.getOutputStream().write(2);
         }
       } catch (IOException e) {
         // The port or the connection was closed.
+      } catch (InterruptedException e) {
+        return;
       }
     }
   }
@@ -64,7 +88,19 @@ final class FakeSerfPort implements AutoCloseable {
   byte[] nextPacket() throws IOException {
     DatagramPacket packet = new DatagramPacket(new byte[1500], 1500);
     udp.receive(packet);
-    return payload(packet.getData(), packet.getLength());
+    if (key.length == 0) {
+      return payload(packet.getData(), packet.getLength());
+    }
+    try {
+      // The packet has a version byte, a nonce of 12 bytes, and the ciphertext.
+      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+      GCMParameterSpec nonce = new GCMParameterSpec(128, packet.getData(), 1, 12);
+      cipher.init(Cipher.DECRYPT_MODE, new SecretKeySpec(key, "AES"), nonce);
+      byte[] plain = cipher.doFinal(packet.getData(), 13, packet.getLength() - 13);
+      return payload(plain, plain.length);
+    } catch (GeneralSecurityException e) {
+      throw new AssertionError("the packet is not encrypted with the primary key", e);
+    }
   }
 
   /** Waits for a query over TCP, and returns its payload. */
@@ -80,6 +116,7 @@ final class FakeSerfPort implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    hang.countDown();
     udp.close();
     tcp.close();
   }
