@@ -144,14 +144,17 @@ class ArchitectureTest {
           .should()
           .accessTargetWhere(target(name("unmaskedOutput").or(name("unmaskedReason"))));
 
-  /** The exceptions speak Serf's protocol, and share the client's MessagePack classes. */
+  /**
+   * The exceptions speak Serf's protocol and share the client's MessagePack classes, or receive
+   * events on the client's thread.
+   */
   @ArchTest
   static final ArchRule ONLY_THE_CLIENT_USES_ITS_INTERNALS =
       noClasses()
           .that()
           .resideOutsideOfPackages(ROOT + "client..", ROOT + "memberlist..")
           .and()
-          .haveNameNotMatching(".*\\.CannedAgent(\\$.*)?")
+          .haveNameNotMatching(".*\\.(CannedAgent|AgentConnection)(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAPackage(ROOT + "client.internal..");

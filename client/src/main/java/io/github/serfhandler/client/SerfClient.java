@@ -7,6 +7,7 @@ import io.github.serfhandler.client.internal.CommandLock;
 import io.github.serfhandler.client.internal.Deadline;
 import io.github.serfhandler.client.internal.Replies;
 import io.github.serfhandler.client.internal.RpcCommand;
+import io.github.serfhandler.client.internal.StreamListener;
 import io.github.serfhandler.client.internal.Texts;
 import io.github.serfhandler.client.internal.Wire;
 import io.github.serfhandler.client.internal.msgpack.MsgpackWriter;
@@ -349,6 +350,22 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
    */
   public EventStream stream(EventFilter filter) {
     return stream(filter, IdleMoment.COMMAND_TIMEOUT);
+  }
+
+  /**
+   * Opens a stream of events for serf-handler's daemon. This method is internal, like the type of
+   * its listener, and may change in any release.
+   *
+   * @hidden
+   */
+  public EventStream stream(EventFilter filter, StreamListener<SerfEvent> listener) {
+    IdleMoment idle = new IdleMoment(options, IdleMoment.COMMAND_TIMEOUT);
+    return started(
+        onClose -> {
+          EventStream stream = new EventStream(options, filter, idle, onClose);
+          stream.listen(listener);
+          return stream;
+        });
   }
 
   /**

@@ -6,6 +6,7 @@ import io.github.serfhandler.client.internal.AgentErrors;
 import io.github.serfhandler.client.internal.ClientErrors;
 import io.github.serfhandler.client.internal.Deadline;
 import io.github.serfhandler.client.internal.RpcCommand;
+import io.github.serfhandler.client.internal.StreamListener;
 import io.github.serfhandler.client.internal.Texts;
 import io.github.serfhandler.client.internal.Wire;
 import io.github.serfhandler.client.internal.Wire.Reply;
@@ -70,6 +71,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
   private final String target;
   private final Thread thread;
 
+  /** Set before the stream is started. */
+  private @Nullable StreamListener<T> listener;
+
   @GuardedBy("this")
   private final ArrayDeque<Queued<T>> queue = new ArrayDeque<>();
 
@@ -107,6 +111,17 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
     this.target = Texts.address(options.address());
     this.thread = new Thread(this::run, "serf-" + command.word() + "-" + target);
     thread.setDaemon(true);
+  }
+
+  /** Sets the listener. Must be called before {@link #start}. */
+  void listen(StreamListener<T> next) {
+    listener = next;
+  }
+
+  private void reportReadable() {
+    if (listener != null) {
+      listener.readable();
+    }
   }
 
   /**
@@ -318,6 +333,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
       why = readWithReconnect();
     } finally {
       end(why);
+      reportReadable();
     }
   }
 
@@ -397,6 +413,7 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
             addGap(StreamGap.RECONNECTED);
             SerfStream.this.notifyAll();
           }
+          reportReadable();
         }
         long stop = wire.send(RpcCommand.STOP, w -> w.map(1).string("Stop").unsigned(0));
         long answered = 0;
@@ -441,8 +458,9 @@ public abstract sealed class SerfStream<T> implements AutoCloseable, Iterable<T>
       Reply reply = wire.next(deadline);
       if (reply.seq() == subscription) {
         T item = records.read(wire.reader(), number);
-        if (isForConsumers(item)) {
+        if (isForConsumers(item) && (listener == null || !listener.intercept(item))) {
           add(item, wire.reader().frameBytes());
+          reportReadable();
         }
       } else {
         synchronized (this) {

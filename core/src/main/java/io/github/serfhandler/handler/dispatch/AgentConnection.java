@@ -14,18 +14,19 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfInterruptedException;
 import io.github.serfhandler.client.StreamGap;
 import io.github.serfhandler.client.UserEvent;
+import io.github.serfhandler.client.internal.StreamListener;
 import io.github.serfhandler.handler.Messages;
 import io.github.serfhandler.problem.legacy.ResponseToken;
 import io.github.serfhandler.service.replication.DirectMessages;
+import io.github.serfhandler.util.OnDemandWorker;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The stream stays open while handlers are replaced, because a Serf agent can crash when a
  * stream's client disconnects (see {@link EventStream}). Events that arrive in the meantime are
  * buffered for the next handlers, and the record of handled events is kept for deduplication.
+ *
+ * <p>Direct messages and member events, which carry all changes of health, are passed on by the
+ * thread that reads from the Serf agent, and never wait in a queue while there is a {@link Reader}.
+ * All other events go to the reader's threads, which exist only while there is work.
  */
 public final class AgentConnection implements AutoCloseable {
   private static final EventFilter FILTER =
@@ -51,9 +56,6 @@ public final class AgentConnection implements AutoCloseable {
   private static final Duration TAGS_TIMEOUT = Duration.ofSeconds(3);
 
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-  /** The maximum number of events buffered for handlers. Further events wait in the stream. */
-  private static final int MAX_BUFFERED = 512;
 
   private final SerfClient client;
   private final Logger log;
@@ -75,16 +77,19 @@ public final class AgentConnection implements AutoCloseable {
   @GuardedBy("this")
   private boolean closed;
 
-  /**
-   * Deduplicated events that are waiting for handlers. When handlers are replaced, the new ones
-   * receive the remaining events.
-   */
-  private final Queue<SerfEvent> buffered = new ArrayBlockingQueue<>(MAX_BUFFERED);
+  private final EventBuffer buffered;
+
+  /** Ensures that one thread at a time calls the receiver of direct messages. */
+  private final Object receiving = new Object();
+
+  /** The running reader; null while handlers are being replaced. */
+  private volatile @Nullable Reader reader;
 
   /** Creates a connection that owns the client and closes it in {@link #close}. */
   public AgentConnection(SerfClient client, Logger log) {
     this.client = client;
     this.log = log;
+    this.buffered = new EventBuffer(counters, log);
     this.deduplicator = new EventDeduplicator(client::stats, System::nanoTime, counters, log);
   }
 
@@ -93,8 +98,8 @@ public final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Sets the action that runs after each member event, on the event thread. Serf delays these
-   * events by a second or more, so handlers receive membership changes from discovery instead.
+   * Sets the action that runs after each member event. It must not block. Serf delays these events
+   * by a second or more, so handlers receive membership changes from discovery instead.
    */
   public void onMemberEvent(Runnable action) {
     memberAction = action;
@@ -133,7 +138,7 @@ public final class AgentConnection implements AutoCloseable {
         throw new SerfClosedException("the connection to the Serf agent is closed", true, null);
       }
     }
-    EventStream next = client.stream(FILTER);
+    EventStream next = client.stream(FILTER, new Listener());
     synchronized (this) {
       stream = next;
     }
@@ -190,19 +195,59 @@ public final class AgentConnection implements AutoCloseable {
     client.close();
   }
 
+  /** Passes on a direct message or a member event, and returns false for any other event. */
+  private boolean passOn(SerfEvent event) {
+    try {
+      if (event instanceof QueryEvent query && query.name().equals(DirectMessages.NAME)) {
+        synchronized (receiving) {
+          messages.accept(query.payload().bytes());
+        }
+      } else if (event instanceof MemberEvent) {
+        memberAction.run();
+      } else {
+        return false;
+      }
+      // An error that reached the client's thread would end the stream.
+    } catch (RuntimeException | Error e) {
+      log.log(Level.ERROR, "internal error; " + Messages.of(event) + " is lost", e);
+    }
+    return true;
+  }
+
+  /** Runs on the thread that reads from the Serf agent. Without a reader, events stay queued. */
+  private final class Listener implements StreamListener<SerfEvent> {
+    @Override
+    public boolean intercept(SerfEvent event) {
+      synchronized (receiving) {
+        return reader != null && passOn(event);
+      }
+    }
+
+    @Override
+    public void readable() {
+      Reader running = reader;
+      if (running != null) {
+        running.reading.signal();
+      }
+    }
+  }
+
   /**
-   * Moves events from the stream to the handler queues. One thread only reads, so that nothing
-   * delays messages from other nodes. A second thread waits until this node is ready for an event
-   * and delivers it. If the Serf agent rejects the stream, for example because its auth key has
-   * changed, a new stream is opened after a delay.
+   * Moves events from the stream to the handler queues. One thread empties the stream and responds
+   * to the queries of other nodes; it never waits for a handler. A second thread waits until this
+   * node is ready for an event and delivers it. If the Serf agent rejects the stream, for example
+   * because its auth key has changed, a new stream is opened after a delay.
    */
   final class Reader {
     private final AgentHandlers handlers;
     private final Duration answerDelay;
-    private final WorkerThread reading = new WorkerThread();
-    private final WorkerThread delivering = new WorkerThread();
+    private final OnDemandWorker reading = new OnDemandWorker("handler-events", this::read, log);
+    private final OnDemandWorker delivering =
+        new OnDemandWorker("handler-delivery", this::deliver, log);
+    private final AtomicBoolean isNew = new AtomicBoolean(true);
     private volatile boolean holding;
     private String lastReason = "";
+    private long nextClockCheck = System.nanoTime();
 
     /** The stream being read; null before the first is opened. */
     private @Nullable EventStream current;
@@ -215,10 +260,22 @@ public final class AgentConnection implements AutoCloseable {
       this.answerDelay = answerDelay;
     }
 
-    /** Starts the threads. Later calls have no effect. */
+    /** Starts reading. Later calls only start threads that could not be started earlier. */
     void start() {
-      reading.start("handler-events", () -> reading.interruptibly(this::read), log);
-      delivering.start("handler-delivery", () -> delivering.interruptibly(this::deliver), log);
+      if (isNew.getAndSet(false)) {
+        reader = this;
+        reading.signal();
+        deliverSoon();
+      } else {
+        reading.retryStart();
+        delivering.retryStart();
+      }
+    }
+
+    private void deliverSoon() {
+      if (reader == this && !holding && !buffered.isEmpty()) {
+        delivering.signal();
+      }
     }
 
     /**
@@ -227,7 +284,7 @@ public final class AgentConnection implements AutoCloseable {
      */
     void holdForNextHandlers(boolean keep) {
       holding = keep;
-      delivering.signal();
+      deliverSoon();
     }
 
     /** Returns why the event stream is unavailable; empty if it is open. Thread-safe. */
@@ -246,11 +303,14 @@ public final class AgentConnection implements AutoCloseable {
      * @return false if a thread is still blocked on an unresponsive Serf agent
      */
     boolean stop() throws InterruptedException {
+      isNew.set(false);
+      synchronized (receiving) {
+        reader = reader == this ? null : reader;
+      }
       reading.close();
       delivering.close();
-      reading.join(STOP_TIMEOUT);
-      delivering.join(STOP_TIMEOUT);
-      return !reading.isAlive() && !delivering.isAlive();
+      boolean hasReadingEnded = reading.awaitExit(STOP_TIMEOUT);
+      return delivering.awaitExit(STOP_TIMEOUT) && hasReadingEnded;
     }
 
     /** Reads the next event, and returns the nanoseconds until the next call. */
@@ -262,16 +322,12 @@ public final class AgentConnection implements AutoCloseable {
           current = open;
           opened.run();
         }
-        if (buffered.size() == MAX_BUFFERED) {
-          return RETRY_NANOS;
-        }
-        Optional<SerfEvent> event = open.poll(CLOCK_CHECK_INTERVAL);
+        Optional<SerfEvent> event = open.poll(Duration.ZERO);
         if (event.isPresent()) {
           take(event.get(), open);
-        } else {
-          boolean unused = deduplicator.checkClocks();
+          return 0;
         }
-        return 0;
+        return checkClocks();
       } catch (SerfInterruptedException | SerfClosedException e) {
         return WorkerThread.NEVER; // This process is stopping; the stream stays open.
       } catch (SerfException e) {
@@ -286,17 +342,24 @@ public final class AgentConnection implements AutoCloseable {
       }
     }
 
-    private void take(SerfEvent event, EventStream open) {
-      if (event instanceof QueryEvent query && query.name().equals(DirectMessages.NAME)) {
-        messages.accept(query.payload().bytes());
-        return;
+    /**
+     * Checks the Lamport clocks if that is due, and returns the nanoseconds until the next check.
+     */
+    private long checkClocks() {
+      if (System.nanoTime() - nextClockCheck >= 0) {
+        boolean unused = deduplicator.checkClocks();
+        nextClockCheck = System.nanoTime() + CLOCK_CHECK_INTERVAL.toNanos();
       }
+      return deduplicator.hasCheckedClocks()
+          ? WorkerThread.NEVER
+          : Math.max(0, nextClockCheck - System.nanoTime());
+    }
+
+    private void take(SerfEvent event, EventStream open) {
       if (event instanceof StreamGap gap && gap.reason() == StreamGap.Reason.RECONNECTED) {
         opened.run();
       }
-      if (event instanceof MemberEvent) {
-        memberAction.run();
-      } else if (deduplicator.accept(event, handlers.isAlone())) {
+      if (!passOn(event) && deduplicator.accept(event, handlers.isAlone())) {
         if (event instanceof UserEvent user) {
           observer.accept(user);
         }
@@ -304,7 +367,7 @@ public final class AgentConnection implements AutoCloseable {
           handle(event, open);
         } else {
           buffered.add(event);
-          delivering.signal();
+          deliverSoon();
         }
       }
     }

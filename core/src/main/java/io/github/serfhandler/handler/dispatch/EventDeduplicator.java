@@ -200,6 +200,11 @@ final class EventDeduplicator {
     return Long.compareUnsigned(a, b) >= 0 ? a : b;
   }
 
+  /** Returns whether {@link #checkClocks} has a result for the current connection. */
+  boolean hasCheckedClocks() {
+    return clocksChecked;
+  }
+
   /**
    * Checks whether the whole cluster was restarted. Call this periodically; it does nothing once
    * the result for the current connection is known.

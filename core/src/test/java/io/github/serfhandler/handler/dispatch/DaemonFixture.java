@@ -48,6 +48,9 @@ final class DaemonFixture implements AutoCloseable {
   private Thread thread;
   private volatile Supplier<List<Problem>> problems = List::of;
 
+  /** The current handlers. */
+  volatile AgentHandlers handlers;
+
   /** Connects to the Serf agent and starts polling it. */
   DaemonFixture(
       InetSocketAddress agent, Path conf, HandlerLimits settings, SerfHandlerProxy proxy) {
@@ -71,6 +74,7 @@ final class DaemonFixture implements AutoCloseable {
     AgentHandlers handlers =
         new AgentHandlers(connection, proxy, settings, replica(conf), conf, store, log);
     problems = handlers::problems;
+    this.handlers = handlers;
     Discovery discovery =
         new Discovery(
             conf,

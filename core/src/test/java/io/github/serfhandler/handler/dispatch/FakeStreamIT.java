@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.github.serfhandler.cluster.Queries;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
 import io.github.serfhandler.problem.Problem;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.awaitility.Awaitility;
@@ -164,6 +166,71 @@ class FakeStreamIT {
     assertThat(passed.take()).isEqualTo("connected");
     assertThat(agent.requests("respond")).isEmpty();
     assertThat(fixture.log.visibleLines().toString()).doesNotContain("node_record");
+  }
+
+  @Test
+  void passesMessagesOnWithoutAHandOverWhileAResponderIsBlocked() throws InterruptedException {
+    BlockingQueue<String> threads = new LinkedBlockingQueue<>();
+    Runnable note = () -> threads.add(Thread.currentThread().getName());
+    fixture.connection.onDirectMessage(() -> {}, payload -> note.run());
+    fixture.connection.onMemberEvent(note);
+    CompletableFuture<byte[]> response = new CompletableFuture<>();
+    fixture.handlers.queries().register(Queries.DOWN_REASONS, none -> response.join());
+    query(1, Queries.DOWN_REASONS.name(), "");
+    query(2, "node_record", "change");
+    assertThat(agent.push(Records.member("member-join", SELF))).isEqualTo(1);
+    assertThat(List.of(threads.take(), threads.take()))
+        .containsOnly("serf-stream-" + agent.rpcAddr());
+    response.complete(bytes("late"));
+    assertThat(answer(1)).isEqualTo("late");
+  }
+
+  @Test
+  void keepsMessagesForTheNextHandlers() throws InterruptedException {
+    BlockingQueue<String> passed = new LinkedBlockingQueue<>();
+    Awaitility.await().until(() -> fixture.handlers.finish(/* last= */ false));
+    query(1, "node_record", "change");
+    fixture.connection.onDirectMessage(() -> {}, payload -> passed.add(new String(payload, UTF_8)));
+    fixture.reload();
+    assertThat(passed.take()).isEqualTo("change");
+  }
+
+  @Test
+  void servesOtherNodesWhileTheEventBufferIsFull() throws InterruptedException {
+    BlockingQueue<String> passed = new LinkedBlockingQueue<>();
+    fixture.connection.onDirectMessage(() -> {}, payload -> passed.add(new String(payload, UTF_8)));
+    fixture.handlers.queries().register(Queries.STATUS, asker -> bytes("status"));
+    user(1, "hold", "");
+    web.awaitHeld();
+    assertThat(fixture.handlers.finish(/* last= */ false)).as("a reload can proceed").isFalse();
+    int responses = 0;
+    for (int i = 1; i <= EventBuffer.MAX_EVENTS + 3; i++) {
+      user(1 + i, "note", "" + i);
+      if (i % 1000 == 0) { // This keeps the client's own queue from overflowing.
+        query(i, Queries.STATUS.name(), "");
+        assertThat(answer(++responses)).isEqualTo("status");
+      }
+    }
+    query(1, "node_record", "change");
+    query(2, Queries.STATUS.name(), "");
+    assertThat(passed.take()).isEqualTo("change");
+    assertThat(answer(++responses)).isEqualTo("status");
+    awaitStatus("missed", 3);
+    awaitStatus("gaps", 1);
+  }
+
+  @Test
+  void hasOnlyTheThreadOfTheStreamWhileIdle() throws InterruptedException {
+    user(1, "note", "a");
+    assertThat(web.next()).isEqualTo("note a");
+    Awaitility.await()
+        .untilAsserted(
+            () ->
+                assertThat(Thread.getAllStackTraces().keySet())
+                    .extracting(Thread::getName)
+                    .doesNotContain("handler-events", "handler-delivery"));
+    user(2, "note", "b");
+    assertThat(web.next()).isEqualTo("note b");
   }
 
   @Test
@@ -353,7 +420,7 @@ class FakeStreamIT {
           throw new OutOfMemoryError("as if");
         });
     assertThat(agent.push(Records.member("member-join", SELF))).isEqualTo(1);
-    awaitLog(System.Logger.Level.ERROR, "internal error in handler-events");
+    awaitLog(System.Logger.Level.ERROR, "internal error; member-join");
     user(1, "note", "again");
     assertThat(web.next()).isEqualTo("note again");
   }
