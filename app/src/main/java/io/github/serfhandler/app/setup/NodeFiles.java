@@ -115,6 +115,13 @@ public final class NodeFiles {
   /** Adds the lines that the unit of an earlier release lacks, and keeps all others. */
   static SystemFile upgradedSerfUnit(String unit) {
     String added = "";
+    boolean hasOwnPriority =
+        (unit.contains("\nNice=") && !unit.contains("\nNice=-10\n"))
+            || unit.contains("\nCPUShares=");
+    if (!unit.contains("\nCPUWeight=") && !hasOwnPriority) {
+      added +=
+          "# Nice= has no effect between units that the kernel schedules as groups.\nCPUWeight=1000\n";
+    }
     if (!unit.contains("\nNice=")) {
       added +=
           "# Other nodes declare this one failed if a busy CPU delays Serf's responses.\nNice=-10\n";

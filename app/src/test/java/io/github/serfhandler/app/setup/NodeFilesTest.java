@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeFilesTest {
   private static final NodeSetup SETUP =
@@ -24,6 +26,23 @@ class NodeFilesTest {
   void savesTheChoicesForTheNextCommand(@TempDir Path folder) throws IOException {
     Path file = Files.writeString(folder.resolve(NodeSetup.FILE), NodeFiles.setup(SETUP).content());
     assertThat(NodeSetup.read(file)).contains(SETUP);
+  }
+
+  @Test
+  void anUpgradeAddsTheCpuWeightToAUnitThatHasOnlyNice() {
+    String unit = NodeFiles.serfUnit(Path.of("/usr/bin/serf")).content();
+    String earlier = unit.replaceFirst("#.*\nCPUWeight=1000\n", "");
+    assertThat(earlier).contains("\nNice=-10\n").doesNotContain("CPUWeight");
+    assertThat(NodeFiles.upgradedSerfUnit(earlier).content()).isEqualTo(unit);
+    assertThat(NodeFiles.upgradedSerfUnit(unit).content()).isEqualTo(unit);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Nice=3", "CPUWeight=50", "CPUShares=512"})
+  void anUpgradeKeepsTheOperatorsOwnPriority(String line) {
+    assertThat(NodeFiles.upgradedSerfUnit("[Service]\n" + line + "\n").content())
+        .contains(line)
+        .doesNotContain("CPUWeight=1000");
   }
 
   @Test
