@@ -60,6 +60,9 @@ class TrainingIT {
     assertThat(classes("start"))
         .as("the first equals, hashCode or toString of a record takes 10 ms")
         .doesNotContain("java.lang.runtime.ObjectMethods");
+    assertThat(classes("start"))
+        .as("the first System.getLogger opens every jar, which takes 20 ms")
+        .doesNotContain("jdk.internal.logger.LoggerFinderLoader");
   }
 
   @Test

@@ -34,6 +34,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.AccessMode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -336,6 +337,10 @@ public final class Factories {
   /** Reads the results of the daemon's connections during a mass loss. */
   public static Reachability reachability(Settings settings) {
     Path confDir = settings.value(SettingsTable.CONF_DIR);
+    // The file is rare, and its reader's System.getLogger opens every jar, which slows down event.
+    if (!Files.exists(confDir.resolve(Discovery.OWN_FOLDER).resolve("reachability.json"))) {
+      return Reachability.NONE;
+    }
     return new ReachabilityFile(store(notice -> {}), confDir, Clock.systemUTC()).read();
   }
 
