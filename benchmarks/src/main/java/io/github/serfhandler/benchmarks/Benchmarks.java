@@ -59,6 +59,7 @@ public final class Benchmarks {
       case "failover" -> new Failover(folder, report).run();
       case "changes" -> new ChangeTimes(folder, report, report.rounds(3, 20)).run();
       case "instances" -> new LargeCluster(folder, report).run();
+      case "event" -> new OneShotEvent(folder, report).run();
       case "hot" -> new HotPaths(folder, report).run();
       default -> runScript(part, folder, report);
     }
