@@ -355,8 +355,6 @@ public final class SerfClient implements AutoCloseable, EarlierCalls.Query {
   /**
    * Opens a stream of events for serf-handler's daemon. This method is internal, like the type of
    * its listener, and may change in any release.
-   *
-   * @hidden
    */
   public EventStream stream(EventFilter filter, StreamListener<SerfEvent> listener) {
     IdleMoment idle = new IdleMoment(options, IdleMoment.COMMAND_TIMEOUT);
