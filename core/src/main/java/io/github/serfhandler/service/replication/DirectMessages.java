@@ -345,11 +345,12 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
       withTime(
           payload.length,
           /* isChange= */ false,
-          ltime -> send(to, payload, ltime, overTcp ? Route.TCP : Route.ANY));
+          ltime -> send(to, payload, ltime, overTcp, /* isChange= */ false));
     }
   }
 
-  private void send(List<InetSocketAddress> to, byte[] payload, long ltime, Route route) {
+  private void send(
+      List<InetSocketAddress> to, byte[] payload, long ltime, boolean overTcp, boolean isChange) {
     if (ltime < 0) {
       return;
     }
@@ -364,7 +365,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
         || !message.payload.equals(content)) {
       message = new Sent(content, Payload.of(SerfMessage.query(NAME, payload, ltime)), now);
     }
-    transmit(to, message.query.bytes(), route);
+    transmit(to, message.query.bytes(), overTcp, isChange);
     boolean isTestDue;
     synchronized (this) {
       last = message;
@@ -394,11 +395,13 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     }
     if (known < 0) {
       withTime(
-          payload.length, /* isChange= */ true, ltime -> send(to, payload, ltime, Route.CHANGE));
+          payload.length,
+          /* isChange= */ true,
+          ltime -> send(to, payload, ltime, /* overTcp= */ false, /* isChange= */ true));
       return;
     }
     byte[] query = SerfMessage.query(NAME, payload, known);
-    transmit(to, query, Route.CHANGE);
+    transmit(to, query, /* overTcp= */ false, /* isChange= */ true);
     Sent sent = new Sent(Payload.of(payload), Payload.of(query), System.nanoTime());
     withTime(
         payload.length,
@@ -409,7 +412,7 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
             last = behind == 0 ? sent : null;
           }
           if (behind < 0 || behind >= MAX_BEHIND) {
-            send(to, payload, ltime, Route.CHANGE);
+            send(to, payload, ltime, /* overTcp= */ false, /* isChange= */ true);
           }
         });
   }
@@ -446,7 +449,11 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
    */
   public void forward(Collection<Member> members, UserEvent event) {
     if (isAvailable() && !members.isEmpty()) {
-      transmit(addresses(members), SerfMessage.userEvent(event), Route.ANY);
+      transmit(
+          addresses(members),
+          SerfMessage.userEvent(event),
+          /* overTcp= */ false,
+          /* isChange= */ false);
     }
   }
 
@@ -454,38 +461,35 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     return members.stream().flatMap(member -> address(member).stream()).toList();
   }
 
-  private enum Route {
-    /** UDP if the message fits into a packet, otherwise TCP. */
-    ANY,
-    /** The same for a change of this node's record, which does not expire while it is queued. */
-    CHANGE,
-    TCP
-  }
-
-  /** Sends a message at once if the cluster is not encrypted, and otherwise queues it. */
-  private void transmit(List<InetSocketAddress> to, byte[] message, Route route) {
+  /**
+   * Sends a message at once if the cluster is not encrypted, and otherwise queues it.
+   *
+   * @param isChange whether it is a change of this node's record, which does not expire in a queue
+   */
+  private void transmit(
+      List<InetSocketAddress> to, byte[] message, boolean overTcp, boolean isChange) {
     LocalPort port = local;
     if (port != null && !port.isEncrypted && awaitingKey.isEmpty()) {
-      transmit(to, message, route, new byte[0]);
+      write(to, message, overTcp, new byte[0]);
       return;
     }
     int connection = connections.get();
     awaitingKey.add(
         message.length,
-        route == Route.CHANGE,
+        isChange,
         () -> {
           if (connection != connections.get()) {
             return true; // Its Lamport time may be that of a cluster that has restarted since.
           }
           Optional<byte[]> key = currentKey();
-          key.ifPresent(confirmed -> transmit(to, message, route, confirmed));
+          key.ifPresent(confirmed -> write(to, message, overTcp, confirmed));
           return key.isPresent();
         });
   }
 
-  private void transmit(List<InetSocketAddress> to, byte[] message, Route route, byte[] key) {
+  private void write(List<InetSocketAddress> to, byte[] message, boolean overTcp, byte[] key) {
     byte[] packet = SerfMessage.packet(message, key);
-    if (route == Route.TCP || packet.length > SerfMessage.MAX_PACKET) {
+    if (overTcp || packet.length > SerfMessage.MAX_PACKET) {
       to.forEach(address -> ports.stream(address, message, this::currentKey));
     } else {
       to.forEach(address -> ports.packet(address, packet));
@@ -793,9 +797,9 @@ public final class DirectMessages implements RecordExchange.Sender, AutoCloseabl
     boolean usesTcp = testsSent++ >= UDP_TESTS;
     if (ltime >= 0) {
       byte[] query = SerfMessage.query(NAME, test, ltime);
-      transmit(List.of(port), query, Route.ANY);
+      transmit(List.of(port), query, /* overTcp= */ false, /* isChange= */ false);
       if (usesTcp) {
-        transmit(List.of(port), query, Route.TCP);
+        transmit(List.of(port), query, /* overTcp= */ true, /* isChange= */ false);
       }
     }
     synchronized (this) {
