@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  *     only one instance. <td>A host has crashed. <td>Nothing.
  *   <tr><td>The node of a crashed host returns without its tags. <td>The machine has rebooted, and
  *     its services are still starting. <td>Nothing.
+ *   <tr><td>A failed node whose instances are retained returns without its tags. <td>Serf or the
+ *     machine was restarted. <td>For 10 s, those instances whose ports were not assigned
+ *     dynamically, because another service may have such a port now.
  *   <tr><td>An instance has left or lost its tags, and either other instances remain or the tags
  *     show that it was removed. <td>The instance was stopped on purpose. <td>Nothing.
  *   <tr><td>An instance was {@code down} when it disappeared. <td>It was drained or unhealthy.
@@ -78,6 +81,9 @@ public final class MassLossGuard {
    * tag change.
    */
   static final Duration RESTART_GRACE = Duration.ofSeconds(10);
+
+  /** The start of the range from which Linux and Docker assign ports, anew after each reboot. */
+  private static final int FIRST_DYNAMIC_PORT = 32768;
 
   private final GuardSettings settings;
   private GuardState state;
@@ -494,8 +500,14 @@ public final class MassLossGuard {
       } else if (node.status() == MemberStatus.FAILED) {
         return describes(node, instance) ? Optional.of(Cause.FAILED) : Optional.empty();
       } else if (node.status() == MemberStatus.ALIVE) {
+        boolean hasRecordTag = node.tags().containsKey(Node.RECORD);
+        // The tags of a node that has just returned may not list all of its services.
+        boolean awaitsRecord = last != null && hasRecordTag && !node.isRecorded();
+        boolean hasLostPort =
+            last == Cause.FAILED && !hasRecordTag && instance.port() >= FIRST_DYNAMIC_PORT;
         return node.name().equals(own.node())
-                || node.removesServicesExplicitly()
+                || (node.removesServicesExplicitly() && !awaitsRecord)
+                || hasLostPort
                 || announcesNewService(node)
             ? Optional.empty()
             : Optional.of(last == Cause.LEFT ? Cause.LEFT : Cause.UNTAGGED);

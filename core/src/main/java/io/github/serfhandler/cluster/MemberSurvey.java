@@ -6,7 +6,6 @@ import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.gossip.GossipBudget.Priority;
@@ -87,7 +86,7 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
   private final Clock clock;
   private final LongSupplier nanoTime;
   private final System.Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
 
   /** The nodes whose requests await a response. */
@@ -140,8 +139,8 @@ public final class MemberSurvey implements SnapshotListener, AutoCloseable {
   }
 
   @Override
-  public void passed(PassResult result) {
-    show(result.snapshot());
+  public void read(Snapshot next) {
+    show(next);
     if (!memory.known().nodes().isEmpty()) {
       worker.start("survey", this::step, log);
       worker.signal();

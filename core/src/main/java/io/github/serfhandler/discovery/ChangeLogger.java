@@ -1,5 +1,6 @@
 package io.github.serfhandler.discovery;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.TagProblem;
 import io.github.serfhandler.client.SerfException;
@@ -24,8 +25,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Logs each change that a {@link MembershipPoller} finds, once, and writes the current status to
- * {@link #STATUS_FILE}. Not thread-safe, except for {@link #problems}.
+ * Logs each change that a {@link SnapshotPipeline} finds, once, and writes the current status to
+ * {@link #STATUS_FILE}. Thread-safe, but only one thread may call {@link #passed}, {@link
+ * #writeStatus} and {@link #stopped}, which write that file.
  */
 public final class ChangeLogger implements SnapshotListener {
   /** The name of the status file in {@link Discovery#OWN_FOLDER}. */
@@ -40,19 +42,33 @@ public final class ChangeLogger implements SnapshotListener {
   private final StateFile file;
   private final Optional<Function<Snapshot, List<String>>> checks;
 
+  @GuardedBy("this")
   private String state = "starting";
+
+  @GuardedBy("this")
   private Instant since;
+
+  @GuardedBy("this")
   private String lastError = "";
+
   private Set<TagProblem> problems = Set.of();
   private Set<String> warnings = Set.of();
   private PassResult last = PassResult.NONE;
   private boolean withoutProducts;
+
+  @GuardedBy("this")
   private long agentLosses;
+
   private long holds;
   private long passes;
   private long updates;
   private long writeFailures;
   private boolean statusDirty;
+
+  /** Whether the state of the Serf agent has changed since the last write. */
+  @GuardedBy("this")
+  private boolean isUrgent;
+
   private Instant written = Instant.EPOCH;
 
   private volatile List<Problem> agentProblems = List.of();
@@ -89,7 +105,7 @@ public final class ChangeLogger implements SnapshotListener {
   }
 
   @Override
-  public void reached() {
+  public synchronized void reached() {
     // Scripts wait for the word "answers" to learn that the daemon has started.
     log.log(Level.INFO, "the Serf agent at " + agentAddr + " answers");
     agentProblems = List.of();
@@ -97,7 +113,7 @@ public final class ChangeLogger implements SnapshotListener {
   }
 
   @Override
-  public void lost(SerfException reason, boolean wasReachable) {
+  public synchronized void lost(SerfException reason, boolean wasReachable) {
     String known = explanation.get();
     String text = known.isEmpty() ? String.valueOf(reason.getMessage()) : known;
     agentProblems =
@@ -115,14 +131,17 @@ public final class ChangeLogger implements SnapshotListener {
       agentLosses++;
       enter("agent-away");
     } else {
-      write();
+      isUrgent = true;
     }
   }
 
   /** Logs that the program stops. */
   public void stopped() {
     log.log(Level.INFO, "stopped; files are kept");
-    enter(STOPPED);
+    synchronized (this) {
+      enter(STOPPED);
+    }
+    writeStatus();
   }
 
   /** Returns whether the content of the status file shows that the program was stopped. */
@@ -138,10 +157,11 @@ public final class ChangeLogger implements SnapshotListener {
         && (hidesOtherUsers || ProcessHandle.of(status.required("pid").asLong()).isPresent());
   }
 
+  @GuardedBy("this")
   private void enter(String next) {
     state = next;
     since = clock.instant();
-    write();
+    isUrgent = true;
   }
 
   @Override
@@ -206,12 +226,22 @@ public final class ChangeLogger implements SnapshotListener {
                 .because(failures.get(0) + (count == 1 ? "" : "; the log names the other files")));
   }
 
-  /** Writes the status file if the status has changed, at most once a second. */
+  /** Writes the status file if the state has changed, and other changes at most once a second. */
   public void writeStatus() {
-    if (statusDirty
-        && !Duration.between(written, clock.instant()).abs().minusSeconds(1).isNegative()) {
-      write();
+    boolean isDue =
+        statusDirty
+            && !Duration.between(written, clock.instant()).abs().minusSeconds(1).isNegative();
+    JsonObject.Builder status;
+    synchronized (this) {
+      if (!isDue && !isUrgent) {
+        return;
+      }
+      isUrgent = false;
+      status = status();
     }
+    statusDirty = false;
+    written = clock.instant();
+    file.writeStatus(status);
   }
 
   private boolean logProblems(List<TagProblem> found) {
@@ -238,28 +268,26 @@ public final class ChangeLogger implements SnapshotListener {
     warnings = found;
   }
 
-  private void write() {
-    statusDirty = false;
-    written = clock.instant();
-    file.writeStatus(
-        JsonObject.builder()
-            .put("state", state)
-            .put("since", since.toString())
-            .put("changed", clock.instant().toString())
-            .put("settings", settings)
-            .put("agentAddr", agentAddr)
-            .put("agentName", last.agentName())
-            .put("lastError", lastError)
-            .put("members", last.members().size())
-            .put("instances", last.view().size())
-            .put("problems", problems.size())
-            .put("held", texts(last.view().retained()))
-            .put("failures", texts(last.failures()))
-            .put("agentLosses", agentLosses)
-            .put("holds", holds)
-            .put("passes", passes)
-            .put("updates", updates)
-            .put("writeFailures", writeFailures));
+  @GuardedBy("this")
+  private JsonObject.Builder status() {
+    return JsonObject.builder()
+        .put("state", state)
+        .put("since", since.toString())
+        .put("changed", clock.instant().toString())
+        .put("settings", settings)
+        .put("agentAddr", agentAddr)
+        .put("agentName", last.agentName())
+        .put("lastError", lastError)
+        .put("members", last.members().size())
+        .put("instances", last.view().size())
+        .put("problems", problems.size())
+        .put("held", texts(last.view().retained()))
+        .put("failures", texts(last.failures()))
+        .put("agentLosses", agentLosses)
+        .put("holds", holds)
+        .put("passes", passes)
+        .put("updates", updates)
+        .put("writeFailures", writeFailures);
   }
 
   private static JsonArray texts(List<?> values) {

@@ -56,8 +56,12 @@ final class CpuThrottle {
     return isShort;
   }
 
-  /** Records a poll that started at {@code begin}, and whose update has just ended. */
-  void recordPoll(long begin, boolean membersChanged) {
+  /**
+   * Records a poll that started at {@code begin} and has just ended.
+   *
+   * @param updateNanos how long it takes to apply a change
+   */
+  void recordPoll(long begin, boolean membersChanged, long updateNanos) {
     polledAt = begin;
     if (!isChanging) {
       changingSince = begin;
@@ -65,7 +69,9 @@ final class CpuThrottle {
     isChanging = membersChanged;
     boolean isChurn = isChanging && begin - changingSince >= MIN_CHURN_NANOS;
     pauseNanos =
-        isChurn ? Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (nanoTime.getAsLong() - begin)) : 0;
+        isChurn
+            ? Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (nanoTime.getAsLong() - begin + updateNanos))
+            : 0;
     if (pauseNanos > MAX_INTERVAL_NANOS && !problems().isEmpty()) {
       LOG.log(
           System.Logger.Level.INFO,

@@ -24,26 +24,21 @@ import io.github.serfhandler.files.Checksum;
 import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.Originals;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.files.StoreException;
-import io.github.serfhandler.files.WriteBatch;
-import io.github.serfhandler.files.WriteResult;
-import io.github.serfhandler.files.managed.ManagedFile;
-import io.github.serfhandler.render.MissingInputException;
 import io.github.serfhandler.render.RenderException;
-import io.github.serfhandler.util.Utf8Buffer;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -51,10 +46,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders the service discovery files from the cluster's member list. Not thread-safe.
- *
- * <p>Every pass examines every file, so it also repairs files that were edited or deleted, and
- * retries failed writes.
+ * Builds snapshots from the cluster's member list, and renders the service discovery files from
+ * them. Not thread-safe, except that one thread may {@link #build} while another one {@linkplain
+ * #write writes}.
  */
 public final class Discovery {
   /** The subdirectory of the configuration directory in which serf-handler keeps its state. */
@@ -94,35 +88,44 @@ public final class Discovery {
     Snapshot select(Snapshot guarded, List<GuardState.Loss> losses, boolean isMassLoss);
   }
 
+  /**
+   * A snapshot with the state to save for it. Immutable.
+   *
+   * @param result the result without any updated files
+   * @param products the fallback for an unusable tag {@code products}
+   */
+  record Pass(PassResult result, GuardState guard, List<String> products) {
+    /** Returns this pass, with the retentions that began in a pass that is not written. */
+    Pass after(Pass skipped) {
+      Set<RetainedInstance> retained = new LinkedHashSet<>(skipped.result.retained());
+      retained.addAll(result.retained());
+      retained.retainAll(new HashSet<>(result.snapshot().allZones().retained()));
+      return new Pass(result.withRetained(List.copyOf(retained)), guard, products);
+    }
+
+    /** Returns this pass for another attempt to write it. */
+    Pass repeated() {
+      return new Pass(result.withRetained(List.of()), guard, products);
+    }
+  }
+
   private static final int MAX_PRODUCTS_BYTES = 1 << 20;
 
-  /** If updating the files takes this long, the listeners get a head start. */
-  private static final long SLOW_WRITE_NANOS = Duration.ofMillis(300).toNanos();
-
-  private static final long HEAD_START_NANOS = Duration.ofMillis(50).toNanos();
-
-  private final Path confDir;
   private final ProductSelection selection;
   private final List<FileSpec> specs;
   private final GuardSettings guardSettings;
   private final Sources sources;
-  private final FileStore store;
   private final Clock clock;
   private final LongSupplier nanoTime;
-  private final List<ManagedFile> files = new ArrayList<>();
-  private final WriteBatch batch;
-  private final Utf8Buffer buffer = Utf8Buffer.compressingAbove(4 << 20);
-
-  /** How long the last pass that changed a file took to update all of them. */
-  private long writeNanos;
-
-  private final GuardStateFile guardFile;
+  private final DiscoveryFiles files;
   private final MassLossGuard guard;
   private Instant guardTime;
   private long guardNanos;
+  private Instant builtAt = Instant.EPOCH;
   private List<String> lastProducts;
   private Catalog read = Catalog.EMPTY;
-  private Snapshot last = Snapshot.of(View.EMPTY);
+  private volatile Snapshot last = Snapshot.of(View.EMPTY);
+  private volatile Map<String, Double> distances = Map.of();
 
   /**
    * Creates an instance and loads the state that the previous process saved.
@@ -143,29 +146,19 @@ public final class Discovery {
       Clock clock,
       LongSupplier nanoTime,
       Consumer<String> warnings) {
-    this.confDir = confDir;
+
     this.selection = selection;
     this.specs = List.copyOf(specs);
     this.guardSettings = guardSettings;
     this.sources = sources;
-    this.store = store;
+
     this.clock = clock;
     this.nanoTime = nanoTime;
-    Originals originals = store.originals(confDir.resolve(OWN_FOLDER));
-    for (FileSpec spec : specs) {
-      if (spec.isPlain()) {
-        files.add(new ManagedFile(spec, store, originals));
-      }
-    }
-    this.batch = store.batch();
-    this.guardFile = new GuardStateFile(store, confDir);
-    this.guard = new MassLossGuard(guardSettings, guardFile.read(warnings));
-    if (guardFile.isFirstFormat()) {
-      specs.forEach(originals::adopt);
-    }
+    this.files = new DiscoveryFiles(confDir, specs, store, warnings);
+    this.guard = new MassLossGuard(guardSettings, files.savedGuard());
     this.guardTime = clock.instant();
     this.guardNanos = nanoTime.getAsLong();
-    this.lastProducts = lastProducts(confDir, store, warnings);
+    this.lastProducts = files.savedProducts();
     if (sources.distances() != null) {
       for (FileSpec spec : specs) {
         try {
@@ -204,65 +197,32 @@ public final class Discovery {
    */
   public PassResult pass(String agentName, List<Member> members) {
     read = read.update(members);
-    return pass(agentName, read, /* isOnce= */ true, List.of());
+    return write(build(agentName, read, /* isOnce= */ true, guardTime()));
   }
 
   /**
-   * Updates the files, for a process that runs another pass after {@link PassResult#nextChange}.
-   * The listeners receive the snapshot before the files are written.
+   * Builds a snapshot without touching a file, for a process that builds another one after {@link
+   * PassResult#nextChange}.
+   *
+   * @param isCurrent whether the Serf agent still responds. If not, no retention expires
    */
-  PassResult pass(String agentName, Catalog catalog, List<SnapshotListener> listeners) {
-    return pass(agentName, catalog, /* isOnce= */ false, listeners);
+  Pass build(String agentName, Catalog catalog, boolean isCurrent) {
+    builtAt = isCurrent ? guardTime() : builtAt;
+    return build(agentName, catalog, /* isOnce= */ false, builtAt);
   }
 
   @SuppressWarnings("ReferenceEquality") // An unchanged snapshot is the same object.
-  private PassResult pass(
-      String agentName, Catalog catalog, boolean isOnce, List<SnapshotListener> listeners) {
-    Instant now = guardTime();
+  private Pass build(String agentName, Catalog catalog, boolean isOnce, Instant now) {
     Snapshot snapshot = snapshot(agentName, catalog, guard, isOnce, now);
     // Compare the names first, so that the members command avoids the first call of a record's
     // equals, which takes 40 ms.
     if (snapshot.self().equals(last.self()) && snapshot.equals(last)) {
       snapshot = last; // Reusing the object lets later comparisons succeed by identity.
     }
-    boolean isChanged = snapshot != last;
     last = snapshot;
-    for (SnapshotListener listener : listeners) {
-      listener.read(snapshot);
-    }
-    if (isChanged && writeNanos > SLOW_WRITE_NANOS) {
-      // Otherwise rendering competes for the processor with the API and the load balancers' files.
-      LockSupport.parkNanos(HEAD_START_NANOS);
-    }
-    long begin = nanoTime.getAsLong();
-    List<Path> updated = new ArrayList<>();
-    List<ManagedFile> failed = new ArrayList<>();
-    List<String> failures = new ArrayList<>();
-    List<String> withoutInput = new ArrayList<>();
-    for (ManagedFile file : files) {
-      try {
-        if (file.update(snapshot, buffer, batch) != WriteResult.UNCHANGED) {
-          updated.add(file.path());
-        }
-      } catch (MissingInputException e) {
-        withoutInput.add(String.valueOf(e.getMessage()));
-      } catch (StoreException | RenderException e) {
-        failed.add(file);
-        failures.add(String.valueOf(e.getMessage()));
-      }
-    }
-    // Move failed files to the end, so that a slow failure does not delay the others in the next
-    // pass.
-    files.removeAll(failed);
-    files.addAll(failed);
-    writeNanos = updated.isEmpty() ? writeNanos : nanoTime.getAsLong() - begin;
-    batch.sync();
-    try {
-      guardFile.write(guard.state());
-      writeProducts(snapshot);
-    } catch (StoreException e) {
-      failures.add(String.valueOf(e.getMessage()));
-    }
+    lastProducts =
+        selection.productsToSave(
+            snapshot.catalog(), snapshot.self(), snapshot.subscription(), lastProducts);
     Duration nextChange = null;
     for (RetainedInstance one : snapshot.allZones().retained()) {
       Duration left = Duration.between(now, one.until());
@@ -271,8 +231,16 @@ public final class Discovery {
     Set<Instance> unreachable = snapshot.unreachable();
     List<RetainedInstance> added = new ArrayList<>(guard.added());
     added.removeIf(one -> unreachable.contains(one.instance()));
-    return new PassResult(
-        snapshot, added, updated, failures, withoutInput, Optional.ofNullable(nextChange));
+    List<String> none = List.of();
+    return new Pass(
+        new PassResult(snapshot, added, List.of(), none, none, Optional.ofNullable(nextChange)),
+        guard.state(),
+        lastProducts);
+  }
+
+  /** Updates the files, and returns the result with the files that were updated or have failed. */
+  PassResult write(Pass pass) {
+    return files.write(pass);
   }
 
   /**
@@ -291,18 +259,7 @@ public final class Discovery {
   private Snapshot snapshot(
       String agentName, Catalog members, MassLossGuard by, boolean isOnce, Instant now) {
     Catalog catalog = sources.ofCatalog().apply(members);
-    Node self = catalog.node(agentName).orElse(null);
-    if (self == null) {
-      // Otherwise a wrong response would look like an empty cluster and would empty every file.
-      throw new SerfConnectionException(
-          "the Serf agent "
-              + (agentName.isEmpty() ? "without a name" : agentName)
-              + " is missing from its own member list: another program is listening at its "
-              + "address, or the Serf agent was just replaced; check the RPC address (a retry"
-              + " is safe)",
-          true,
-          null);
-    }
+    Node self = self(agentName, catalog);
     ProductSubscription subscription =
         selection.subscription(catalog, self, by.state().products(), lastProducts);
     View view = by.pass(catalog, subscription, isOnce ? Own.UNKNOWN : own(self), isOnce, now);
@@ -317,13 +274,61 @@ public final class Discovery {
         last.node(name).ifPresent(node -> lost.put(name, node));
       }
     }
-    NodeDistances measured = sources.distances();
+    NodeDistances measured = measured();
     Map<String, Double> times =
-        measured != null && specs.stream().anyMatch(spec -> spec.renderer().wantsDistances())
-            ? measured.of(agentName, view)
-            : Map.of();
+        measured == null
+            ? Map.of()
+            : measured.isForDaemon() ? distances : measured.of(agentName, view);
     Snapshot guarded = new Snapshot(agentName, catalog, view, times, lost, subscription);
     return sources.selector().select(guarded, by.state().losses(), by.suspectsMassLoss(now));
+  }
+
+  /**
+   * Returns the local node.
+   *
+   * @throws SerfConnectionException if it is not among the members
+   */
+  static Node self(String agentName, Catalog catalog) {
+    Node self = catalog.node(agentName).orElse(null);
+    if (self == null) {
+      // Otherwise a wrong response would look like an empty cluster and would empty every file.
+      throw new SerfConnectionException(
+          "the Serf agent "
+              + (agentName.isEmpty() ? "without a name" : agentName)
+              + " is missing from its own member list: another program is listening at its "
+              + "address, or the Serf agent was just replaced; check the RPC address (a retry"
+              + " is safe)",
+          true,
+          null);
+    }
+    return self;
+  }
+
+  /** Returns the source of distances; null if no file uses them. */
+  private @Nullable NodeDistances measured() {
+    NodeDistances measured = sources.distances();
+    return measured != null && specs.stream().anyMatch(spec -> spec.renderer().wantsDistances())
+        ? measured
+        : null;
+  }
+
+  /**
+   * Requests the distances that are due from the Serf agent, and returns whether any has changed.
+   * One thread may call this while another one builds.
+   */
+  boolean measureDistances(String agentName, Catalog members) {
+    NodeDistances measured = measured();
+    Map<String, Double> before = distances;
+    if (measured != null) {
+      Snapshot known = last;
+      // Before the first snapshot, the tags show most nodes that the view will contain.
+      View view =
+          known.self().isEmpty()
+              ? members.view(ProductSubscription.of(members.products(), List.of()))
+              : known.allZones();
+      distances = measured.of(agentName, view);
+    }
+    return !distances.equals(before);
   }
 
   /** Returns an instance of a failed node with the metadata in that node's last service record. */
@@ -369,18 +374,7 @@ public final class Discovery {
     return new Own(self.name(), instances);
   }
 
-  private void writeProducts(Snapshot snapshot) {
-    List<String> products =
-        selection.productsToSave(
-            snapshot.catalog(), snapshot.self(), snapshot.subscription(), lastProducts);
-    if (!products.equals(lastProducts)) {
-      store.write(
-          productsFile(confDir), Checksum.add(String.join(":", products) + "\n").getBytes(UTF_8));
-      lastProducts = products;
-    }
-  }
-
-  private static Path productsFile(Path confDir) {
+  static Path productsFile(Path confDir) {
     return confDir.resolve(OWN_FOLDER).resolve("products");
   }
 

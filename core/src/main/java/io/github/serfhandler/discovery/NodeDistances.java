@@ -67,6 +67,11 @@ public final class NodeDistances {
     return new NodeDistances(agent, System::nanoTime, Integer.MAX_VALUE);
   }
 
+  /** Returns whether requests are spread over several passes. */
+  boolean isForDaemon() {
+    return maxCalls == MAX_CALLS;
+  }
+
   /**
    * Refreshes the distances that are due, and returns all known distances in milliseconds by node
    * name.

@@ -68,6 +68,14 @@ public record PassResult(
     return new PassResult(snapshot, retained, allUpdated, allFailures, withoutInput, nextChange);
   }
 
+  PassResult withRetained(List<RetainedInstance> others) {
+    return new PassResult(snapshot, others, updated, failures, withoutInput, nextChange);
+  }
+
+  PassResult withUpdated(List<Path> others) {
+    return new PassResult(snapshot, retained, others, failures, withoutInput, nextChange);
+  }
+
   /**
    * Returns whether there are no failures.
    *

@@ -3,7 +3,11 @@ package io.github.serfhandler.discovery;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfException;
 
-/** Receives cluster snapshots from a {@link MembershipPoller}, on its thread. Must not throw. */
+/**
+ * Receives cluster snapshots from a {@link SnapshotPipeline}. {@link #passed} runs on the thread
+ * that writes the files. All other methods run on the thread that builds the snapshots, and must
+ * not block or touch a file. No method may throw.
+ */
 public interface SnapshotListener {
 
   /** Called when the Serf agent responds for the first time or after an outage. */
@@ -16,15 +20,18 @@ public interface SnapshotListener {
    */
   default void lost(SerfException reason, boolean wasReachable) {}
 
-  /**
-   * Receives the snapshot of a pass. Called before each {@link #passed} and before the files are
-   * written, so that listeners that serve requests do not wait for disk I/O.
-   */
+  /** Receives each snapshot while the Serf agent responds, before the files are written. */
   default void read(Snapshot snapshot) {}
 
   /**
-   * Called when the files have been checked and updated: after each membership change, and
-   * otherwise every few seconds.
+   * Receives each snapshot while the Serf agent does not respond. It has the last known members,
+   * and the current states of this node's own services.
+   */
+  default void readDuringOutage(Snapshot snapshot) {}
+
+  /**
+   * Called when the files have been checked and updated: after a change, and otherwise every few
+   * seconds. While the disk is slow, snapshots are skipped.
    */
   default void passed(PassResult result) {}
 }

@@ -1,6 +1,5 @@
 package io.github.serfhandler.docker;
 
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -92,7 +91,7 @@ final class ContainerRegistry {
     try {
       step.run();
       return true;
-    } catch (IllegalArgumentException | StoreException e) {
+    } catch (IllegalArgumentException e) {
       entry.problems.add(
           Problem.warning(
                   ProblemCode.CONTAINER_NOT_REGISTERED,
@@ -123,13 +122,9 @@ final class ContainerRegistry {
         };
     HealthStatus status = output.isEmpty() ? HealthStatus.PASSING : HealthStatus.CRITICAL;
     for (LocalService service : entry.registered) {
-      try {
-        boolean unused =
-            registrar.report(
-                ContainerServices.healthCheckId(service.id()), status, output, Owner.DOCKER);
-      } catch (StoreException e) {
-        // The report applies, and the registry reports that it cannot save it.
-      }
+      boolean unused =
+          registrar.report(
+              ContainerServices.healthCheckId(service.id()), status, output, Owner.DOCKER);
     }
   }
 

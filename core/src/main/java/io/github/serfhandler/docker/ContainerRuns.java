@@ -1,6 +1,7 @@
 package io.github.serfhandler.docker;
 
 import io.github.serfhandler.docker.ContainerEvent.Kind;
+import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -75,12 +76,15 @@ final class ContainerRuns {
     }
   }
 
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.docker");
+
   private final Map<String, Run> runs;
-  private final StateFile file;
+  private final BackgroundWriter writer;
+  private volatile String text = "";
   private final InstantSource clock;
 
   ContainerRuns(StateFile file, InstantSource clock) {
-    this.file = file;
+    this.writer = new BackgroundWriter("containers", () -> file.write(text), LOG);
     this.clock = clock;
     this.runs = file.read(new TreeMap<>(), ContainerRuns::parse);
   }
@@ -96,7 +100,18 @@ final class ContainerRuns {
     runs.values().removeIf(run -> run.ended != 0 && !isWithin(ENDED, run.ended));
     JsonObject.Builder json = JsonObject.builder();
     runs.forEach((id, run) -> json.put(id, run.json()));
-    file.write(json.build().compact() + "\n");
+    text = json.build().compact() + "\n";
+    writer.request();
+  }
+
+  /** Makes {@link #save} write in the background. */
+  void start() {
+    writer.start();
+  }
+
+  /** Waits for the last write. The caller need not hold the watcher's lock. */
+  void close() {
+    writer.close();
   }
 
   /** Applies the result of an inspection. */

@@ -2,8 +2,8 @@ package io.github.serfhandler.docker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.docker.ContainerServices.Host;
 import io.github.serfhandler.files.StateFile;
@@ -55,7 +55,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   private final Registrar registrar;
   private final long listNanos;
   private final WorkerThread events = new WorkerThread();
-  private final WorkerThread inspector = new WorkerThread();
+  private final WorkerThread inspector = WorkerThread.shared();
   private final Backoff reconnection = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
 
   @GuardedBy("this")
@@ -122,9 +122,9 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   }
 
   @Override
-  public void passed(PassResult result) {
-    String self = result.snapshot().self();
-    InetAddress address = result.snapshot().node(self).map(Node::addr).orElse(null);
+  public void read(Snapshot next) {
+    String self = next.self();
+    InetAddress address = next.node(self).map(Node::addr).orElse(null);
     Optional<Set<String>> products = registrar.ownProducts();
     if (address != null && products.isPresent()) {
       runOn(new Host(self, address, products.get()));
@@ -135,6 +135,7 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
     if (!next.equals(host)) {
       host = next;
       listWithin(0);
+      runs.start();
       events.start("docker-events", this::follow, LOG);
       inspector.start("docker", this::step, LOG);
     }
@@ -368,8 +369,11 @@ public final class ContainerWatcher implements SnapshotListener, AutoCloseable {
   @Override
   public void close() {
     WorkerThread.closeAll(List.of(events, inspector), TIMEOUT);
+    ContainerRuns last;
     synchronized (this) {
       runs.save();
+      last = runs;
     }
+    last.close();
   }
 }

@@ -291,10 +291,15 @@ public class ProgramRunner {
     Map<String, String> own = program.environment();
     Map<String, String> environment = builder.environment();
     boolean handlesEvent = own.containsKey("SERF_EVENT");
+    boolean hasWatchdog = environment.containsKey("WATCHDOG_USEC");
     Iterator<String> names = environment.keySet().iterator();
     while (names.hasNext()) {
       String name = names.next();
-      if (isSecret(name) || (handlesEvent && !own.containsKey(name) && isEventVariable(name))) {
+      // A program must not speak to systemd in the name of the daemon.
+      boolean isForSystemd = name.equals("NOTIFY_SOCKET") || name.startsWith("WATCHDOG_");
+      if (isSecret(name)
+          || (isForSystemd && hasWatchdog)
+          || (handlesEvent && !own.containsKey(name) && isEventVariable(name))) {
         names.remove();
       }
     }

@@ -1,5 +1,6 @@
 package io.github.serfhandler.files;
 
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
@@ -108,6 +109,7 @@ public final class Directories {
 
   /** Applies an operation to a directory entry, through a path that other users cannot redirect. */
   static <T> T with(Path file, Operation<T> operation) throws IOException {
+    DiskAccess.check(file);
     SafePath path = SafePath.ofEntry(file);
     if (!path.shared() || !Files.exists(path.file(), LinkOption.NOFOLLOW_LINKS)) {
       return operation.apply(path.file());
@@ -120,6 +122,7 @@ public final class Directories {
   /** Opens an existing regular file. */
   static FileChannel open(SafePath path, Set<OpenOption> options) throws IOException {
     Path file = path.file();
+    DiskAccess.check(file);
     Optional<FileStat> existing = FileStat.of(file);
     if (existing.isPresent()) {
       requireOpenable(file, existing.get(), options);
@@ -186,8 +189,10 @@ public final class Directories {
   }
 
   /** Calls fsync on a directory, which makes its new entries durable. */
+  @SuppressWarnings("try") // The body does not reference the access.
   static void sync(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory.resolve("."), StandardOpenOption.READ)) {
+    try (DiskAccess access = DiskAccess.beginSync(directory);
+        FileChannel channel = FileChannel.open(directory.resolve("."), StandardOpenOption.READ)) {
       channel.force(true);
     }
   }

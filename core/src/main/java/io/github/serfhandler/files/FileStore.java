@@ -1,6 +1,7 @@
 package io.github.serfhandler.files;
 
 import io.github.serfhandler.util.Content;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -85,9 +86,11 @@ public final class FileStore {
   }
 
   /** Makes a file durable that was written with {@link #writeUnsynced}. */
+  @SuppressWarnings("try") // The body does not reference the access.
   void sync(Path file) {
-    try (FileChannel channel =
-        Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
+    try (DiskAccess access = DiskAccess.beginSync(file);
+        FileChannel channel =
+            Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
       channel.force(true);
       Directories.sync(SafePath.parent(file.toAbsolutePath()));
     } catch (IOException e) {
@@ -112,8 +115,9 @@ public final class FileStore {
   }
 
   /** Like {@link #stage(Path, ByteBuffer, StagedFile.Options)}, for content of any size. */
+  @SuppressWarnings("try") // The body does not reference the access.
   public Optional<StagedFile> stage(Path file, Content content, StagedFile.Options options) {
-    try {
+    try (DiskAccess access = DiskAccess.begin(file)) {
       SafePath target = target(file);
       Optional<FileStat> existing = FileStat.of(target.file());
       return existing.isPresent()
@@ -201,9 +205,11 @@ public final class FileStore {
    * Reads a whole file, and fails if it is larger than {@code maxBytes}. Returns empty if it does
    * not exist.
    */
+  @SuppressWarnings("try") // The body does not reference the access.
   public Optional<byte[]> read(Path file, int maxBytes) {
-    try (FileChannel channel =
-        Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
+    try (DiskAccess access = DiskAccess.begin(file);
+        FileChannel channel =
+            Directories.open(SafePath.of(file), Set.of(StandardOpenOption.READ))) {
       long size = channel.size();
       if (size > maxBytes) {
         throw new IOException(size + " bytes exceed the size limit of " + maxBytes);
@@ -220,8 +226,10 @@ public final class FileStore {
    * Reads up to {@code maxBytes} from the start of a file, which must not be a symbolic link.
    * Returns empty if it does not exist.
    */
+  @SuppressWarnings("try") // The body does not reference the access.
   public Optional<Part> readStart(Path file, int maxBytes) {
-    try (FileChannel channel = Directories.openToRead(file)) {
+    try (DiskAccess access = DiskAccess.begin(file);
+        FileChannel channel = Directories.openToRead(file)) {
       long size = channel.size();
       return Optional.of(
           new Part(FileContents.read(channel, (int) Math.min(size, maxBytes)), size));

@@ -3,6 +3,7 @@ package io.github.serfhandler.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.json.JsonValue;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.FileFingerprint;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
@@ -160,18 +161,19 @@ public final class JournaledFile {
   }
 
   /**
-   * Appends a change to the journal. Returns false if the caller has to {@link #write} the file
+   * Appends changes to the journal. Returns false if the caller has to {@link #write} the file
    * instead.
    *
-   * @param size the approximate size that the file would have with this change
+   * @param size the approximate size that the file would have with these changes
    */
-  public boolean append(JsonValue change, long size) {
+  public boolean append(List<? extends JsonValue> changes, long size) {
     long limit = Math.min(size, written.size());
     if (limit < SMALL_BYTES || !isUnchanged()) {
       return false;
     }
-    String header = journalBytes == 0 ? hash + "\n" : "";
-    byte[] bytes = (header + line(change.compact()) + "\n").getBytes(UTF_8);
+    StringBuilder lines = new StringBuilder(journalBytes == 0 ? hash + "\n" : "");
+    changes.forEach(change -> lines.append(line(change.compact())).append('\n'));
+    byte[] bytes = lines.toString().getBytes(UTF_8);
     if (journalBytes + bytes.length > limit) {
       return false;
     }
@@ -190,9 +192,11 @@ public final class JournaledFile {
     }
   }
 
+  @SuppressWarnings("try") // The body does not reference the access.
   private void append(ByteBuffer bytes) throws IOException {
-    try (FileChannel channel =
-        Directories.open(SafePath.ofEntry(journal), Set.of(StandardOpenOption.WRITE))) {
+    try (DiskAccess access = DiskAccess.beginSync(journal);
+        FileChannel channel =
+            Directories.open(SafePath.ofEntry(journal), Set.of(StandardOpenOption.WRITE))) {
       try {
         while (bytes.hasRemaining()) {
           int unused = channel.write(bytes, journalBytes + bytes.position());
@@ -208,9 +212,20 @@ public final class JournaledFile {
   /**
    * Replaces the file and deletes the journal.
    *
-   * @throws StoreException if that fails
+   * @throws StoreException if that fails; the failure is logged, and {@link #retry} tries again
    */
   public void write(String text) {
+    try {
+      replace(text);
+    } catch (StoreException e) {
+      log.log(isFailing ? Level.DEBUG : Level.WARNING, String.valueOf(e.getMessage()));
+      isFailing = true;
+      isDue = true;
+      throw e;
+    }
+  }
+
+  private void replace(String text) {
     byte[] bytes = Checksum.add(text).getBytes(UTF_8);
     WriteResult unused = store.write(file, ByteBuffer.wrap(bytes), PRIVATE);
     isDue = true;
@@ -223,17 +238,6 @@ public final class JournaledFile {
     hasWritten = true;
     isDue = false;
     isFailing = false;
-  }
-
-  /** Like {@link #write}, but logs a failure and leaves it to {@link #retry}. */
-  public void tryWrite(String text) {
-    try {
-      write(text);
-    } catch (StoreException e) {
-      log.log(isFailing ? Level.DEBUG : Level.WARNING, String.valueOf(e.getMessage()));
-      isFailing = true;
-      isDue = true;
-    }
   }
 
   /** Makes the next change rewrite the file, because the content has changed without a write. */
@@ -259,8 +263,12 @@ public final class JournaledFile {
 
   /** Rewrites the file after a failed write, a lost file or a crash. A failure is logged. */
   public void retry(Supplier<String> text) {
-    if (needsWrite()) {
-      tryWrite(text.get());
+    try {
+      if (needsWrite()) {
+        write(text.get());
+      }
+    } catch (StoreException e) {
+      // The failure has been logged, and the next call tries again.
     }
   }
 

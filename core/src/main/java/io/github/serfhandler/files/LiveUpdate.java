@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * Applies changes directly to a running program, so that it need not reload each time its file
- * changes. Confined to one thread.
+ * changes. Confined to one thread, except for {@link #updateInMemory}.
  */
 public interface LiveUpdate {
   /**
@@ -43,6 +43,17 @@ public interface LiveUpdate {
    * @throws LiveUpdateException if the program cannot be reached
    */
   Result update(Snapshot snapshot) throws LiveUpdateException, InterruptedException;
+
+  /**
+   * Applies the part of a snapshot that needs no file, such as the addresses of servers. Another
+   * thread may be in {@link #update} meanwhile, which must not undo this with an earlier snapshot.
+   *
+   * @return a short description of the changes for the log; empty if nothing changed
+   * @throws LiveUpdateException if the program cannot be reached
+   */
+  default String updateInMemory(Snapshot latest) throws LiveUpdateException, InterruptedException {
+    return "";
+  }
 
   /**
    * Asks the running program which instances of a service are out of rotation. Changes nothing.

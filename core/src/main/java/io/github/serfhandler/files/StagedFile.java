@@ -1,6 +1,7 @@
 package io.github.serfhandler.files;
 
 import io.github.serfhandler.util.Content;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.FileFingerprint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -293,8 +294,9 @@ public final class StagedFile implements AutoCloseable {
    * @param unsynced receives the directory that the caller must sync to make the rename durable
    * @return the fingerprint of the new file, unless another process has already changed it again
    */
+  @SuppressWarnings("try") // The body does not reference the access.
   public FileFingerprint commit(Optional<OverwriteJournal> journal, Set<Path> unsynced) {
-    try {
+    try (DiskAccess access = DiskAccess.begin(named)) {
       if (replaces && directory != null) {
         // Take the fingerprint before the rename, because afterwards another process may replace
         // the file.

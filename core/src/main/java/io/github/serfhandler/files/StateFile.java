@@ -6,6 +6,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -132,18 +133,11 @@ public final class StateFile {
    * Like {@link #write}, but throws on failure, for callers that confirm to a client that the text
    * was persisted.
    *
-   * @throws StoreException if the file cannot be written; the previous text then remains the
-   *     desired content
+   * @throws StoreException if the file cannot be written; {@link #retry} then tries again
    */
   public void writeOrThrow(String text) {
-    String before = latest;
     latest = text;
-    try {
-      writeLatest(/* synced= */ true);
-    } catch (StoreException e) {
-      latest = before;
-      throw e;
-    }
+    writeLatest(/* synced= */ true);
   }
 
   /**
@@ -164,6 +158,7 @@ public final class StateFile {
   }
 
   private void writeLatest(boolean synced) {
+    DiskAccess.check(file);
     if (latest.equals(last) && (latest.isEmpty() || file.toFile().exists())) {
       if (synced && !isSynced) {
         store.sync(file);
@@ -188,6 +183,7 @@ public final class StateFile {
 
   /** Deletes the file, if it exists. */
   public void remove() {
+    DiskAccess.check(file);
     try {
       Files.deleteIfExists(file);
       latest = "";

@@ -18,6 +18,7 @@ import io.github.serfhandler.problem.Reason.Code;
 import io.github.serfhandler.render.ServiceName;
 import io.github.serfhandler.util.Addresses;
 import io.github.serfhandler.util.ConnectProbe;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +35,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -47,7 +49,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Updates the servers of a running HAProxy through its runtime socket: fills spare servers, drains
- * and removes unwanted servers, and sets weights. Confined to one thread.
+ * and removes unwanted servers, and sets weights. Confined to one thread, except for {@link
+ * #updateInMemory}.
  *
  * <p>Each update reads HAProxy's server state and applies an {@link UpdatePlan}. A reload is needed
  * if HAProxy is running with an older file that differs in more than its servers, or if it has too
@@ -87,7 +90,13 @@ public final class HaproxyUpdater implements LiveUpdate {
   private final RuntimeSocket socket;
   private final LongSupplier nanoTime;
   private final FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
+
+  /** The snapshot of the last {@link #updateInMemory}; null before the first. */
+  private volatile @Nullable Snapshot latest;
+
+  /** Confined to {@link #updateServers}. */
   private final Map<String, Long> drainedSince = new HashMap<>();
+
   private String savedState = "";
   private String saveProblem = "";
 
@@ -102,7 +111,7 @@ public final class HaproxyUpdater implements LiveUpdate {
   private final LostServers lost;
 
   /** The number of connections per {@link RunningServer#path} at the last update. */
-  private Map<String, Integer> lastConnections = Map.of();
+  private volatile Map<String, Integer> lastConnections = Map.of();
 
   /**
    * Creates an updater.
@@ -142,6 +151,7 @@ public final class HaproxyUpdater implements LiveUpdate {
     this.timeout = timeout;
     this.socket = new RuntimeSocket(path, timeout);
     this.nanoTime = nanoTime;
+    DiskAccess.forbidUnder(this);
     this.defaults = defaults;
     this.lost =
         new LostServers(
@@ -154,13 +164,35 @@ public final class HaproxyUpdater implements LiveUpdate {
     return new HaproxyUpdater(settings.at(file), timeout, nanoTime, defaults);
   }
 
+  /**
+   * The servers after an update.
+   *
+   * @param state the response to {@code show servers state}
+   * @param done the commands that ran
+   */
+  private record Servers(
+      Snapshot snapshot,
+      List<Backend> desired,
+      String state,
+      List<RunningServer> actual,
+      UpdatePlan plan,
+      Set<String> done) {}
+
   @Override
-  public Result update(Snapshot snapshot) throws LiveUpdateException, InterruptedException {
-    if (settings.stateFile().isPresent() && Files.notExists(settings.stateFile().get())) {
-      String unused = save("1\n"); // HAProxy warns if the state file is missing.
-    }
+  public String updateInMemory(Snapshot snapshot) throws LiveUpdateException, InterruptedException {
+    latest = snapshot;
+    return describe(updateServers(snapshot).done);
+  }
+
+  private static String describe(Set<String> commands) {
+    return SafeText.shorten(String.join(", ", commands), MAX_LOGGED);
+  }
+
+  /** Updates the servers from the latest snapshot, which may be later than the given one. */
+  private synchronized Servers updateServers(Snapshot given)
+      throws LiveUpdateException, InterruptedException {
+    Snapshot snapshot = Objects.requireNonNullElse(latest, given);
     List<Backend> desired = Backend.all(settings, snapshot);
-    boolean current = runsCurrentFile();
     Set<String> done = new LinkedHashSet<>();
     String state;
     List<RunningServer> actual;
@@ -190,20 +222,35 @@ public final class HaproxyUpdater implements LiveUpdate {
       }
     } while (!plan.addresses.isEmpty());
     rememberDraining(plan);
-    String problem = save(RuntimeResponses.stateToKeep(state, desired));
+    return new Servers(snapshot, desired, state, actual, plan, done);
+  }
+
+  @Override
+  public Result update(Snapshot snapshot) throws LiveUpdateException, InterruptedException {
+    if (settings.stateFile().isPresent() && Files.notExists(settings.stateFile().get())) {
+      String unused = save("1\n"); // HAProxy warns if the state file is missing.
+    }
+    boolean current = runsCurrentFile();
+    Servers servers = updateServers(snapshot);
+    List<Backend> desired = servers.desired;
+    List<RunningServer> actual = servers.actual;
+    UpdatePlan plan = servers.plan;
+    Set<String> done = servers.done;
+    String problem = save(RuntimeResponses.stateToKeep(servers.state, desired));
     boolean isNew = !problem.isEmpty() && !problem.equals(saveProblem);
     saveProblem = problem;
     String statistics = socket.send("show stat -1 4 -1");
     List<Unreached> unreached = unreached(desired, actual, RuntimeResponses.checks(statistics));
     if (defaults.isPresent()) {
       lastConnections = RuntimeResponses.connections(statistics);
-      done.addAll(closeLostConnections(snapshot, desired, actual));
+      done.addAll(closeLostConnections(servers.snapshot, desired, actual));
     }
     boolean isSteady = plan.draining.isEmpty() && failingSince.isEmpty() && !lost.isProbing();
     return new Result(
-        !current || plan.needsReload(),
+        // A reload cannot provide the slots for a snapshot that the file does not have yet.
+        !current || (plan.needsReload() && servers.snapshot.equals(snapshot)),
         Optional.of(isSteady ? DELAY : SHORT_DELAY),
-        isNew ? problem : SafeText.shorten(String.join(", ", done), MAX_LOGGED),
+        isNew ? problem : describe(done),
         unreached);
   }
 

@@ -33,7 +33,8 @@ import java.util.stream.Collectors;
 
 /**
  * Compares what the daemon sees with what it saw before, and adds the differences to the {@link
- * History}. It outlasts a reload. Only {@link #stored} is thread-safe; none of the methods blocks.
+ * History}. It outlasts a reload. Only {@link #stored} is thread-safe, but each of the other
+ * methods may have its own thread. None of them blocks.
  */
 public final class ChangeRecorder {
   /** The {@link Change#instance} of a failed reload. It is stored, so it must not change. */

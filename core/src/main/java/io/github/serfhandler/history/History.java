@@ -29,10 +29,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the changes that the daemon sees. Thread-safe.
  *
- * <p>Callers only add to a bounded queue. The thread {@code history} describes the changes and
- * writes them, so a slow or full disk delays nothing else. It syncs the file a second later, when a
+ * <p>Callers only add to a bounded queue. The task {@code history} describes the changes and writes
+ * them, so a slow or full disk delays nothing else. It syncs the file a second later, when a
  * failover is over. Every 10 s it sets the file's time, from which the next daemon learns when this
- * one crashed.
+ * one crashed. It syncs that change too, so that {@link DiskAccess} notices a stalled disk on an
+ * idle node.
  */
 public final class History implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.history");
@@ -54,7 +55,7 @@ public final class History implements AutoCloseable {
   }
 
   private final InstantSource clock;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private final Queue<Finder> finders = new LinkedBlockingQueue<>(MAX_WAITING);
   private final AtomicLong dropped = new AtomicLong();
   private volatile @Nullable Path confDir;
@@ -180,7 +181,7 @@ public final class History implements AutoCloseable {
       }
       if (files != null && now >= touchAt) {
         touchAt = now + TOUCH_MILLIS;
-        files.touch(now, isDirty);
+        files.touch(now);
         isDirty = false;
       }
       problems = List.of();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.github.serfhandler.files.Directories;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -160,8 +161,10 @@ public final class HistoryFiles {
   }
 
   /** Returns false if the file is full. */
+  @SuppressWarnings("try") // The body does not reference the access.
   private static boolean append(Path file, Queue<Change> changes) throws IOException {
-    try (FileChannel out = open(file)) {
+    try (DiskAccess access = DiskAccess.begin(file);
+        FileChannel out = open(file)) {
       long end = out.size();
       ByteBuffer last = ByteBuffer.allocate(1);
       while (end > 0 && out.read(last.clear(), end - 1) == 1 && last.get(0) != '\n') {
@@ -182,14 +185,14 @@ public final class HistoryFiles {
   }
 
   /** Sets {@link #lastSeen}, and makes the appended lines durable if {@code syncs} is set. */
-  void touch(long time, boolean syncs) throws IOException {
+  @SuppressWarnings("try") // The body does not reference the access.
+  void touch(long time) throws IOException {
     Path file = newest();
-    try (FileChannel out = open(file)) {
+    try (DiskAccess access = DiskAccess.beginSync(file);
+        FileChannel out = open(file)) {
       Files.getFileAttributeView(file, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
           .setTimes(FileTime.fromMillis(time), null, null);
-      if (syncs) {
-        out.force(true);
-      }
+      out.force(true);
     }
   }
 

@@ -45,7 +45,7 @@ public final class NodeRemovals implements AutoCloseable {
   private final GossipBudget budget;
   private final Consumer<String> forget;
   private final Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
 
   /** The {@code nanoTime} of each event whose node is not forgotten yet, by node name. */
   private final Map<String, Long> pending = new ConcurrentHashMap<>();

@@ -1,11 +1,11 @@
 package io.github.serfhandler.membership;
 
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.KnownNodes;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.memberlist.RemoteMembers;
 import io.github.serfhandler.util.Addresses;
@@ -66,7 +66,7 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   private final Supplier<Keyring> keyring;
   private final IdentityGuard guard;
   private final Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable View view;
@@ -105,12 +105,14 @@ public final class Rejoiner implements SnapshotListener, AutoCloseable {
   }
 
   @Override
-  public void passed(PassResult result) {
+  public void read(Snapshot next) {
     List<Member> alive =
-        result.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).toList();
+        next.catalog().members().stream()
+            .filter(one -> one.status() == MemberStatus.ALIVE)
+            .toList();
     view =
         alive.stream()
-            .filter(one -> one.name().equals(result.agentName()))
+            .filter(one -> one.name().equals(next.self()))
             .findAny()
             .map(self -> new View(self, alive))
             .orElse(null);

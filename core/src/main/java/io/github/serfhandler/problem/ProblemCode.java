@@ -132,7 +132,9 @@ public enum ProblemCode {
   ROUTE_CONFLICT(117, Kind.SERVICE),
   HISTORY_NOT_SAVED(118, Kind.MACHINE),
   INSTANCE_DRAINED(119, Kind.SERVICE),
-  CPU_SHORTAGE(120, Kind.MACHINE);
+  CPU_SHORTAGE(120, Kind.MACHINE),
+  DISK_STALLED(121, Kind.MACHINE),
+  LOG_STALLED(122, Kind.MACHINE);
 
   private final int number;
   private final Kind kind;

@@ -28,8 +28,9 @@ public record FileFingerprint(long inode, long size, long timeNanos) {
   private static final long TIME_STEP_MILLIS = 100;
 
   /** Reads the fingerprint of a file, with its modification time. */
+  @SuppressWarnings("try") // The body does not reference the access.
   public static FileFingerprint of(Path file, LinkOption... options) {
-    try {
+    try (DiskAccess access = DiskAccess.begin(file)) {
       BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class, options);
       return new FileFingerprint(
           Objects.hashCode(found.fileKey()),
@@ -45,8 +46,9 @@ public record FileFingerprint(long inode, long size, long timeNanos) {
    * writes that restore the old modification time, as archivers do. However, it changes with the
    * name, mode or owner as well.
    */
+  @SuppressWarnings("try") // The body does not reference the access.
   public static FileFingerprint withStatusTime(Path file, LinkOption... options) {
-    try {
+    try (DiskAccess access = DiskAccess.begin(file)) {
       Map<String, Object> found = Files.readAttributes(file, "unix:ino,size,ctime", options);
       return new FileFingerprint(
           ((Number) Objects.requireNonNull(found.get("ino"))).longValue(),

@@ -56,8 +56,38 @@ public final class WorkerThread implements AutoCloseable {
 
   private volatile SharedThreads.@Nullable Job shared;
 
+  private final boolean isShared;
+
+  /** The threads of all {@linkplain #shared() shared} workers. They exit when none is left. */
+  private static final class Housekeeping {
+    private static final SharedThreads THREADS =
+        new SharedThreads(
+            "housekeeping",
+            e ->
+                System.getLogger(WorkerThread.class.getPackageName())
+                    .log(Level.WARNING, "cannot start a thread, so slow tasks delay others", e));
+
+    static {
+      THREADS.start();
+    }
+  }
+
   /** Creates a worker whose thread is not started yet. */
-  public WorkerThread() {}
+  public WorkerThread() {
+    this(/* isShared= */ false);
+  }
+
+  private WorkerThread(boolean isShared) {
+    this.isShared = isShared;
+  }
+
+  /**
+   * Creates a worker that runs on the {@link SharedThreads} of this process. Use it for any task
+   * that is idle most of the time. A step may block, because it then gets a thread of its own.
+   */
+  public static WorkerThread shared() {
+    return new WorkerThread(/* isShared= */ true);
+  }
 
   /**
    * Returns an executor with one daemon thread, which exits after 30 s without a task. Tasks
@@ -94,14 +124,24 @@ public final class WorkerThread implements AutoCloseable {
    * @param log receives unexpected exceptions, after which the task runs again
    */
   public synchronized void start(String name, Task task, System.Logger log) {
-    if (thread == null) {
-      thread = startDaemon(name, () -> work(task, log));
+    if (isStarted()) {
+      return;
     }
+    if (!isShared) {
+      thread = startDaemon(name, () -> work(task, log));
+    } else if (!closed) {
+      Housekeeping.THREADS.add(name, this, task, log);
+    }
+  }
+
+  /** Like {@link #start}, for a task that must never wait for a disk; see {@link DiskAccess}. */
+  public void startWithoutDisk(String name, Task task, System.Logger log) {
+    start(name, () -> DiskAccess.forbidIn(task), log);
   }
 
   /** Returns whether {@link #start} has succeeded, even if the thread has ended since. */
   public synchronized boolean isStarted() {
-    return thread != null;
+    return thread != null || shared != null;
   }
 
   static Thread startDaemon(String name, Runnable work) {
@@ -233,6 +273,10 @@ public final class WorkerThread implements AutoCloseable {
     if (interruptible != null) {
       interruptible.interrupt();
     }
+    SharedThreads.Job job = shared;
+    if (job != null) {
+      job.cancel();
+    }
   }
 
   /** Closes workers and waits for their threads to exit, for at most the timeout in total. */
@@ -250,7 +294,8 @@ public final class WorkerThread implements AutoCloseable {
 
   /** Returns whether the thread was started and has not ended. */
   public synchronized boolean isAlive() {
-    return thread != null && thread.isAlive();
+    SharedThreads.Job job = shared;
+    return job == null ? thread != null && thread.isAlive() : !job.hasEnded();
   }
 
   /** Waits up to the timeout for the thread to exit. */
@@ -259,7 +304,10 @@ public final class WorkerThread implements AutoCloseable {
     synchronized (this) {
       started = thread;
     }
-    if (started != null) {
+    SharedThreads.Job job = shared;
+    if (job != null) {
+      boolean unused = job.awaitEnd(timeout);
+    } else if (started != null) {
       started.join(Math.max(1, timeout.toMillis()));
     }
   }

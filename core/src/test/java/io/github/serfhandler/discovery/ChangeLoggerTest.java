@@ -85,6 +85,7 @@ class ChangeLoggerTest {
 
   /** Returns a JSON field of the status file. */
   private String status(String key) {
+    logger.writeStatus();
     try {
       byte[] json = Files.readAllBytes(folder.resolve(".serf-handler/status.json"));
       return JsonValue.parse(json).required(key).compact();

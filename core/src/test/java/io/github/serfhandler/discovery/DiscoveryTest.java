@@ -3,6 +3,7 @@ package io.github.serfhandler.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.catalog.GuardSettings;
@@ -137,18 +138,12 @@ class DiscoveryTest {
   /** API and DNS clients must not wait for disk writes. */
   @Test
   void showsTheSnapshotBeforeTheFilesAreWritten() {
-    List<Boolean> written = new ArrayList<>();
-    SnapshotListener listener =
-        new SnapshotListener() {
-          @Override
-          public void read(Snapshot snapshot) {
-            assertThat(snapshot.view().products()).containsKey("p1");
-            written.add(Files.exists(folder.resolve("services.json")));
-          }
-        };
-    PassResult result =
-        discovery(OWN_TAGS).pass("node1", Catalog.of(List.of(SELF)), List.of(listener));
-    assertThat(written).containsExactly(false);
+    Discovery discovery = discovery(OWN_TAGS);
+    Discovery.Pass pass =
+        discovery.build("node1", Catalog.of(List.of(SELF)), /* isCurrent= */ true);
+    assertThat(pass.result().view().products()).containsKey("p1");
+    assertThat(folder.resolve("services.json")).doesNotExist();
+    PassResult result = discovery.write(pass);
     assertThat(result.updated()).hasSize(3);
   }
 
@@ -281,7 +276,7 @@ class DiscoveryTest {
                 null,
                 Discovery.Selector.ALL));
     Member started = Fixtures.member("node1", "10.0.0.1", MemberStatus.ALIVE, "products=p1:p2");
-    PassResult result = next.pass("node1", Catalog.of(List.of(started)), List.of());
+    PassResult result = passOfDaemon(next, List.of(started));
     assertThat(result.view().instances("p1", "web"))
         .extracting(one -> one.source().metadata())
         .containsExactly(metadata, metadata, metadata);
@@ -301,36 +296,26 @@ class DiscoveryTest {
                 null,
                 Discovery.Selector.ALL));
     Member other = web("node2", "10.0.0.2", MemberStatus.ALIVE);
-    discovery.pass("node1", Catalog.of(List.of(SELF, other)), List.of());
+    passOfDaemon(discovery, List.of(SELF, other));
     String before = text("services.json");
     Member leaving =
         new Member("node1", SELF.addr(), SELF.port(), SELF.tags(), MemberStatus.LEAVING);
-    assertThat(
-            discovery
-                .pass("node1", Catalog.of(List.of(leaving, other)), List.of())
-                .view()
-                .retained())
-        .isEmpty();
+    assertThat(passOfDaemon(discovery, List.of(leaving, other)).view().retained()).isEmpty();
     assertThat(text("services.json")).isEqualTo(before);
 
     lost.add(new ServiceRegistration("p1", "web", 80));
     Member started = Fixtures.member("node1", "10.0.0.1", MemberStatus.ALIVE, "products=p1:p2");
     clock.advance(Duration.ofMinutes(1));
-    assertThat(
-            discovery
-                .pass("node1", Catalog.of(List.of(started, other)), List.of())
-                .view()
-                .retained())
-        .isEmpty();
+    assertThat(passOfDaemon(discovery, List.of(started, other)).view().retained()).isEmpty();
     assertThat(text("services.json")).isEqualTo(before);
-    discovery.pass("node1", Catalog.of(List.of(SELF, other)), List.of());
+    passOfDaemon(discovery, List.of(SELF, other));
     assertThat(text("services.json")).isEqualTo(before);
 
     lost.clear(); // A user deregisters the service.
-    discovery.pass("node1", Catalog.of(List.of(started, other)), List.of());
+    passOfDaemon(discovery, List.of(started, other));
     assertThat(text("services.json")).contains("node2").doesNotContain("node1");
-    discovery.pass("node1", Catalog.of(List.of(SELF)), List.of());
-    discovery.pass("node1", Catalog.of(List.of(started)), List.of());
+    passOfDaemon(discovery, List.of(SELF));
+    passOfDaemon(discovery, List.of(started));
     // Even the last instance is removed immediately.
     assertThat(text("services.json")).doesNotContain("node1");
   }
@@ -376,7 +361,7 @@ class DiscoveryTest {
       for (boolean isAgentFirst : List.of(false, true)) {
         discovery(OWN_TAGS).pass("node1", List.of(self, alive));
         if (isAgentFirst) {
-          discovery(OWN_TAGS).pass("node1", Catalog.of(List.of(self, gone)), List.of());
+          passOfDaemon(discovery(OWN_TAGS), List.of(self, gone));
           assertThat(text("services.json")).as("%s", gone).contains("node2");
         }
         PassResult result = discovery(OWN_TAGS).pass("node1", List.of(self, gone));
@@ -601,5 +586,10 @@ class DiscoveryTest {
     FileStore files = new FileStore(Clock.systemUTC(), warnings::add);
     Damage.assertIntactOrReported(
         folder, "products", () -> Discovery.lastProducts(folder, files, warnings::add));
+  }
+
+  @CanIgnoreReturnValue
+  private static PassResult passOfDaemon(Discovery discovery, List<Member> members) {
+    return discovery.write(discovery.build("node1", Catalog.of(members), /* isCurrent= */ true));
   }
 }

@@ -2,6 +2,7 @@ package io.github.serfhandler.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.catalog.Fixtures;
 import io.github.serfhandler.catalog.GuardSettings;
 import io.github.serfhandler.catalog.Snapshot;
@@ -47,7 +48,7 @@ class MembershipPollerTest {
   private final Instant start = clock.instant();
   private final ScriptedAgent agent = new ScriptedAgent(clock);
   private final RecordedEvents events = new RecordedEvents();
-  private MembershipPoller follower;
+  private Stages follower;
   private boolean isCpuShort;
 
   /** Records the listener calls of a {@code MembershipPoller} in order. */
@@ -83,11 +84,11 @@ class MembershipPollerTest {
     return Duration.between(start, clock.instant()).toNanos();
   }
 
-  private MembershipPoller follower(Renderer... renderers) {
+  private Stages follower(Renderer... renderers) {
     return follower(PROBE, renderers);
   }
 
-  private MembershipPoller follower(Duration probe, Renderer... renderers) {
+  private Stages follower(Duration probe, Renderer... renderers) {
     Discovery discovery =
         new Discovery(
             folder,
@@ -99,14 +100,24 @@ class MembershipPollerTest {
             clock,
             this::nanoTime,
             events.lines::add);
-    return new MembershipPoller(
-        agent::stats,
-        agent::members,
-        discovery,
-        new FollowSettings(probe, MIN, MAX, RETRY_MAX),
-        this::nanoTime,
-        () -> isCpuShort,
-        List.of(events));
+    SnapshotPipeline pipeline =
+        new SnapshotPipeline(discovery, List.of(events), MAX, this::nanoTime, () -> {}, () -> {});
+    FollowSettings settings = new FollowSettings(probe, MIN, MAX, RETRY_MAX);
+    return new Stages(
+        new MembershipPoller(
+            agent::stats, agent::members, pipeline, settings, this::nanoTime, () -> isCpuShort),
+        pipeline);
+  }
+
+  /** Runs the stages that have a thread each in the daemon one after the other. */
+  private record Stages(MembershipPoller poller, SnapshotPipeline pipeline) {
+    @CanIgnoreReturnValue
+    Duration step() {
+      Duration next = poller.step();
+      pipeline.build();
+      pipeline.write();
+      return next;
+    }
   }
 
   private Path json() {
@@ -150,8 +161,8 @@ class MembershipPollerTest {
     isCpuShort = true;
     assertThat(follower.step()).isEqualTo(Duration.ofSeconds(3));
     clock.advance(Duration.ofSeconds(1));
-    follower.hint();
-    follower.refresh();
+    follower.poller.hint();
+    follower.pipeline.refresh();
     clock.advance(follower.step());
     assertThat(events.passes).hasSize(2);
     assertThat(agent.readings).isEqualTo(1);
@@ -175,11 +186,13 @@ class MembershipPollerTest {
     clock.advance(follower.step());
     isCpuShort = false;
     follower.step();
-    assertThat(follower.problems()).map(Problem::code).containsExactly(ProblemCode.CPU_SHORTAGE);
+    assertThat(follower.poller.problems())
+        .map(Problem::code)
+        .containsExactly(ProblemCode.CPU_SHORTAGE);
 
     clock.advance(Duration.ofSeconds(10));
 
-    assertThat(follower.problems()).isEmpty();
+    assertThat(follower.poller.problems()).isEmpty();
   }
 
   @Test
@@ -230,7 +243,7 @@ class MembershipPollerTest {
   @Test
   void updatesTheFilesOnRequestWithoutAMembershipChange() {
     follower.step();
-    follower.refresh();
+    follower.pipeline.refresh();
     clock.advance(PROBE);
     follower.step();
     assertThat(agent.readings).isEqualTo(1);
@@ -302,12 +315,12 @@ class MembershipPollerTest {
     follower.step();
     clock.advance(Duration.ofSeconds(4));
     follower.step();
-    assertThat(follower.isFast()).isTrue();
+    assertThat(follower.pipeline.isFast()).isTrue();
     clock.advance(Duration.ofSeconds(1));
-    assertThat(follower.isFast()).isFalse();
-    follower.refresh();
+    assertThat(follower.pipeline.isFast()).isFalse();
+    follower.pipeline.refresh();
     follower.step();
-    assertThat(follower.isFast()).isTrue();
+    assertThat(follower.pipeline.isFast()).isTrue();
   }
 
   @Test
@@ -333,7 +346,7 @@ class MembershipPollerTest {
     agent.changedQuietly(SELF, web("node2", MemberStatus.ALIVE, 81));
     follower.step();
     assertThat(text()).doesNotContain("\"node2\"");
-    follower.hint();
+    follower.poller.hint();
     follower.step();
     assertThat(text()).contains("\"node2\"");
   }

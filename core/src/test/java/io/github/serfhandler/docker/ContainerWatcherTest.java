@@ -12,6 +12,7 @@ import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.registry.HealthGate;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.Registries;
 import io.github.serfhandler.service.registry.ServiceState;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.util.Addresses;
@@ -37,6 +38,8 @@ class ContainerWatcherTest {
   private static final Duration NEVER = Duration.ofHours(1);
   private static final String OK = "HTTP/1.0 200 OK\r\n\r\n";
 
+  private final Registries registries = new Registries();
+
   @TempDir Path folder;
   private FakeEngine engine;
   private LocalServices services;
@@ -59,7 +62,8 @@ class ContainerWatcherTest {
 
   private LocalServices openRegistry() {
     LocalServices opened = new LocalServices(Clock.systemUTC());
-    opened.open(new FileStore(Clock.systemUTC(), warning -> {}), folder.resolve("conf"));
+    registries.open(
+        opened, new FileStore(Clock.systemUTC(), warning -> {}), folder.resolve("conf"));
     return opened;
   }
 

@@ -21,7 +21,7 @@ class SharedThreadsTest {
   private static final String NAME = "shared-in-test";
 
   private final RecordingLog log = new RecordingLog();
-  private final SharedThreads threads = new SharedThreads(NAME, log, e -> {});
+  private final SharedThreads threads = new SharedThreads(NAME, e -> {});
 
   private static long alive() {
     return Thread.getAllStackTraces().keySet().stream()
@@ -49,24 +49,28 @@ class SharedThreadsTest {
             return WorkerThread.NEVER;
           };
       threads.add(
-          "slow", worker, () -> isProgram ? worker.awaitProgram(slow) : worker.interruptibly(slow));
+          NAME + "-slow",
+          worker,
+          () -> isProgram ? worker.awaitProgram(slow) : worker.interruptibly(slow),
+          log);
     }
     Semaphore steps = new Semaphore(0);
     WorkerThread quick = new WorkerThread();
     threads.add(
-        "quick",
+        NAME + "-quick",
         quick,
         () -> {
           steps.release();
           return WorkerThread.NEVER;
-        });
+        },
+        log);
     threads.start();
     begun.await();
     steps.acquire();
     quick.signal();
     steps.acquire();
     end.countDown();
-    await().until(() -> alive() == 9);
+    await().until(() -> alive() == 2);
   }
 
   @Test
@@ -78,7 +82,7 @@ class SharedThreadsTest {
       AtomicInteger running = new AtomicInteger();
       AtomicInteger left = new AtomicInteger(100);
       threads.add(
-          "" + i,
+          NAME + i,
           worker,
           () -> {
             overlaps.addAndGet(running.getAndIncrement());
@@ -89,7 +93,8 @@ class SharedThreadsTest {
             }
             running.decrementAndGet();
             return WorkerThread.NEVER;
-          });
+          },
+          log);
     }
     threads.start();
     done.await();
@@ -102,7 +107,7 @@ class SharedThreadsTest {
     AtomicInteger steps = new AtomicInteger();
     WorkerThread worker = new WorkerThread();
     threads.add(
-        "a",
+        NAME + "-a",
         worker,
         () ->
             switch (steps.incrementAndGet()) {
@@ -114,7 +119,8 @@ class SharedThreadsTest {
                         new CountDownLatch(1).await();
                         return 0L;
                       });
-            });
+            },
+        log);
     threads.start();
     await().until(() -> steps.get() == 3);
     assertThat(alive()).isEqualTo(1);

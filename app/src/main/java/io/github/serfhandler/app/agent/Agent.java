@@ -1,9 +1,9 @@
 package io.github.serfhandler.app.agent;
 
+import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Workload.Mode;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
-import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.dispatch.AgentConnection;
 import io.github.serfhandler.problem.Problem;
@@ -15,6 +15,9 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The running {@link Modules} of a {@link Workload}, for one version of the settings. Confined to
@@ -30,15 +33,26 @@ final class Agent implements AutoCloseable {
   /** The interval of housekeeping and status reports while CPU time is short. */
   private static final long YIELDING_NANOS = Duration.ofSeconds(5).toNanos();
 
+  /** The interval of housekeeping while a small cluster changes. */
+  private static final long FAST_NANOS = Duration.ofMillis(75).toNanos();
+
+  private static final long EVALUATION_NANOS = Duration.ofSeconds(1).toNanos();
+
   private final Context context;
   private final Registry registry = new Registry();
   private final StatusModule status;
-  private final MembershipPoller poller;
+  private final DiscoveryModule discovery;
+  private final Runnable wake;
+  private final WorkerThread evaluation = WorkerThread.shared();
   private final HeapTrimmer heap = new HeapTrimmer();
 
-  private volatile String lastError = "";
+  /** The last internal error of each stage of discovery that is failing. */
+  private final Map<String, String> errors = new ConcurrentHashMap<>();
+
+  /** The error with which a stage has exhausted the heap; null if none has. */
+  private volatile @Nullable OutOfMemoryError exhaustion;
+
   private long nextHousekeeping = System.nanoTime();
-  private long reportedAt = nextHousekeeping;
 
   /**
    * Starts the modules. If one fails, those that have started are closed.
@@ -55,6 +69,7 @@ final class Agent implements AutoCloseable {
       throws IOException, InterruptedException {
     FileStore store = Factories.store(Context::warn);
     context = new Context(settings, workload, connection, state, timing, store, new NodeRecords());
+    this.wake = wake;
     boolean started = false;
     try {
       status = registry.add(new StatusModule(context));
@@ -63,12 +78,18 @@ final class Agent implements AutoCloseable {
         state.serfKey().migrate(store, context.confDir(), Daemon.LOG);
       }
       Modules.start(context, registry);
-      poller = registry.add(new DiscoveryModule(context, registry, wake)).poller;
-      registry.report(Duration.ZERO, () -> lastError.isEmpty() ? List.of() : List.of(STALLED));
+      discovery = registry.add(new DiscoveryModule(context, registry, wake));
+      registry.report(Duration.ZERO, () -> errors.isEmpty() ? List.of() : List.of(STALLED));
       // Each of these three calls replaces the contributions of the previous agent.
       connection.onUserEvent(event -> registry.userEvents.forEach(one -> one.accept(event)));
       state.problems().own("modules", registry::problems);
       state.metrics().source("modules", sink -> registry.metrics.forEach(one -> one.accept(sink)));
+      discovery.start(
+          // The requests to the Serf agent have timeouts, so that task is not watched.
+          task -> guarded("members", task),
+          task -> guarded("snapshots", watched("snapshots", task)));
+      registry.lifecycle.add(Part.DISCOVERY, evaluation::close);
+      evaluation.startWithoutDisk("problems", watched("problems", this::evaluate), Daemon.LOG);
       started = true;
     } finally {
       if (!started) {
@@ -78,49 +99,79 @@ final class Agent implements AutoCloseable {
   }
 
   /**
-   * Polls the Serf agent, applies any changes, and returns the delay until the next step. Neither
-   * an internal error, such as one caused by a member with unusual values, nor a temporary
-   * exhaustion of this user's process limit stops DNS or the API.
+   * Writes the files of the latest snapshot, does the housekeeping, and returns the delay until the
+   * next step. This may wait for the disk, which delays nothing that is served from memory.
    */
-  Duration step() {
-    try {
-      Duration next = update();
-      lastError = "";
-      return next;
-    } catch (RuntimeException | OutOfMemoryError e) {
-      if (e instanceof OutOfMemoryError memory && !WorkerThread.isLackOfThreads(memory)) {
-        throw memory;
-      }
-      String error = String.valueOf(e);
-      Daemon.LOG.log(
-          error.equals(lastError) ? Level.DEBUG : Level.ERROR,
-          "internal error; the generated files may be out of date; retrying",
-          e);
-      lastError = error;
-      return context.timing().errorRetry();
+  Duration step() throws InterruptedException {
+    OutOfMemoryError fatal = exhaustion;
+    if (fatal != null) {
+      throw fatal;
     }
+    return Duration.ofNanos(guarded("files", watched("files", this::update)).run());
   }
 
-  private Duration update() {
-    if (poller.isYielding() && System.nanoTime() - reportedAt < YIELDING_NANOS) {
-      return poller.step();
+  /**
+   * Wraps a stage of discovery. Neither an internal error, such as one caused by a member with
+   * unusual values, nor a temporary exhaustion of this user's process limit stops DNS or the API.
+   */
+  private WorkerThread.Task guarded(String stage, WorkerThread.Task task) {
+    return () -> {
+      try {
+        long next = task.run();
+        errors.remove(stage);
+        return next;
+      } catch (RuntimeException | AssertionError | OutOfMemoryError e) {
+        if (e instanceof OutOfMemoryError memory && !WorkerThread.isLackOfThreads(memory)) {
+          exhaustion = memory;
+          wake.run();
+          return context.timing().errorRetry().toNanos();
+        }
+        String error = String.valueOf(e);
+        Daemon.LOG.log(
+            error.equals(errors.put(stage, error)) ? Level.DEBUG : Level.ERROR,
+            "internal error; the generated files may be out of date; retrying",
+            e);
+        return context.timing().errorRetry().toNanos();
+      }
+    };
+  }
+
+  private WorkerThread.Task watched(String name, WorkerThread.Task task) {
+    return context.state().watchdog().watch(name, task);
+  }
+
+  private long update() {
+    boolean isYielding = discovery.poller.isYielding();
+    boolean isDue = System.nanoTime() - nextHousekeeping >= 0;
+    if (isDue) {
+      long interval = isYielding ? YIELDING_NANOS : context.timing().housekeeping().toNanos();
+      nextHousekeeping = System.nanoTime() + interval;
     }
     try {
-      Duration next = poller.step();
-      long now = System.nanoTime();
-      if (poller.isFast() || now - nextHousekeeping >= 0) {
-        nextHousekeeping = now + context.timing().housekeeping().toNanos();
+      long next = discovery.pipeline.write();
+      boolean isFast = discovery.pipeline.isFast();
+      if (isDue || isFast) {
         registry.housekeeping.forEach(Runnable::run);
         heap.trim();
       }
-      context.state().metrics().heartbeat();
       status.logger.writeStatus();
       status.machine.update();
-      return next;
+      return Math.min(next, isFast ? FAST_NANOS : nextHousekeeping - System.nanoTime());
     } finally {
-      registry.afterStep.forEach(Runnable::run);
-      reportedAt = System.nanoTime();
+      if (isDue) {
+        registry.afterHousekeeping.forEach(Runnable::run);
+      }
+      status.writeProblems();
     }
+  }
+
+  /** Evaluates the problems, which goes on while the main thread waits for the disk. */
+  private long evaluate() {
+    if (status.evaluateProblems()) {
+      wake.run();
+    }
+    registry.afterEvaluation.forEach(Runnable::run);
+    return discovery.poller.isYielding() ? YIELDING_NANOS : EVALUATION_NANOS;
   }
 
   /** See {@link StatusModule#hasNewKey}. */

@@ -8,7 +8,9 @@ import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.app.cli.Invocation;
 import io.github.serfhandler.app.cli.StopSignal;
 import io.github.serfhandler.app.control.AgentLock;
+import io.github.serfhandler.app.diagnostics.MachineProblems;
 import io.github.serfhandler.app.doctor.SettingsCheck;
+import io.github.serfhandler.app.log.BackgroundLog;
 import io.github.serfhandler.app.log.StderrLoggerFinder;
 import io.github.serfhandler.app.settings.Factories;
 import io.github.serfhandler.app.settings.Settings;
@@ -61,6 +63,9 @@ public final class Daemon {
   /** Polling interval while a shutdown waits for work to finish. */
   private static final Duration SHUTDOWN_POLL_INTERVAL = Duration.ofMillis(20);
 
+  /** Polling interval while a reload waits for work to finish. */
+  private static final Duration RELOAD_POLL_INTERVAL = Duration.ofMillis(100);
+
   private static final long LOG_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final StopSignal stop;
@@ -80,7 +85,11 @@ public final class Daemon {
   private @Nullable AgentLock lock;
 
   private Daemon(
-      StopSignal stop, Function<Settings, Workload> planner, Settings settings, Timing timing) {
+      StopSignal stop,
+      Function<Settings, Workload> planner,
+      Settings settings,
+      Timing timing,
+      BackgroundLog log) {
     this.stop = stop;
     this.timing = timing;
     this.planner = planner;
@@ -106,6 +115,10 @@ public final class Daemon {
           state.cluster().requestStatus(/* isUrgent= */ false);
           problems.collect(sink);
         });
+    metrics.source("log", log::collect);
+    problems.own("log", log::problems);
+    problems.own("disk", MachineProblems::stalledDisk);
+    problems.own("watchdog", state.watchdog()::problems);
     problems.own("reload", () -> settingsProblems);
     RecentIncidents incidents = new RecentIncidents(System::nanoTime);
     StderrLoggerFinder.onIncident(incidents::add);
@@ -163,8 +176,8 @@ public final class Daemon {
     invocation.err().print(greeting.apply(work));
     invocation.err().flush();
     warn(settings);
-    try {
-      return new Daemon(stop, planner, settings, timing).run(settings, work);
+    try (BackgroundLog log = BackgroundLog.install()) {
+      return new Daemon(stop, planner, settings, timing, log).run(settings, work);
     } catch (InterruptedException e) {
       if (stop.requested()) {
         return ExitStatus.DONE;
@@ -204,10 +217,13 @@ public final class Daemon {
           Part.PORTS,
           () -> {
             state.network().close();
+            state.services().close();
             state.cluster().close();
             state.history().close();
           });
       lifecycle.add(Part.DIRECTORY, this::unlock);
+      lifecycle.add(Part.DIRECTORY, state.watchdog()::close);
+      state.watchdog().start(System.getenv(), state.metrics()::heartbeat);
       checkKey(connection);
       Plan plan = new Plan(settings, work, connection, "");
       Settings before = null;
@@ -299,7 +315,8 @@ public final class Daemon {
    */
   private @Nullable Plan runUntilReload(Plan plan, Agent running) throws InterruptedException {
     Plan next = null;
-    while (!stop.await(running.step())) {
+    while (!stop.await(
+        next == null ? running.step() : shorter(running.step(), RELOAD_POLL_INTERVAL))) {
       boolean finishing = next != null;
       // Recreate the lock file, because other commands use it to find this process.
       if (lock != null && lock.isLost()) {
@@ -392,6 +409,10 @@ public final class Daemon {
   /** Reloads the settings and prepares their work. Returns null if they are rejected. */
   private @Nullable Plan reload(Plan plan, String cause) {
     try {
+      // Nothing follows the cluster while the modules are replaced, so wait for the disk first.
+      if (lock != null) {
+        lock.sync();
+      }
       Settings settings = plan.settings().reload();
       if (!settings
           .value(SettingsTable.CONF_DIR)

@@ -28,7 +28,8 @@ record DaemonState(
     SerfKey serfKey,
     GossipBudget budget,
     History history,
-    ChangeRecorder recorder) {
+    ChangeRecorder recorder,
+    Watchdog watchdog) {
   /**
    * Creates the state.
    *
@@ -58,6 +59,7 @@ record DaemonState(
         new SerfKey(),
         budget,
         history,
-        new ChangeRecorder(history));
+        new ChangeRecorder(history),
+        Watchdog.ofThisProcess());
   }
 }

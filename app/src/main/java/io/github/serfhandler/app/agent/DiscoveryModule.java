@@ -14,27 +14,37 @@ import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.discovery.MembershipPoller.FollowSettings;
 import io.github.serfhandler.discovery.NodeDistances;
+import io.github.serfhandler.discovery.SnapshotPipeline;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.gossip.GossipBudget;
 import io.github.serfhandler.util.CpuShortage;
+import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
-/** Polls the members of the Serf agent, and passes each snapshot to the other modules. */
+/**
+ * Polls the members of the Serf agent on one thread, and builds the snapshots for the other modules
+ * on another. The main thread writes the files.
+ */
 final class DiscoveryModule implements AgentModule {
   private static final Duration MAX_LOAD_AGE = Duration.ofSeconds(2);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   final MembershipPoller poller;
+  final SnapshotPipeline pipeline;
+  private final WorkerThread polling = new WorkerThread();
+  private final WorkerThread building = new WorkerThread();
   private final Context context;
-  private final Runnable wake;
+
   private final CatalogMetadata metadata;
   private final SelectionModule selection;
 
   DiscoveryModule(Context context, Registry registry, Runnable wake) {
     this.context = context;
-    this.wake = wake;
+
     Settings settings = context.settings();
     SerfClient client = context.client();
     List<FileSpec> files = context.workload().files();
@@ -57,15 +67,17 @@ final class DiscoveryModule implements AgentModule {
           budget.refresh(MAX_LOAD_AGE); // The poller may read only the members for a long time.
           return client.members();
         };
+    pipeline =
+        new SnapshotPipeline(
+            discovery,
+            registry.listeners(),
+            intervals.membersMax(),
+            System::nanoTime,
+            building::signal,
+            wake);
     poller =
         new MembershipPoller(
-            budget::readStats,
-            members,
-            discovery,
-            intervals,
-            System::nanoTime,
-            new CpuShortage(),
-            registry.listeners());
+            budget::readStats, members, pipeline, intervals, System::nanoTime, new CpuShortage());
   }
 
   private static FollowSettings intervals(Settings settings, List<FileSpec> files) {
@@ -87,6 +99,8 @@ final class DiscoveryModule implements AgentModule {
   @Override
   public void register(Registry registry) {
     context.records().onChange(this::refresh);
+    context.state().network().follow(pipeline::served, poller::silence);
+    registry.lifecycle.add(Part.DISCOVERY, this::stop);
     selection.start();
     registry.report(context.timing().overloadGrace(), poller::problems);
     context.connection().onMemberEvent(this::pollSoon);
@@ -102,13 +116,24 @@ final class DiscoveryModule implements AgentModule {
     }
   }
 
+  /** Starts the threads, each with a wrapper for its task. */
+  void start(UnaryOperator<WorkerThread.Task> polls, UnaryOperator<WorkerThread.Task> builds) {
+    building.startWithoutDisk("snapshots", builds.apply(pipeline::build), Daemon.LOG);
+    polling.startWithoutDisk("members", polls.apply(() -> poller.step().toNanos()), Daemon.LOG);
+  }
+
+  private void stop() {
+    polling.close(); // Do not wait, because the Serf agent may hang.
+    WorkerThread.closeAll(List.of(building), CLOSE_TIMEOUT);
+    long unused = pipeline.write();
+  }
+
   private void refresh() {
-    poller.refresh();
-    wake.run();
+    pipeline.refresh();
   }
 
   private void pollSoon() {
     poller.hint();
-    wake.run();
+    polling.signal();
   }
 }

@@ -50,7 +50,7 @@ final class FilesModule implements AgentModule, SnapshotListener, Replica.Listen
         });
     registry.listen(Stage.FILES, this);
     registry.report(context.timing().retryGrace(), files::problems);
-    registry.report(context.timing().retryGrace(), programs::problems);
+    registry.reportFromDisk(context.timing().retryGrace(), programs::problems);
     registry.statusFiles.put(ManagedFiles.STATUS_FILE, files::statusText);
     registry.housekeeping.add(files::writeStatus);
     registry.housekeeping.add(programs::writeStatus);
@@ -67,6 +67,11 @@ final class FilesModule implements AgentModule, SnapshotListener, Replica.Listen
 
   @Override
   public void read(Snapshot snapshot) {
+    files.prepare(snapshot);
+  }
+
+  @Override
+  public void readDuringOutage(Snapshot snapshot) {
     files.prepare(snapshot);
   }
 

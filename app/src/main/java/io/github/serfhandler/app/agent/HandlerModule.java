@@ -5,17 +5,20 @@ import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.handlers.Handlers;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.handler.SerfHandlerProxy;
 import io.github.serfhandler.handler.dispatch.AgentHandlers;
 import io.github.serfhandler.handler.dispatch.AgentHandlers.HandlerLimits;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Delivers events and queries to the handlers. */
 final class HandlerModule implements AgentModule, SnapshotListener {
   final AgentHandlers handlers;
   private final Context context;
+  private final AtomicBoolean isNewAgent = new AtomicBoolean();
 
   HandlerModule(
       Context context, SerfHandlerProxy proxy, ConfigModule config, Duration responseDelay) {
@@ -45,9 +48,17 @@ final class HandlerModule implements AgentModule, SnapshotListener {
     registry.onForcedStop.add(() -> handlers.stopAt(System.nanoTime()));
   }
 
-  /** Warns if the Serf agent also starts serf-handler for each event. */
   @Override
   public void reached() {
+    isNewAgent.set(true);
+  }
+
+  /** Warns if the Serf agent also starts serf-handler for each event. */
+  @Override
+  public void passed(PassResult result) {
+    if (!isNewAgent.getAndSet(false)) {
+      return;
+    }
     try {
       Handlers.duplicateHandlingWarning(context.settings(), context.client().stats())
           .ifPresent(Context::warn);

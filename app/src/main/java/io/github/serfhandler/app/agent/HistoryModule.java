@@ -2,6 +2,7 @@ package io.github.serfhandler.app.agent;
 
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.ZonePreference;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.Replica;
@@ -14,7 +15,7 @@ import io.github.serfhandler.history.History;
 import io.github.serfhandler.network.ui.LocalStatus;
 import java.util.Optional;
 
-/** Feeds the history. It receives each snapshot after the files have been written. */
+/** Feeds the history. */
 final class HistoryModule implements AgentModule, SnapshotListener, Replica.Listener {
   private final Context context;
   private final History history;
@@ -38,13 +39,17 @@ final class HistoryModule implements AgentModule, SnapshotListener, Replica.List
     replica.ifPresent(one -> one.addListener(this));
     registry.listen(Stage.METADATA, this);
     registry.report(context.timing().restartGrace(), history::problems);
-    registry.afterStep.add(() -> recorder.problems(context.state().problems().lastOwn()));
+    registry.afterEvaluation.add(() -> recorder.problems(context.state().problems().lastOwn()));
     registry.housekeeping.add(() -> recorder.work(work.files().get(), work.handlers().get()));
   }
 
   @Override
+  public void read(Snapshot snapshot) {
+    recorder.snapshot(snapshot, zones);
+  }
+
+  @Override
   public void passed(PassResult result) {
-    recorder.snapshot(result.snapshot(), zones);
     // The instances that a message lists have entries of their own.
     result.guardChanges(
         last, (level, text) -> history.add(Kind.GUARD, "guard", text.split(": ", 2)[0]));

@@ -20,6 +20,8 @@ public final class Lifecycle implements AutoCloseable {
    * the opposite order, because events must be handled until the programs have exited.
    */
   public enum Part {
+    /** The source of the snapshots that all other components receive. */
+    DISCOVERY,
     /** Publishes the keys that API clients write. */
     API_WRITES,
     /** The configuration sources, such as etcd and directories. */

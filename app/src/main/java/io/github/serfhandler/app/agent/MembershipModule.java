@@ -3,11 +3,11 @@ package io.github.serfhandler.app.agent;
 import io.github.serfhandler.app.agent.Lifecycle.Part;
 import io.github.serfhandler.app.agent.Registry.Stage;
 import io.github.serfhandler.app.settings.Factories;
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.cluster.status.ClusterMonitor;
 import io.github.serfhandler.config.sync.ConfigSync;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.gossip.PeerMessages;
 import io.github.serfhandler.membership.JoinEndpoint;
@@ -45,8 +45,8 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
         .ifPresent(
             keyring -> {
               registry.housekeeping.add(keyring::current);
-              registry.report(context.timing().retryGrace(), keyring::readProblems);
-              registry.report(Duration.ZERO, keyring::rotationProblems);
+              registry.reportFromDisk(context.timing().retryGrace(), keyring::readProblems);
+              registry.reportFromDisk(Duration.ZERO, keyring::rotationProblems);
               sync.ifPresent(peerPort -> admit(keyring, namesakes, peerPort, registry));
             });
   }
@@ -78,9 +78,9 @@ record MembershipModule(Context context, Optional<ConfigSync> sync, PeerMessages
           }
 
           @Override
-          public void passed(PassResult result) {
-            endpoint.members(result.agentName(), result.members());
-            endpoint.catalog(result.snapshot().catalog());
+          public void read(Snapshot snapshot) {
+            endpoint.members(snapshot.self(), snapshot.catalog().members());
+            endpoint.catalog(snapshot.catalog());
           }
         });
   }

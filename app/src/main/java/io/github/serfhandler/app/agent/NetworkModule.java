@@ -70,7 +70,7 @@ record NetworkModule(Context context, LocalStatus status, Optional<LocalPublishe
           new MetricsFile(
               path.get(), context.state().metrics(), context.store(), System::nanoTime, Daemon.LOG);
       registry.report(Duration.ZERO, file::problems);
-      registry.afterStep.add(file::update);
+      registry.afterHousekeeping.add(file::update);
     }
   }
 }

@@ -11,6 +11,8 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -52,8 +54,11 @@ final class Registry {
   /** The tasks that run every {@link Timing#housekeeping}, and while a small cluster changes. */
   final List<Runnable> housekeeping = new ArrayList<>();
 
-  /** The tasks that run after each step, even if the step failed with an internal error. */
-  final List<Runnable> afterStep = new ArrayList<>();
+  /** The tasks that run every {@link Timing#housekeeping}, even after an internal error. */
+  final List<Runnable> afterHousekeeping = new ArrayList<>();
+
+  /** The tasks that run after each evaluation of the problems. They must not block. */
+  final List<Runnable> afterEvaluation = new ArrayList<>();
 
   /** The tasks that run when the daemon stops without waiting for work in progress. */
   final List<Runnable> onForcedStop = new ArrayList<>();
@@ -75,10 +80,20 @@ final class Registry {
     return listeners.values().stream().flatMap(List::stream).toList();
   }
 
-  /** Reports each problem of a thread-safe source once it has lasted for the grace period. */
+  /**
+   * Reports each problem of a source once it has lasted for the grace period. The source must be
+   * thread-safe, and must neither block nor touch a file.
+   */
   void report(Duration gracePeriod, Supplier<List<Problem>> source) {
     ProblemGracePeriod filter = new ProblemGracePeriod(gracePeriod, System::nanoTime);
     problems.add(() -> filter.lasting(source.get()));
+  }
+
+  /** Like {@link #report}, for a source that reads files, and is therefore part of housekeeping. */
+  void reportFromDisk(Duration gracePeriod, Supplier<List<Problem>> source) {
+    AtomicReference<List<Problem>> last = new AtomicReference<>(List.of());
+    afterHousekeeping.add(() -> last.set(source.get()));
+    report(gracePeriod, () -> Objects.requireNonNull(last.get()));
   }
 
   /** Returns the problems of all modules. Any thread may call this after the last registration. */

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 
 /**
  * Selects the instances that this node uses: those that it can reach during a mass loss, and of
- * these, those in its own zone. Confined to the main thread.
+ * these, those in its own zone. {@link #select} runs on the thread that builds the snapshots.
  */
 final class SelectionModule implements AgentModule, Discovery.Selector {
   private final Context context;
@@ -33,8 +33,8 @@ final class SelectionModule implements AgentModule, Discovery.Selector {
   private final ReachabilityFile file;
   private final boolean isChecking;
   private final Optional<Set<String>> uses;
-  private Reachability results;
-  private boolean hasLateProbes;
+  private volatile Reachability results;
+  private volatile boolean hasLateProbes;
 
   /**
    * Creates the module.

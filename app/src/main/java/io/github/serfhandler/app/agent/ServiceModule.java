@@ -27,6 +27,7 @@ final class ServiceModule implements AgentModule {
             context.store(),
             context.confDir(),
             System.nanoTime());
+    services.saveInBackground();
     if (context.settings().value(SettingsTable.WATCH_PORTS)) {
       monitor.watchPorts();
     }

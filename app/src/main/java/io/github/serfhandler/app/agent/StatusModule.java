@@ -10,15 +10,17 @@ import io.github.serfhandler.app.log.StderrLoggerFinder;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsTable;
 import io.github.serfhandler.app.setup.NodeAddress;
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SerfAuthException;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.discovery.ChangeLogger;
 import io.github.serfhandler.discovery.NameConflict;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.DamagedFiles;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.json.JsonObject;
+import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemList;
 import java.time.Clock;
 import java.time.Duration;
@@ -35,11 +37,11 @@ final class StatusModule implements AgentModule, SnapshotListener {
   private final SnapshotWarnings warnings;
   private final NameConflict conflict;
   private final RejectedJoins rejectedJoins;
-  private String self = "";
-  private long nextEvaluation = System.nanoTime();
+  private volatile String self = "";
+  private volatile boolean isEvaluated;
 
   /** Whether the Serf agent rejected the RPC key in the last step. */
-  private boolean isKeyRejected;
+  private volatile boolean isKeyRejected;
 
   private long nextKeyAttempt = System.nanoTime();
 
@@ -88,21 +90,33 @@ final class StatusModule implements AgentModule, SnapshotListener {
     registry.report(timing.retryGrace(), machine::disk);
     registry.report(timing.restartGrace(), machine::programs);
     registry.report(Duration.ZERO, machine::failures);
-    registry.report(Duration.ZERO, () -> DamagedFiles.problems(context.confDir()));
+    registry.reportFromDisk(Duration.ZERO, () -> DamagedFiles.problems(context.confDir()));
     registry.report(timing.deploymentGrace(), machine::settings);
     registry.metrics.add(StderrLoggerFinder::collect);
     registry.statusFiles.put(ChangeLogger.STATUS_FILE, statusFile::latest);
-    registry.statusFiles.put(ProblemList.STATUS_FILE, problemsFile::latest);
-    registry.afterStep.add(this::evaluateProblems);
+    registry.statusFiles.put(ProblemList.STATUS_FILE, this::problemsText);
   }
 
-  /** Evaluates the daemon's problems and saves them for commands, at most once a second. */
-  private void evaluateProblems() {
-    long now = System.nanoTime();
-    if (now - nextEvaluation >= 0) {
-      nextEvaluation = now + Duration.ofSeconds(1).toNanos();
-      problemsFile.writeStatus(ProblemList.json(context.state().problems().evaluate(self)));
+  /** Evaluates the daemon's problems, and returns whether they have changed. Thread-safe. */
+  boolean evaluateProblems() {
+    ProblemList problems = context.state().problems();
+    List<Problem> before = problems.last();
+    boolean isChanged = !problems.evaluate(self).equals(before) || !isEvaluated;
+    isEvaluated = true;
+    return isChanged;
+  }
+
+  /** Saves the problems for commands and for the next process. */
+  void writeProblems() {
+    if (isEvaluated) {
+      problemsFile.writeStatus(ProblemList.json(context.state().problems().last()));
     }
+  }
+
+  /** Returns the content of the status file, which is current even if the disk is stalled. */
+  private String problemsText() {
+    JsonObject.Builder json = ProblemList.json(context.state().problems().last());
+    return isEvaluated ? json.put("pid", ProcessHandle.current().pid()).build().compact() : "";
   }
 
   @Override
@@ -111,8 +125,8 @@ final class StatusModule implements AgentModule, SnapshotListener {
   }
 
   @Override
-  public void passed(PassResult result) {
-    self = result.agentName();
+  public void read(Snapshot snapshot) {
+    self = snapshot.self();
     isKeyRejected = false;
   }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.github.serfhandler.app.cli.FailedException;
 import io.github.serfhandler.client.SafeText;
 import io.github.serfhandler.files.StateFile;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.FileLock;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -130,6 +131,20 @@ public final class AgentLock implements AutoCloseable {
   public void markStopping() {
     if (channel != null) {
       write(channel, STOPPING);
+    }
+  }
+
+  /** Rewrites and syncs the lock file, which returns only when its disk responds. */
+  @SuppressWarnings("try") // The body does not reference the access.
+  public void sync() {
+    if (channel == null) {
+      return;
+    }
+    try (DiskAccess access = DiskAccess.beginSync(AgentClient.lockFile(confDir))) {
+      write(channel, "");
+      channel.force(/* metaData= */ true);
+    } catch (IOException e) {
+      return; // The disk has responded.
     }
   }
 

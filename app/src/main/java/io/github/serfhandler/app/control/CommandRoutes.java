@@ -12,8 +12,11 @@ import io.github.serfhandler.util.http.RequestHandler;
 import io.github.serfhandler.util.http.ServerResponse;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The routes through which the daemon serves local commands on {@code api.socket}. Stateless.
@@ -51,23 +54,29 @@ public final class CommandRoutes {
   public static void add(
       HttpServer server, LocalServices services, UnaryOperator<String> statuses) {
     server.route(
-        "PUT", STATUS, answer(services, json -> statuses.apply(json.required(NAME).asText())));
+        "PUT",
+        STATUS,
+        answer(
+            services,
+            json ->
+                CompletableFuture.completedFuture(statuses.apply(json.required(NAME).asText()))));
     server.route("PUT", DRAIN, answer(services, json -> drain(json, services)));
   }
 
-  private static String drain(JsonValue json, LocalServices services) {
-    // Check the deadline only after acquiring the lock, so that it covers the wait.
-    synchronized (services) {
-      boolean isLate = System.currentTimeMillis() > json.required(UNTIL).asLong();
-      return isLate ? "" : services.drainer().apply(DrainRequest.of(json)).json().compact();
-    }
+  private static CompletableFuture<String> drain(JsonValue json, LocalServices services) {
+    long deadline = json.required(UNTIL).asLong();
+    return services
+        .drainer()
+        .apply(DrainRequest.of(json), () -> System.currentTimeMillis() <= deadline)
+        .thenApply(outcome -> outcome.map(one -> one.json().compact()).orElse(""));
   }
 
   /**
    * Wraps a function in a request handler. The function returns the response body, or an empty
    * string if it cannot respond at present.
    */
-  private static RequestHandler answer(LocalServices services, Function<JsonValue, String> work) {
+  private static RequestHandler answer(
+      LocalServices services, Function<JsonValue, CompletableFuture<String>> work) {
     return request -> {
       if (!request.sender().trusted() || request.sender().byToken()) {
         throw new HttpException(
@@ -76,16 +85,26 @@ public final class CommandRoutes {
       try {
         JsonValue json = JsonValue.parse(request.body());
         Path confDir = Path.of(json.required(CONF_DIR).asText());
-        String answer = services.isCurrentFor(confDir) ? work.apply(json) : "";
-        if (answer.isEmpty()) {
-          throw new HttpException(
-              409,
-              "the daemon is not ready, the request has expired, or it is for another directory");
-        }
-        return ServerResponse.of("application/json", answer.getBytes(UTF_8)).now();
+        CompletableFuture<String> answer =
+            services.isCurrentFor(confDir)
+                ? work.apply(json)
+                : CompletableFuture.completedFuture("");
+        return answer.handle(CommandRoutes::response);
       } catch (IllegalArgumentException | JsonException | IOException e) {
         throw new HttpException(400, String.valueOf(e.getMessage()));
       }
     };
+  }
+
+  private static ServerResponse response(@Nullable String answer, @Nullable Throwable error) {
+    if (error != null && error.getCause() instanceof IllegalArgumentException invalid) {
+      throw new HttpException(400, String.valueOf(invalid.getMessage()));
+    } else if (answer == null) {
+      throw error instanceof CompletionException wrapped ? wrapped : new CompletionException(error);
+    } else if (answer.isEmpty()) {
+      throw new HttpException(
+          409, "the daemon is not ready, the request has expired, or it is for another directory");
+    }
+    return ServerResponse.of("application/json", answer.getBytes(UTF_8));
   }
 }

@@ -4,8 +4,11 @@ import io.github.serfhandler.app.settings.Setting;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.settings.SettingsLoader;
 import io.github.serfhandler.app.settings.SettingsTable;
+import io.github.serfhandler.client.SafeText;
+import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.Names;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -101,6 +105,28 @@ public final class MachineProblems {
   /** Returns the problems with the configuration directory's disk. */
   public List<Problem> disk() {
     return disk;
+  }
+
+  /** Returns a problem while a disk is stalled or very slow. Does not touch a file. */
+  public static List<Problem> stalledDisk() {
+    return DiskAccess.stalled().stream()
+        .map(
+            file ->
+                Problem.warning(ProblemCode.DISK_STALLED, "a disk is stalled or very slow")
+                    .because(
+                        "access to %s takes many seconds, so files and handlers lag behind; DNS and the API stay current"
+                            .formatted(SafeText.escape(directoryOf(file).toString())))
+                    .fix("check that disk or network share, and the kernel's log: dmesg"))
+        .toList();
+  }
+
+  /** Returns the directory to name for a file. All state files have the same one. */
+  private static Path directoryOf(Path file) {
+    Path directory = file.toAbsolutePath();
+    for (Path part = directory; part != null; part = part.getParent()) {
+      directory = part.endsWith(StateFile.FOLDER) ? part : directory;
+    }
+    return Objects.requireNonNullElse(directory.getParent(), directory);
   }
 
   /** Returns a problem if configured programs cannot run. */

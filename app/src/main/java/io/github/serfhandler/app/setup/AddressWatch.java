@@ -3,9 +3,9 @@ package io.github.serfhandler.app.setup;
 import io.github.serfhandler.app.settings.Settings;
 import io.github.serfhandler.app.setup.NetworkInterfaces.Address;
 import io.github.serfhandler.catalog.Node;
+import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfException;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonArray;
@@ -40,7 +40,7 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
   private final StateFile file;
   private final Runnable restartSerf;
   private final System.Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
 
   /** Null while the Serf agent is unavailable. */
   private volatile @Nullable InetAddress address;
@@ -76,10 +76,13 @@ public final class AddressWatch implements SnapshotListener, AutoCloseable {
   }
 
   @Override
-  public void passed(PassResult result) {
-    InetAddress next = result.snapshot().node(result.agentName()).map(Node::addr).orElse(null);
+  public void read(Snapshot snapshot) {
+    InetAddress next = snapshot.node(snapshot.self()).map(Node::addr).orElse(null);
     isAlone =
-        result.members().stream().filter(one -> one.status() == MemberStatus.ALIVE).count() < 2;
+        snapshot.catalog().members().stream()
+                .filter(one -> one.status() == MemberStatus.ALIVE)
+                .count()
+            < 2;
     if (!Objects.equals(next, address) && next != null && !next.isLoopbackAddress()) {
       address = next;
       worker.start("address", this::step, log);

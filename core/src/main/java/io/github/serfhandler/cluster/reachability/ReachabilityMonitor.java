@@ -63,7 +63,7 @@ public final class ReachabilityMonitor implements AutoCloseable {
   private final ServiceDependencies services = new ServiceDependencies();
   private final LongSupplier nanoTime;
   private final System.Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private volatile Supplier<List<Unreached>> balancers = List::of;
   private volatile Snapshot latest = Snapshot.of(View.EMPTY);
   private volatile List<ConsumerReport> uses = List.of();

@@ -3,7 +3,6 @@ package io.github.serfhandler.cluster.reachability;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.catalog.View;
 import io.github.serfhandler.cluster.status.ClusterProblems;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
@@ -33,8 +32,7 @@ public final class RequiredServices implements SnapshotListener {
   }
 
   @Override
-  public void passed(PassResult result) {
-    Snapshot snapshot = result.snapshot();
+  public void read(Snapshot snapshot) {
     List<ServiceName> empty =
         required.stream().filter(name -> hasNoInstance(snapshot.view(), name)).toList();
     if (empty.isEmpty()) {

@@ -84,7 +84,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
   private final LongSupplier nanoTime;
   private final long stagesFrom;
   private final Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
 
   @GuardedBy("this")
   private final Map<Key, KeyRollout> keys = new HashMap<>();
@@ -294,7 +294,7 @@ public final class NodeRollouts implements Replica.Rollouts, AutoCloseable {
       }
     }
     if (starts) {
-      worker.start("config-turns", this::step, log);
+      worker.start("node-rollouts", this::step, log);
     }
   }
 

@@ -79,7 +79,7 @@ public final class RolloutQueue implements AutoCloseable {
   private final RolloutCoordinator.Options options;
   private final Duration debounce;
   private final Replica replica;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
 
   @GuardedBy("this")
   private final Map<Key, QueuedUpdate> waiting = new LinkedHashMap<>();

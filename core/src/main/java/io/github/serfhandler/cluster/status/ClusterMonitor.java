@@ -20,7 +20,6 @@ import io.github.serfhandler.cluster.reachability.ConsumerReport;
 import io.github.serfhandler.cluster.reachability.ConsumerReports;
 import io.github.serfhandler.cluster.reachability.ReachabilityMonitor;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.SnapshotListener;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.gossip.GossipBudget;
@@ -31,6 +30,7 @@ import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.DownReasons;
 import io.github.serfhandler.service.replication.RecordExchange;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
 import java.time.Clock;
@@ -99,13 +99,14 @@ public final class ClusterMonitor
   private final ReasonQueries reasons;
   private final ReachabilityMonitor reach;
   private final GossipBudget budget;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
 
-  // Confined to the thread that polls the Serf agent.
+  // Confined to the thread that writes the files.
   private @Nullable StateFile file;
   private KnownNodes written = KnownNodes.NONE;
   private long writtenAt;
-  private boolean mayHaveRestarted = true;
+
+  private volatile boolean mayHaveRestarted = true;
 
   private volatile @Nullable ConfigFreshness keys;
 
@@ -218,6 +219,7 @@ public final class ClusterMonitor
     this.assembly = new ProblemAssembly(MIN_PROBLEM_DURATION, nanoTime);
     problems.others("cluster", this::clusterProblems);
     problems.foundElsewhere(this::foundElsewhere);
+    DiskAccess.forbidUnder(this);
   }
 
   /**
@@ -268,17 +270,17 @@ public final class ClusterMonitor
 
   /**
    * Attaches the state file and the configuration to report, until {@link #detach}. Must be called
-   * by the thread that polls the Serf agent.
+   * by the thread that writes the files.
    *
    * @param next the file with the nodes that an earlier process knew
    */
   public void attach(StateFile next, @Nullable ConfigFreshness ownKeys) {
     file = next;
     keys = ownKeys;
+    KnownNodes saved =
+        known.equals(KnownNodes.NONE) ? next.read(KnownNodes.NONE, KnownNodes::parse) : null;
     synchronized (this) {
-      if (known.equals(KnownNodes.NONE)) {
-        known = next.read(KnownNodes.NONE, KnownNodes::parse);
-      }
+      known = saved == null ? known : saved;
       written = known;
     }
   }
@@ -297,10 +299,10 @@ public final class ClusterMonitor
   }
 
   @Override
-  public void passed(PassResult result) {
+  public void read(Snapshot next) {
     synchronized (this) {
-      forgetSilenceOfChangedNodes(result.snapshot().catalog());
-      snapshot = result.snapshot();
+      forgetSilenceOfChangedNodes(next.catalog());
+      snapshot = next;
       isNew |=
           !known.self().equals(snapshot.self())
               || snapshot.node(snapshot.self()).filter(KnownNodes::isRemoved).isPresent();
@@ -311,9 +313,9 @@ public final class ClusterMonitor
         due = askedAt + PAUSE_NANOS;
         worker.signal();
       }
-      worker.start("fleet", this::ask, log);
+      worker.start("cluster-status", this::ask, log);
     }
-    reach.read(result.snapshot());
+    reach.read(next);
     mayHaveRestarted = false;
   }
 
@@ -339,7 +341,7 @@ public final class ClusterMonitor
 
   /**
    * Saves the known nodes if they have changed, at most once every two to ten seconds, depending on
-   * their number. Must be called by the thread that polls the Serf agent.
+   * their number. Must be called by the thread that writes the files.
    */
   public void writeStatus() {
     if (nanoTime.getAsLong() - writtenAt

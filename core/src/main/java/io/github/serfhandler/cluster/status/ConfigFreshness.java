@@ -10,6 +10,7 @@ import io.github.serfhandler.config.Replica;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.Version;
 import io.github.serfhandler.files.StoreException;
+import io.github.serfhandler.util.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -18,6 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +35,9 @@ public final class ConfigFreshness implements Replica.Listener {
   /** How long the status is cached, since many nodes may query it at once. */
   private static final long CACHE_NANOS = Duration.ofSeconds(2).toNanos();
 
+  /** How long a status response waits for the keys, whose disk may be stalled. */
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(1);
+
   private static final int MAX_CHANGES = 10_000;
 
   private record Change(String product, long time) {}
@@ -36,13 +45,19 @@ public final class ConfigFreshness implements Replica.Listener {
   private final Replica replica;
   private final LongSupplier nanoTime;
   private final long started;
+  private final Executor reader = WorkerThread.executor("config-status", /* maxTasks= */ 1);
 
   /** The recent changes, oldest first. */
   @GuardedBy("this")
   private final Deque<Change> changes = new ArrayDeque<>();
 
   @GuardedBy("this")
-  private Optional<ConfigStatus> read = Optional.empty();
+  private CompletableFuture<Optional<ConfigStatus>> read =
+      CompletableFuture.completedFuture(Optional.empty());
+
+  /** Until when callers wait for {@link #read}, as {@link System#nanoTime}. */
+  @GuardedBy("this")
+  private long deadline;
 
   /** When {@link #read} was cached; null if the cache is invalid. */
   @GuardedBy("this")
@@ -112,18 +127,31 @@ public final class ConfigFreshness implements Replica.Listener {
   @GuardedBy("this")
   private Optional<ConfigStatus> status(Set<String> products) {
     long now = nanoTime.getAsLong();
-    if (readAt != null && now - readAt <= CACHE_NANOS) {
-      return read;
+    if (read.isDone() && (readAt == null || now - readAt > CACHE_NANOS)) {
+      readAt = now;
+      deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
+      read = CompletableFuture.supplyAsync(() -> readFiles(products), reader);
     }
-    readAt = now;
     try {
-      read = replica.status("", replica.withKept(products));
-    } catch (RejectedException | StoreException e) {
-      read = Optional.empty(); // This node reports the error as a separate problem.
+      return read.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      return Optional.empty(); // This node reports the stalled disk.
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("cannot summarize the configuration", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      read = Optional.empty();
+      return Optional.empty();
     }
-    return read;
+  }
+
+  private Optional<ConfigStatus> readFiles(Set<String> products) {
+    try {
+      return replica.status("", replica.withKept(products));
+    } catch (RejectedException | StoreException e) {
+      return Optional.empty(); // This node reports the error as a separate problem.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Optional.empty();
+    }
   }
 }

@@ -103,7 +103,7 @@ public final class ReasonQueries implements AutoCloseable {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final System.Logger log;
   private final LongSupplier nanoTime;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
 
   @GuardedBy("this")
   private Catalog catalog = Catalog.EMPTY;

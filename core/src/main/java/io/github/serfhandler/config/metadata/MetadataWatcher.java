@@ -34,7 +34,7 @@ public final class MetadataWatcher implements Replica.Listener, AutoCloseable {
 
   private final ConfigIndex index;
   private final System.Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private final List<Consumer<PublishedMetadata>> listeners = new CopyOnWriteArrayList<>();
 
   /** Null until the files were read. */

@@ -110,7 +110,7 @@ public final class ConfigSync
   private final ConfigProblems faults;
   private final LongSupplier nanoTime;
   private final Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private final BlockingQueue<Message> queue = new ArrayBlockingQueue<>(MAX_QUEUE);
 
   private final AtomicInteger digestBytes = new AtomicInteger();

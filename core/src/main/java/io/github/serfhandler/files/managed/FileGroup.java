@@ -55,6 +55,8 @@ final class FileGroup {
    */
   private static final Duration BUFFER_WAIT = Duration.ofMillis(200);
 
+  private static final Duration FOLLOW_INTERVAL = Duration.ofSeconds(1);
+
   /**
    * The dependencies that all groups share. Immutable.
    *
@@ -95,6 +97,10 @@ final class FileGroup {
 
   private final Context context;
   private final WorkerThread worker;
+
+  /** Runs {@link #followSnapshots}. */
+  final WorkerThread follower = new WorkerThread();
+
   private final List<GroupFile> files;
   private final List<LiveProgram> programs;
   private final @Nullable GroupCommand command;
@@ -341,7 +347,27 @@ final class FileGroup {
   /** Submits a snapshot. If nothing has changed, the caller must pass the same object as before. */
   void offer(Snapshot snapshot) {
     offered = snapshot;
+    follower.signal();
     requestRecheck();
+  }
+
+  boolean hasPrograms() {
+    return !programs.isEmpty();
+  }
+
+  /**
+   * Applies the latest snapshot to the running programs, while {@link #step} may be waiting for the
+   * disk. It repeats that until a step has caught up, in case a program restarts with the old file.
+   *
+   * @return the nanoseconds until the next call
+   */
+  long followSnapshots() throws InterruptedException {
+    Snapshot latest = offered;
+    boolean isAhead = false;
+    for (LiveProgram program : programs) {
+      isAhead |= latest != null && follower.interruptibly(() -> program.follow(latest));
+    }
+    return isAhead ? FOLLOW_INTERVAL.toNanos() : WorkerThread.NEVER;
   }
 
   /** Makes the next step check whether the files are out of date with the configuration. */

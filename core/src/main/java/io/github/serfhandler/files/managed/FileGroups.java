@@ -40,7 +40,9 @@ final class FileGroups {
 
   /** Holds back all commands until {@link #release}, because they may read the plain files. */
   void hold() {
-    heldUntil = System.nanoTime() + MAX_HOLD;
+    if (heldUntil == null) { // Further changes must not extend the wait.
+      heldUntil = System.nanoTime() + MAX_HOLD;
+    }
   }
 
   /** Ends a {@link #hold}. */

@@ -15,15 +15,19 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a running program in sync with the cluster through a {@link LiveUpdate}, so that it need
- * not reload each time its file changes. Confined to the thread of the file's group.
+ * not reload each time its file changes. Confined to the thread of the file's group, except for
+ * {@link #follow}.
  *
  * <p>The program is updated before and after its file is written, and keeps tracking the cluster
  * even while the file cannot be updated. A reload is requested if a live update is not sufficient,
- * or if the program does not respond after its file has changed.
+ * or if the program does not respond after its file has changed. The group's thread may be waiting
+ * for the disk or for a command, so another one applies each snapshot first, as far as that needs
+ * no file.
  */
 final class LiveProgram {
   private static final Duration MAX_RETRY = Duration.ofSeconds(30);
@@ -48,7 +52,11 @@ final class LiveProgram {
   private final WorkerThread worker;
   private final RetrySchedule schedule = new RetrySchedule(Duration.ZERO, Duration.ZERO, MAX_RETRY);
   private final LastFailure problem;
-  private @Nullable Snapshot sent;
+  private volatile @Nullable Snapshot sent;
+
+  /** The snapshot of the last {@link #follow}, and confined to its thread. */
+  private @Nullable Snapshot followed;
+
   private boolean fileReplaced;
   private Contact contact = Contact.POSSIBLE;
   private boolean needsReload;
@@ -56,7 +64,7 @@ final class LiveProgram {
   /** The number of successful reloads since the program began to need one. */
   private int reloads;
 
-  private long updates;
+  private final AtomicLong updates = new AtomicLong();
   private List<Unreached> unreached = List.of();
 
   /**
@@ -129,10 +137,7 @@ final class LiveProgram {
     }
     updateUnreached(result.unreached());
     result.again().ifPresent(again -> schedule.schedule(now(), again));
-    if (!result.done().isEmpty()) {
-      updates++;
-      context.log().accept(Level.INFO, file + ": " + result.done());
-    }
+    report(result.done());
     boolean reloadNeeded = result.needsReload() && !isFileOutdated;
     reloads = reloadNeeded && !fileReplaced ? reloads : 0;
     if (reloadNeeded && reload == null) {
@@ -157,6 +162,30 @@ final class LiveProgram {
       reloadIfNeeded(reload, reloadNeeded);
     }
     fileReplaced = false;
+  }
+
+  private void report(String done) {
+    if (!done.isEmpty()) {
+      updates.incrementAndGet();
+      context.log().accept(Level.INFO, file + ": " + done);
+    }
+  }
+
+  /**
+   * Applies the part of a snapshot that needs no file, and returns whether the group has yet to
+   * catch up with it. One thread besides the group's may call this.
+   */
+  boolean follow(Snapshot latest) throws InterruptedException {
+    // Before the first update, the program may be running a file that is not from serf-handler.
+    if (sent != null && !(latest.equals(sent) && latest.equals(followed))) {
+      followed = latest;
+      try {
+        report(update.updateInMemory(latest));
+      } catch (LiveUpdateException e) {
+        // The group gets the same error and reports it.
+      }
+    }
+    return sent != null && !latest.equals(sent);
   }
 
   private void updateUnreached(List<Unreached> found) {
@@ -239,7 +268,7 @@ final class LiveProgram {
 
   /** Returns the number of live updates that changed something. */
   long updates() {
-    return updates;
+    return updates.get();
   }
 
   /** Returns the nanoseconds until the next {@link #applySnapshot}. */

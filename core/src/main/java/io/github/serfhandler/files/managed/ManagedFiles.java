@@ -12,6 +12,7 @@ import io.github.serfhandler.files.managed.GroupStatus.Counters;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.MetricSink;
 import io.github.serfhandler.util.SharedThreads;
 import io.github.serfhandler.util.WorkerThread;
@@ -66,10 +67,18 @@ public final class ManagedFiles implements AutoCloseable {
   @GuardedBy("this")
   private boolean closed;
 
-  /** Whether {@link #prepare} has already submitted a new snapshot. */
-  private volatile boolean prepared;
-
+  /** The last snapshot that {@link #prepare} has received; null if it was never called. */
   @GuardedBy("this")
+  private @Nullable Snapshot prepared;
+
+  /** Whether {@link #prepare} has submitted a new snapshot since the last {@link #offer}. */
+  @GuardedBy("this")
+  private boolean hasNews;
+
+  /** Serializes the writes of the status file. */
+  private final Object statusLock = new Object();
+
+  @GuardedBy("statusLock")
   private long writtenAt = System.nanoTime() - MIN_STATUS_NANOS;
 
   /** Creates the groups without starting their threads. */
@@ -82,7 +91,7 @@ public final class ManagedFiles implements AutoCloseable {
       System.Logger log) {
     this.readers = readers;
     this.log = log;
-    this.threads = new SharedThreads("files", log, e -> log.log(Level.WARNING, threadLimit(e)));
+    this.threads = new SharedThreads("files", e -> log.log(Level.WARNING, threadLimit(e)));
     this.groups = context.groups();
     this.statusFile = new StateFile(context.store(), confDir, STATUS_FILE, log);
     List<FileSpec> managed = files.stream().filter(file -> !file.isPlain()).toList();
@@ -113,7 +122,11 @@ public final class ManagedFiles implements AutoCloseable {
     WorkerThread worker = new WorkerThread();
     FileGroup group = new FileGroup(specs, followUp, context, worker);
     groups.add(group);
-    threads.add(group.toString(), worker, group::step);
+    threads.add("files-" + group, worker, group::step, log);
+    if (group.hasPrograms()) {
+      threads.add(
+          "live-" + group, group.follower, () -> DiskAccess.forbidIn(group::followSnapshots), log);
+    }
   }
 
   private static FileGroup.Context context(
@@ -158,6 +171,7 @@ public final class ManagedFiles implements AutoCloseable {
     FileGroup.Context context = context(store, confDir, log::log, /* once= */ false);
     context.groups().setDrainTime(drainedAt);
     ManagedFiles started = new ManagedFiles(files, followUps, readers, context, confDir, log);
+    DiskAccess.forbidUnder(started);
     started.threads.start();
     return started;
   }
@@ -200,27 +214,34 @@ public final class ManagedFiles implements AutoCloseable {
 
   /**
    * Submits a snapshot before the plain files have been written. Live updates are applied
-   * immediately, but commands wait until {@link #offer} is called.
+   * immediately, but commands wait until {@link #offer} is called. Does not block.
    */
-  public void prepare(Snapshot snapshot) {
-    synchronized (this) {
-      if (snapshot.equals(last)) {
-        return;
-      }
+  public synchronized void prepare(Snapshot snapshot) {
+    prepared = snapshot;
+    if (!snapshot.equals(last)) {
+      groups.hold();
+      hasNews = true;
+      boolean unused = submit(snapshot);
     }
-    groups.hold();
-    prepared = submit(snapshot);
   }
 
   /**
-   * Submits a snapshot and lets commands run. Waits at most {@link FileGroup#SYNC_WAIT} for the
-   * files that involve no external program, skipping those that were slow last time.
+   * Submits a snapshot whose plain files have been written, and lets commands run. If {@link
+   * #prepare} has received a later snapshot, that one stays in effect. Waits at most {@link
+   * FileGroup#SYNC_WAIT} for the files that involve no external program, skipping those that were
+   * slow last time.
    */
   public void offer(Snapshot snapshot) {
-    boolean isNew = prepared;
-    prepared = false;
-    groups.release();
-    if (!isNew && !submit(snapshot)) {
+    boolean isNew;
+    synchronized (this) {
+      Snapshot latest = prepared;
+      if (latest == null || latest.equals(snapshot)) {
+        groups.release();
+      }
+      isNew = hasNews || submit(latest == null ? snapshot : latest);
+      hasNews = false;
+    }
+    if (!isNew) {
       return;
     }
     try {
@@ -281,16 +302,22 @@ public final class ManagedFiles implements AutoCloseable {
   /**
    * Writes the status file and logs files whose writes are hanging. Does so at most once a second.
    */
-  public synchronized void writeStatus() {
-    long now = System.nanoTime();
-    if (!closed && now - writtenAt < MIN_STATUS_NANOS) {
-      return;
-    }
-    writtenAt = now;
-    groups().forEach(FileGroup::reportHanging);
-    List<GroupStatus> status = status();
-    if (!status.isEmpty()) {
-      statusFile.writeStatus(GroupStatus.json(status));
+  public void writeStatus() {
+    writeStatus(MIN_STATUS_NANOS);
+  }
+
+  private void writeStatus(long minInterval) {
+    synchronized (statusLock) {
+      long now = System.nanoTime();
+      if (now - writtenAt < minInterval) {
+        return;
+      }
+      writtenAt = now;
+      groups().forEach(FileGroup::reportHanging);
+      List<GroupStatus> status = status();
+      if (!status.isEmpty()) {
+        statusFile.writeStatus(GroupStatus.json(status));
+      }
     }
   }
 
@@ -439,7 +466,7 @@ public final class ManagedFiles implements AutoCloseable {
                 .formatted(left, finishing ? "soon, or " : ""));
       }
     }
-    writeStatus();
+    writeStatus(/* minInterval= */ 0);
   }
 
   /**

@@ -14,6 +14,7 @@ import io.github.serfhandler.util.http.HttpServer;
 import io.github.serfhandler.util.http.Sender;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * changes. A single thread applies new snapshots and completes the blocking queries.
  */
 public final class ConsulApi implements AutoCloseable {
+  /** The header with the age of the data, in milliseconds. */
+  public static final String LAST_CONTACT = "X-Consul-LastContact";
+
   private final boolean joined;
   private final ExecutorService executor;
   private final IndexedData<CatalogData> catalog;
@@ -80,6 +84,13 @@ public final class ConsulApi implements AutoCloseable {
     if (next.getAndSet(snapshot) == null) {
       executor.execute(this::applyNextSnapshot);
     }
+  }
+
+  /**
+   * Returns a stage that completes when the snapshots delivered before another stage are served.
+   */
+  public CompletionStage<?> afterUpdate(CompletionStage<?> delivered) {
+    return delivered.thenRunAsync(() -> {}, executor);
   }
 
   private void applyNextSnapshot() {
@@ -161,9 +172,7 @@ public final class ConsulApi implements AutoCloseable {
   /** Returns the headers of every response that has an index. */
   public static Map<String, String> headers(long index) {
     return Map.of(
-        "X-Consul-Index", Long.toString(index),
-        "X-Consul-KnownLeader", "true",
-        "X-Consul-LastContact", "0");
+        "X-Consul-Index", Long.toString(index), "X-Consul-KnownLeader", "true", LAST_CONTACT, "0");
   }
 
   /** Wakes all blocking queries and shuts down the executor. */

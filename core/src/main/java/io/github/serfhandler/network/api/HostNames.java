@@ -66,7 +66,7 @@ final class HostNames implements AutoCloseable {
   private final UserQueues refreshes = new UserQueues("host-names", user -> 1, Integer.MAX_VALUE);
 
   private volatile boolean isClosed;
-  private final WorkerThread refreshThread = new WorkerThread();
+  private final WorkerThread refreshThread = WorkerThread.shared();
 
   /** The last address that was refused for each service, by service ID. */
   private final Map<String, InetAddress> refused = new ConcurrentHashMap<>();

@@ -6,7 +6,6 @@ import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.NameRules;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -20,6 +19,7 @@ import io.github.serfhandler.service.definition.ServiceDefinitions;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.service.registry.ServiceState;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.http.HttpException;
 import io.github.serfhandler.util.http.HttpServer;
 import io.github.serfhandler.util.http.RequestHandler;
@@ -60,6 +60,18 @@ public final class RegistrationApi implements AutoCloseable {
   /** The interval at which a blocking query polls its service for changes. */
   private static final long POLL_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** How long a request waits until its change is saved. A slow disk can need several seconds. */
+  private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(30);
+
+  /**
+   * How long a status report waits until it is saved. It then succeeds anyway, because a client
+   * that waits sends no further report, and its check would expire.
+   */
+  private static final Duration REPORT_TIMEOUT = Duration.ofMillis(500);
+
+  /** How long a request waits until DNS and the API show its change. */
+  private static final Duration SERVE_TIMEOUT = Duration.ofSeconds(1);
+
   /** The warnings about registrations that have already been logged. */
   private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
@@ -68,6 +80,8 @@ public final class RegistrationApi implements AutoCloseable {
   private final LocalResponses answers;
   private final HostNames names;
   private final System.Logger log;
+  private volatile Supplier<CompletionStage<?>> served =
+      () -> CompletableFuture.completedFuture(null);
 
   /**
    * Creates the API.
@@ -94,6 +108,15 @@ public final class RegistrationApi implements AutoCloseable {
     this.openAccess = new AnonymousAccessPolicy(services, snapshot, addresses);
     this.answers = new LocalResponses(services, snapshot);
     this.names = new HostNames(services, snapshot, openAccess, resolver);
+  }
+
+  /**
+   * Makes each change wait until this node serves it.
+   *
+   * @param next returns a stage that completes when DNS and the API show all changes so far
+   */
+  public void awaitServing(Supplier<CompletionStage<?>> next) {
+    served = next;
   }
 
   /** Adds the endpoints to a server. Only local clients may make changes. */
@@ -127,14 +150,18 @@ public final class RegistrationApi implements AutoCloseable {
   public void addChangesTo(Routes server) {
     server.route("PUT", "/v1/agent/service/register", checked(this::register));
     server.route("PUT", "/v1/agent/service/deregister/", change(this::deregister));
-    server.route("PUT", "/v1/agent/service/maintenance/", change(this::setServiceMaintenance));
-    server.route("PUT", "/v1/agent/maintenance", change(this::setNodeMaintenance));
+    server.route(
+        "PUT",
+        "/v1/agent/service/maintenance/",
+        afterLoadingDrains(change(this::setServiceMaintenance)));
+    server.route(
+        "PUT", "/v1/agent/maintenance", afterLoadingDrains(change(this::setNodeMaintenance)));
     server.route("PUT", "/v1/agent/check/register", change(this::registerCheck));
     server.route("PUT", "/v1/agent/check/deregister/", change(this::removeCheck));
     server.route("PUT", "/v1/agent/check/pass/", report(HealthStatus.PASSING));
     server.route("PUT", "/v1/agent/check/warn/", report(HealthStatus.WARNING));
     server.route("PUT", "/v1/agent/check/fail/", report(HealthStatus.CRITICAL));
-    server.route("PUT", "/v1/agent/check/update/", change(this::update));
+    server.route("PUT", "/v1/agent/check/update/", report(this::update));
   }
 
   /** Signals that the server is listening, so that services can report their health. */
@@ -149,14 +176,39 @@ public final class RegistrationApi implements AutoCloseable {
 
   private RequestHandler change(Change change) {
     return checked(
-        request -> {
-          requireLocal(request);
-          // Hold the lock so that the access check still holds when the change is applied.
-          synchronized (openAccess) {
-            change.apply(request);
-          }
-          return done().now();
-        });
+        request -> apply(request, change, SAVE_TIMEOUT).thenApply(RegistrationApi::done));
+  }
+
+  private RequestHandler report(Change change) {
+    return checked(
+        request ->
+            apply(request, change, DiskAccess.stalled().isEmpty() ? REPORT_TIMEOUT : Duration.ZERO)
+                .thenApply(unsaved -> done(unsaved.equals(LocalServices.STALLED) ? "" : unsaved)));
+  }
+
+  private RequestHandler afterLoadingDrains(RequestHandler handler) {
+    return request ->
+        services.drainer().loadChanges().thenCompose(loaded -> handler.handle(request));
+  }
+
+  private CompletionStage<String> apply(ServerRequest request, Change change, Duration timeout) {
+    requireLocal(request);
+    // Hold the lock so that the access check still holds when the change is applied.
+    synchronized (openAccess) {
+      return whenServed(services.saving(() -> change.apply(request), timeout));
+    }
+  }
+
+  /** Publishes a change, and delays the result of saving it until this node serves the change. */
+  private CompletionStage<String> whenServed(CompletableFuture<String> saved) {
+    services.publish();
+    CompletableFuture<?> shown = served.get().toCompletableFuture();
+    return shown.isDone()
+        ? saved
+        : shown
+            .handle((done, error) -> true)
+            .completeOnTimeout(false, SERVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .thenCompose(isShown -> saved);
   }
 
   private static void requireLocal(ServerRequest request) {
@@ -179,12 +231,14 @@ public final class RegistrationApi implements AutoCloseable {
       throw new HttpException(403, String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
       throw new HttpException(400, String.valueOf(e.getMessage()));
-    } catch (StoreException e) {
-      throw new HttpException(500, String.valueOf(e.getMessage()));
     }
   }
 
-  private static ServerResponse done() {
+  /** Returns the response to a change, given the reason why it is not saved. */
+  private static ServerResponse done(String unsaved) {
+    if (!unsaved.isEmpty()) {
+      throw new HttpException(500, unsaved);
+    }
     return ServerResponse.of(JSON, new byte[0]);
   }
 
@@ -254,21 +308,23 @@ public final class RegistrationApi implements AutoCloseable {
     boolean isReplacing = CatalogQuery.flag(request, "replace-existing-checks");
     return names
         .resolveAddress(host, by(request))
-        .thenApply(
+        .thenCompose(
             resolved ->
                 withHttpErrors(
                     () -> {
                       RegistrationBody body = RegistrationBody.of(request.body());
-                      register(request.sender(), body, product, resolved, isReplacing);
+                      CompletableFuture<String> saved =
+                          register(request.sender(), body, product, resolved, isReplacing);
+                      CompletionStage<String> result = whenServed(saved);
                       reportUnknown(request, /* isCheck= */ false);
                       if (!host.isEmpty() && Addresses.parse(host) == null) {
                         names.startRefreshing();
                       }
-                      return done();
+                      return result.thenApply(RegistrationApi::done);
                     }));
   }
 
-  private void register(
+  private CompletableFuture<String> register(
       Sender sender,
       RegistrationBody body,
       String product,
@@ -286,7 +342,9 @@ public final class RegistrationApi implements AutoCloseable {
       if (!sender.allowed()) {
         openAccess.requireOwn(service);
       }
-      services.registrar().register(service, owner(sender));
+      CompletableFuture<String> saved =
+          services.saving(
+              () -> services.registrar().register(service, owner(sender)), SAVE_TIMEOUT);
       if (service.details().isUnresolved()) {
         warnOnce(
             "%s will not be announced until its Address %s can be resolved"
@@ -299,6 +357,7 @@ public final class RegistrationApi implements AutoCloseable {
             "%s is named %s in files, tags and commands, where a name must have 1 to 63 characters from A-Z a-z 0-9 . _ -"
                 .formatted(SafeText.quote(service.registeredName()), service.name()));
       }
+      return saved;
     }
   }
 
@@ -373,7 +432,7 @@ public final class RegistrationApi implements AutoCloseable {
   }
 
   private RequestHandler report(HealthStatus status) {
-    return change(request -> report(request, status, request.parameter("note").orElse("")));
+    return report(request -> report(request, status, request.parameter("note").orElse("")));
   }
 
   private void report(ServerRequest request, HealthStatus status, String output) {

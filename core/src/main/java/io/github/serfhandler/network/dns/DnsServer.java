@@ -21,6 +21,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -61,8 +62,7 @@ public final class DnsServer implements AutoCloseable {
   private volatile Consumer<String> asked = service -> {};
 
   /** A new snapshot, from which the next query builds the zone. */
-  @GuardedBy("this")
-  private @Nullable Snapshot next;
+  private final AtomicReference<@Nullable Snapshot> next = new AtomicReference<>();
 
   @GuardedBy("this")
   private @Nullable Snapshot shown;
@@ -124,9 +124,9 @@ public final class DnsServer implements AutoCloseable {
     asked = listener;
   }
 
-  /** Starts serving a new snapshot. */
-  public synchronized void updateSnapshot(Snapshot snapshot) {
-    next = snapshot;
+  /** Starts serving a new snapshot. Does not wait for a zone that is being built. */
+  public void updateSnapshot(Snapshot snapshot) {
+    next.set(snapshot);
   }
 
   private void serveUdp() {
@@ -157,8 +157,7 @@ public final class DnsServer implements AutoCloseable {
 
   /** Returns the records of the latest snapshot; null before the first one. */
   private synchronized @Nullable DnsZone zone() {
-    Snapshot snapshot = next;
-    next = null;
+    Snapshot snapshot = next.getAndSet(null);
     if (snapshot != null && !snapshot.equals(shown)) {
       // Record the snapshot first, so that a failure to build the zone occurs only once per
       // snapshot.

@@ -45,6 +45,7 @@ public final class Metrics implements SnapshotListener {
   private final Map<String, Consumer<MetricSink>> sources = new ConcurrentSkipListMap<>();
   private volatile long heartbeatAt;
   private volatile @Nullable Last last;
+  private volatile @Nullable Snapshot latest;
   private volatile boolean reachable;
   private final AtomicLong losses = new AtomicLong();
   private final AtomicLong updates = new AtomicLong();
@@ -79,22 +80,19 @@ public final class Metrics implements SnapshotListener {
     sources.put(name, source);
   }
 
-  /** Records a heartbeat of the thread that polls the Serf agent. */
+  /** Records that no part of the daemon hangs. */
   public void heartbeat() {
     heartbeatAt = nanoTime.getAsLong();
   }
 
-  /**
-   * Returns whether the thread that polls the Serf agent has sent a heartbeat within the last 5
-   * minutes.
-   */
+  /** Returns whether there was a heartbeat within the last 5 minutes. */
   boolean isLive() {
     return nanoTime.getAsLong() - heartbeatAt < MAX_PAUSE.toNanos();
   }
 
   /** Returns the latest snapshot; empty before the Serf agent's first response. */
   Optional<Snapshot> snapshot() {
-    return Optional.ofNullable(last).map(one -> one.result().snapshot());
+    return Optional.ofNullable(latest);
   }
 
   @Override
@@ -109,9 +107,19 @@ public final class Metrics implements SnapshotListener {
   }
 
   @Override
+  public void read(Snapshot snapshot) {
+    latest = snapshot;
+    reachable = true;
+  }
+
+  @Override
+  public void readDuringOutage(Snapshot snapshot) {
+    latest = snapshot;
+  }
+
+  @Override
   public void passed(PassResult result) {
     last = new Last(result, clock.instant());
-    reachable = true;
     updates.addAndGet(result.updated().size());
     retained.addAndGet(result.retained().size());
   }

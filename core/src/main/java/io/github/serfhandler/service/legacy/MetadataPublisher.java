@@ -90,7 +90,7 @@ public final class MetadataPublisher implements SnapshotListener, AutoCloseable 
   private final Clock clock;
   private final DoubleSupplier random;
   private final System.Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private volatile Snapshot snapshot = Snapshot.of(View.EMPTY);
   private volatile @Nullable PublishedMetadata known;
   private volatile SortedMap<String, RecordedService> recorded = new TreeMap<>();

@@ -33,14 +33,16 @@ import org.jspecify.annotations.Nullable;
  * registered application. Without an API token any local user can register, and such a registration
  * must not affect the services of other owners.
  */
-final class AnnouncedTags {
+final class AnnouncedTags implements RegistryWriter.Part {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   private final Registrations registrations;
   private final UnaryOperator<Node> recorded;
 
   private ManagedTags own = ManagedTags.NONE;
+  private final RegistryWriter writer;
   private @Nullable StateFile file;
+  private boolean isUnsaved;
 
   /** The services in the tags that were last read or set; null until then. */
   private @Nullable List<ServiceRegistration> announced;
@@ -64,7 +66,8 @@ final class AnnouncedTags {
    *
    * @param recorded adds to a node the services that do not fit into its tags
    */
-  AnnouncedTags(Registrations registrations, UnaryOperator<Node> recorded) {
+  AnnouncedTags(Registrations registrations, UnaryOperator<Node> recorded, RegistryWriter writer) {
+    this.writer = writer;
     this.registrations = registrations;
     this.recorded = recorded;
   }
@@ -83,18 +86,22 @@ final class AnnouncedTags {
     }
   }
 
-  /** Retries a failed write and syncs the file to disk. */
-  void retry() {
-    if (file != null) {
-      file.retry();
+  /** Writes a change without fsync, because a tag update waits for it. The next write syncs it. */
+  @Override
+  public Runnable prepareWrite() {
+    StateFile target = file;
+    ManagedTags state = own;
+    boolean isChanged = isUnsaved;
+    isUnsaved = false;
+    if (target == null) {
+      return () -> {};
     }
+    return isChanged ? () -> target.writeUnsynced(state.json().indented() + "\n") : target::retry;
   }
 
   private void save() {
-    if (file != null) {
-      // Tag updates do not wait for the disk; see retry().
-      file.writeUnsynced(own.json().indented() + "\n");
-    }
+    isUnsaved = true;
+    writer.changed(this);
   }
 
   private void keep(ManagedTags next) {

@@ -325,7 +325,7 @@ final class CheckScheduler {
       }
     }
     if (hasExpired) {
-      services.reports.trySave(service);
+      services.reports.save(service);
     }
     return isChanged;
   }

@@ -46,6 +46,10 @@ public record DrainRequest(
       List<String> downByHand,
       String unsaved,
       List<String> awaited) {
+    Outcome withUnsaved(String reason) {
+      return new Outcome(service, isNodeDrained, changed, downByHand, reason, awaited);
+    }
+
     /** Serializes this outcome for the daemon's response. */
     public JsonObject json() {
       return JsonObject.builder()

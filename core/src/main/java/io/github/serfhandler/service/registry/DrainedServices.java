@@ -168,4 +168,19 @@ public record DrainedServices(Map<String, Drain> drains) {
         .map(Map.Entry::getKey)
         .toList();
   }
+
+  /** Returns these drains with the changes that lead from one other set of drains to another. */
+  DrainedServices withChanges(DrainedServices from, DrainedServices to) {
+    Map<String, Drain> merged = new TreeMap<>(drains);
+    from.drains.keySet().stream()
+        .filter(entry -> !to.drains.containsKey(entry))
+        .forEach(merged::remove);
+    to.drains.forEach(
+        (entry, drain) -> {
+          if (!drain.equals(from.drains.get(entry))) {
+            merged.put(entry, drain);
+          }
+        });
+    return new DrainedServices(merged);
+  }
 }

@@ -2,12 +2,12 @@ package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.service.definition.LocalService;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.DrainRequest.Outcome;
 import io.github.serfhandler.service.tags.ServiceTags;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,12 +15,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drains and undrains {@link LocalServices} for the commands and for the maintenance mode of the
  * HTTP API. This class authorizes the changes, and {@link Drains} stores them. Thread-safe.
  */
 public final class Drainer {
+  /** Leaves a command time for its response. A healthy disk needs a few milliseconds. */
+  private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final Duration LOAD_TIMEOUT = Duration.ofMillis(200);
+
   /** Also the lock that guards all other fields. */
   private final LocalServices services;
 
@@ -29,13 +39,16 @@ public final class Drainer {
   private final AnnouncedTags tags;
   private final Announcer announcer;
   private final DrainTargetResolver targets;
+  private final RegistryWriter writer;
 
   Drainer(
       LocalServices services,
       Registrations registrations,
       Drains drains,
       AnnouncedTags tags,
-      Announcer announcer) {
+      Announcer announcer,
+      RegistryWriter writer) {
+    this.writer = writer;
     this.services = services;
     this.registrations = registrations;
     this.drains = drains;
@@ -45,54 +58,90 @@ public final class Drainer {
   }
 
   /**
-   * Executes a request of the command {@code drain} or {@code undrain}.
+   * Loads the drains that a command has just written to the file, so that a request can end them.
+   * The result completes within a moment even if the disk is stalled.
+   */
+  public CompletableFuture<@Nullable Void> loadChanges() {
+    return writer.isBusy()
+        ? CompletableFuture.completedFuture(null)
+        : writer
+            .saving(() -> writer.changed(drains))
+            .completeOnTimeout(null, LOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .exceptionally(unsaved -> null);
+  }
+
+  /**
+   * Executes a request of the command {@code drain} or {@code undrain}. A node with a full or
+   * stalled disk can be drained too, and the outcome then says why the change is not saved.
+   *
+   * @param isWanted tested under the lock; if it is false, nothing happens and the result is empty
+   * @return fails with an {@link IllegalArgumentException} if the node does not have the service
+   */
+  public CompletableFuture<Optional<Outcome>> apply(
+      DrainRequest request, BooleanSupplier isWanted) {
+    List<Outcome> outcome = new ArrayList<>(1);
+    Runnable change =
+        () -> {
+          if (isWanted.getAsBoolean()) {
+            outcome.add(execute(request));
+          }
+        };
+    return loadChanges()
+        .thenCompose(loaded -> services.saving(change, SAVE_TIMEOUT))
+        .thenApply(unsaved -> outcome.stream().findAny().map(one -> one.withUnsaved(unsaved)));
+  }
+
+  /**
+   * Executes a request, and waits until it is saved.
    *
    * @throws IllegalArgumentException if the node does not have the service
    */
   public Outcome apply(DrainRequest request) {
-    synchronized (services) {
-      boolean unused = drains.refresh(); // Another command may have changed the file a moment ago.
-      drains.expectRestarts();
-      services.changed();
-      DrainTargetResolver.Target target = targets.resolve(request);
-      String service = target.service();
-      boolean inUse = request.inUse();
-      boolean isNamed = !target.entries().isEmpty();
-      boolean isAll = service.equals(LocalServices.ALL);
-      if (inUse && !isAll && isNodeDrained()) {
-        return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "", List.of());
-      }
-      Map<String, String> before = drained();
-      String unsaved = "";
-      try {
-        if (!inUse) {
-          List<String> added = new ArrayList<>(isNamed ? target.entries() : List.of(service));
-          added.removeIf(entry -> request.keepsReason() && drains.isByOperator(entry));
-          drains.add(added, request.reason(), announcer.report().known(), Owner.OPERATOR);
-        } else if (isNamed) {
-          undrainOnly(target.named(), target.entries());
-        } else if (isAll) {
-          undrainAll();
-        } else {
-          undrain(service);
-        }
-      } catch (StoreException e) { // A node with a full disk must still be drainable.
-        unsaved = String.valueOf(e.getMessage());
-      }
-      Map<String, String> after = drained();
-      Map<String, String> byId = inUse ? before : after;
-      byId.keySet().removeAll((inUse ? after : before).keySet());
-      Set<String> changed = new TreeSet<>(isNamed ? byId.keySet() : byId.values());
-      changed.remove("");
-      List<String> byHand = inUse ? announcer.report().downByHand() : List.of();
-      return new Outcome(
-          service,
-          /* isNodeDrained= */ false,
-          List.copyOf(changed),
-          byHand.stream().filter(one -> isAll || ServiceTags.matches(one, service)).toList(),
-          unsaved,
-          isNamed ? awaited(target.named(), inUse) : List.of(service));
+    try {
+      return apply(request, () -> true).join().orElseThrow();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
+  }
+
+  private Outcome execute(DrainRequest request) {
+    drains.expectRestarts();
+    services.changed();
+    DrainTargetResolver.Target target = targets.resolve(request);
+    String service = target.service();
+    boolean inUse = request.inUse();
+    boolean isNamed = !target.entries().isEmpty();
+    boolean isAll = service.equals(LocalServices.ALL);
+    if (inUse && !isAll && isNodeDrained()) {
+      return new Outcome(service, /* isNodeDrained= */ true, List.of(), List.of(), "", List.of());
+    }
+    Map<String, String> before = drained();
+
+    if (!inUse) {
+      List<String> added = new ArrayList<>(isNamed ? target.entries() : List.of(service));
+      added.removeIf(entry -> request.keepsReason() && drains.isByOperator(entry));
+      drains.add(added, request.reason(), announcer.report().known(), Owner.OPERATOR);
+    } else if (isNamed) {
+      undrainOnly(target.named(), target.entries());
+    } else if (isAll) {
+      undrainAll();
+    } else {
+      undrain(service);
+    }
+
+    Map<String, String> after = drained();
+    Map<String, String> byId = inUse ? before : after;
+    byId.keySet().removeAll((inUse ? after : before).keySet());
+    Set<String> changed = new TreeSet<>(isNamed ? byId.keySet() : byId.values());
+    changed.remove("");
+    List<String> byHand = inUse ? announcer.report().downByHand() : List.of();
+    return new Outcome(
+        service,
+        /* isNodeDrained= */ false,
+        List.copyOf(changed),
+        byHand.stream().filter(one -> isAll || ServiceTags.matches(one, service)).toList(),
+        /* unsaved= */ "",
+        isNamed ? awaited(target.named(), inUse) : List.of(service));
   }
 
   private void undrainOnly(List<Registration> named, List<String> entries) {

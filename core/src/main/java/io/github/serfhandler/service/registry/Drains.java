@@ -3,14 +3,12 @@ package io.github.serfhandler.service.registry;
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.DrainedServices.Drain;
 import io.github.serfhandler.service.tags.ServiceTags;
-import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
@@ -27,13 +25,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks and persists which local services are drained, since when, and why. Used under the lock of
- * {@link LocalServices}, and safe for concurrent use by several processes.
+ * {@link LocalServices}, except for the action that {@link #prepareWrite} returns. Other processes
+ * may change the file at the same time, because each write applies only the differences since the
+ * last one.
  *
  * <p>A drain of one port follows its service to a new port or address. An undrained service returns
  * to rotation only after its next successful check, because it may have been restarted since the
  * last results.
  */
-final class Drains {
+final class Drains implements RegistryWriter.Part {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   /** Maximum number of drains kept for services that are gone but may return. */
@@ -48,6 +48,15 @@ final class Drains {
   private final Runnable changed;
 
   private DrainedServices drained = DrainedServices.NONE;
+
+  /** The drains at the end of the last write, as far as they were saved. */
+  private DrainedServices saved = DrainedServices.NONE;
+
+  /** Whether this process has made a change, or a command without effect, that is not saved. */
+  private boolean isUnsaved;
+
+  private final Object lock;
+  private final RegistryWriter writer;
   private @Nullable DrainFile file;
   private Instant opened = Instant.MIN;
   private long commandedAt;
@@ -55,13 +64,20 @@ final class Drains {
   /**
    * Creates an empty set of drains.
    *
-   * @param changed called after each change made by this process
+   * @param services the registry, which is notified of each change
    */
-  Drains(Registrations registrations, Clock clock, LongSupplier nanoTime, Runnable changed) {
+  Drains(
+      Registrations registrations,
+      Clock clock,
+      LongSupplier nanoTime,
+      LocalServices services,
+      RegistryWriter writer) {
+    this.lock = services;
+    this.writer = writer;
     this.registrations = registrations;
     this.clock = clock;
     this.nanoTime = nanoTime;
-    this.changed = changed;
+    this.changed = services::changed;
     this.commandedAt = nanoTime.getAsLong();
   }
 
@@ -86,23 +102,13 @@ final class Drains {
         }
       }
       if (!drained.equals(found)) {
-        overwrite(next, "drained services may return to rotation after a restart: ", Level.WARNING);
+        isUnsaved = true;
+        writer.changed(this);
       }
     }
+    saved = found;
     file = next;
     opened = now;
-  }
-
-  /** Overwrites the file with the state of this process, and returns whether that succeeded. */
-  private boolean overwrite(DrainFile to, String otherwise, Level level) {
-    DrainedServices known = drained;
-    try {
-      drained = to.change(known, present -> known);
-      return true;
-    } catch (StoreException e) {
-      LOG.log(level, otherwise + e.getMessage());
-      return false;
-    }
   }
 
   DrainedServices now() {
@@ -251,41 +257,52 @@ final class Drains {
   }
 
   /**
-   * Loads changes made by another process, and returns whether there were any. Also recreates the
-   * file if it was deleted.
+   * Saves the changes of this process, and loads those of other processes. Also recreates the file
+   * if it was deleted.
    */
-  boolean refresh() {
-    if (file == null
-        || (file.isLost()
-            && !overwrite(file, "cannot save the list of drained services: ", Level.DEBUG))) {
-      return false;
-    }
-    Optional<DrainedServices> found = file.changed();
-    if (found.isPresent()) {
-      // The file may be touched without a change: undrain does so after the restart of a service
-      // that was not drained.
-      expectRestarts();
-      set(found.get());
-    }
-    return found.isPresent();
+  @Override
+  public Runnable prepareWrite() {
+    DrainFile target = file;
+    DrainedServices base = saved;
+    DrainedServices own = drained;
+    boolean isChanged = isUnsaved;
+    isUnsaved = false;
+    return target == null ? () -> {} : () -> write(target, base, own, isChanged);
   }
 
-  /**
-   * Changes which services are drained.
-   *
-   * @throws StoreException if the change cannot be saved; it still takes effect in memory
-   */
-  void change(UnaryOperator<DrainedServices> change) {
+  private void write(
+      DrainFile target, DrainedServices base, DrainedServices own, boolean isChanged) {
+    boolean isLost = target.isLost();
+    Optional<DrainedServices> found = isLost ? Optional.empty() : target.changed();
+    DrainedServices present = found.orElse(base);
+    DrainedServices next = present.withChanges(base, own);
     try {
-      boolean unused = refresh(); // Another process may have changed the file.
-      DrainedServices before = drained;
-      set(change.apply(before));
-      if (file != null) {
-        set(file.change(before, change));
+      if (isChanged || isLost || !next.equals(present)) {
+        next = target.change(present, now -> isLost ? own : now.withChanges(base, own));
+        present = next;
       }
     } finally {
-      changed.run();
+      synchronized (lock) {
+        saved = present;
+        if (found.isPresent()) {
+          // The file may be touched without a change: undrain does so after the restart of a
+          // service that was not drained.
+          expectRestarts();
+        }
+        if (found.isPresent() || !next.equals(own)) {
+          set(next.withChanges(own, drained));
+          changed.run();
+        }
+      }
     }
+  }
+
+  /** Changes which services are drained. The change applies even if it cannot be saved. */
+  void change(UnaryOperator<DrainedServices> change) {
+    set(change.apply(drained));
+    isUnsaved = true;
+    writer.changed(this);
+    changed.run();
   }
 
   /**

@@ -19,6 +19,7 @@ import io.github.serfhandler.service.replication.NodeRecords;
 import io.github.serfhandler.service.tags.LocalTags;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.service.tags.TagPlan;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
@@ -26,12 +27,16 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +44,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The registry of this node's services, from the settings and from the HTTP API, with the states of
  * their checks. Thread-safe. Only {@link #announce} blocks on the Serf agent; {@link
- * ServiceMonitor} runs the checks.
+ * ServiceMonitor} runs the checks. While it does, no file is touched under the lock of this class;
+ * see {@link RegistryWriter}.
  *
  * <p>The registry lives as long as the process and survives a reload of the settings. Each part of
  * its state has one owner:
@@ -66,12 +72,17 @@ public final class LocalServices {
    */
   public static final String APPLICATIONS = "*applications";
 
+  /** The result of {@link #saving} if the disk has not responded in time. */
+  public static final String STALLED =
+      "the disk does not respond; the change applies, and is saved as soon as the disk responds";
+
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
 
   private final Clock clock;
   private final LongSupplier nanoTime;
   private final Registrar registrar;
   private final Drainer drainer;
+  private final RegistryWriter writer = new RegistryWriter(this);
 
   @GuardedBy("this")
   private final Registrations registrations;
@@ -103,6 +114,10 @@ public final class LocalServices {
    */
   public record Records(LocalRecord own, NodeRecords copies, BooleanSupplier hasLegacyNodes) {}
 
+  /** The tags in the last snapshot; null before the first. */
+  @GuardedBy("this")
+  private @Nullable ServiceTags seen;
+
   /** Null if services are announced only through the tags. */
   private volatile @Nullable Records records;
 
@@ -132,13 +147,13 @@ public final class LocalServices {
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.requestPasses = new PassLimiter(nanoTime);
-    this.registrations = new Registrations(clock, nanoTime);
-    this.drains = new Drains(registrations, clock, nanoTime, this::changed);
-    this.tags = new AnnouncedTags(registrations, this::withUntagged);
+    this.registrations = new Registrations(clock, nanoTime, writer);
+    this.drains = new Drains(registrations, clock, nanoTime, this, writer);
+    this.tags = new AnnouncedTags(registrations, this::withUntagged, writer);
     this.announcer = new Announcer(registrations, drains, tags, nanoTime);
     this.failOpen = announcer.failOpen;
-    this.registrar = new Registrar(this, registrations, drains, tags, announcer);
-    this.drainer = new Drainer(this, registrations, drains, tags, announcer);
+    this.registrar = new Registrar(this, registrations, drains, tags, announcer, writer);
+    this.drainer = new Drainer(this, registrations, drains, tags, announcer, writer);
   }
 
   /**
@@ -159,7 +174,12 @@ public final class LocalServices {
    * changes there. Does nothing if the directory is already open. If another directory was open,
    * the current state moves to the new one.
    */
-  public synchronized void open(FileStore store, Path confDir) {
+  public void open(FileStore store, Path confDir) {
+    writer.exclusively(() -> load(store, confDir));
+    writer.flush();
+  }
+
+  private synchronized void load(FileStore store, Path confDir) {
     Path old = directory;
     if (confDir.equals(old)) {
       return;
@@ -188,19 +208,86 @@ public final class LocalServices {
 
   /**
    * Reloads the drains if another process has changed them. Also retries failed writes and
-   * recreates deleted files.
+   * recreates deleted files. This waits for the disk, but does not hold the lock meanwhile.
    */
-  public synchronized void refresh() {
-    registrations.retry();
-    tags.retry();
-    if (drains.refresh()) {
-      changed();
+  public void refresh() {
+    Registrations registered;
+    Drains drained;
+    AnnouncedTags announced;
+    synchronized (this) {
+      registrations.reports.retry();
+      registered = registrations;
+      drained = drains;
+      announced = tags;
     }
+    writer.flush(drained, registered, announced);
+  }
+
+  /** Saves all changes so far, and waits for the disk. Failures are logged, and retried later. */
+  public void save() {
+    writer.flush();
+  }
+
+  /**
+   * Applies a change through the {@link #registrar} or the {@link #drainer} at once, and saves it
+   * in the background. Exceptions of the change reach the caller.
+   *
+   * @return completes when the change is saved, with an empty string; or else with the reason why
+   *     it is not, at the latest after the timeout. A stalled disk saves the change when it returns
+   */
+  public CompletableFuture<String> saving(Runnable change, Duration timeout) {
+    CompletableFuture<@Nullable Void> saved = writer.saving(change);
+    return (saved.isDone() ? saved : saved.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS))
+        .handle(
+            (done, error) ->
+                error == null
+                    ? ""
+                    : error instanceof TimeoutException
+                        ? STALLED
+                        : String.valueOf(error.getMessage()));
+  }
+
+  /**
+   * Makes this process the one that runs the checks, and restores the states of the TTL checks.
+   *
+   * @param task runs after a change or, on a large node, after a batch of changes; must not block
+   * @param recordTask runs after each change, so that the monitor calls {@link #record}; must not
+   *     block
+   */
+  void startMonitoring(Runnable task, Runnable recordTask) {
+    writer.exclusively(
+        () -> {
+          synchronized (this) {
+            onChange(task, recordTask);
+            useJournal(true);
+          }
+        });
+    DiskAccess.forbidUnder(this);
   }
 
   /** See {@link RegistrationStore#useJournal}. */
   synchronized void useJournal(boolean isAllowed) {
     registrations.useJournal(isAllowed);
+  }
+
+  /** Saves later changes in the background, without a call of {@link #save}. */
+  public void saveInBackground() {
+    writer.start();
+  }
+
+  /** Saves the last changes, and ends {@link #saveInBackground}. */
+  public void close() {
+    writer.close();
+  }
+
+  /** Ends {@link #startMonitoring}, and merges the journal, which an older release cannot read. */
+  void stopMonitoring() {
+    DiskAccess.allowUnder(this);
+    synchronized (this) {
+      onChange(() -> {}, () -> {});
+      useJournal(false);
+    }
+    writer.flush();
   }
 
   /**
@@ -268,8 +355,12 @@ public final class LocalServices {
    * Returns whether the registry uses this directory and has read the tags, so that it can serve
    * requests for it.
    */
-  public synchronized boolean isCurrentFor(Path confDir) throws IOException {
-    return directory != null && tags.isKnown() && Files.isSameFile(directory, confDir);
+  public boolean isCurrentFor(Path confDir) throws IOException {
+    Path own;
+    synchronized (this) {
+      own = tags.isKnown() ? directory : null;
+    }
+    return own != null && (own.toAbsolutePath().equals(confDir) || Files.isSameFile(own, confDir));
   }
 
   /**
@@ -367,7 +458,7 @@ public final class LocalServices {
     for (Registration one : registrations.checked()) {
       if (!before.contains(one)) {
         announcer.adopt(one);
-        registrations.reports.trySave(one);
+        registrations.reports.save(one);
       }
     }
     drains.moveConfigured(tags.own().services());
@@ -490,6 +581,7 @@ public final class LocalServices {
    * the first call, the tags provide the initial state of checks that have no result.
    */
   public synchronized void adopt(ServiceTags present) {
+    seen = present;
     tags.see(present);
     read(present);
   }
@@ -513,6 +605,20 @@ public final class LocalServices {
   /** See {@link Announcer#record}. */
   synchronized long record() {
     return announcer.record(ownRecord());
+  }
+
+  /**
+   * Updates the service record on the calling thread, so that a client finds its change as soon as
+   * it has the response. On a large node, a series of changes is still handled in batches.
+   */
+  public synchronized void publish() {
+    LocalRecord own = ownRecord();
+    ServiceTags present = seen;
+    if (own != null && !own.exists() && present != null && own.isEnabled()) {
+      TagPlan unused = plan(present); // The first record needs a plan.
+    } else {
+      long unused = record();
+    }
   }
 
   /** Returns whether the service record has changed since the last call. */
@@ -546,7 +652,15 @@ public final class LocalServices {
         client, confDir, this::next, warning -> LOG.log(Level.WARNING, warning));
   }
 
-  /** Returns the tags to set next, after saving the entries that they add and their record. */
+  /** Like {@link #announce}, but without the lock file, whose disk does not respond. */
+  LocalTags.Change announceWithoutLock(SerfClient client) {
+    return LocalTags.changeWithoutLock(client, this::next);
+  }
+
+  /**
+   * Returns the tags to set next, after saving the entries that they add and their record. If the
+   * disk does not respond, the tags go ahead, because some readers depend on them for a failover.
+   */
   ServiceTags next(ServiceTags present) {
     LocalRecord own = ownRecord();
     ServiceTags next;
@@ -554,8 +668,13 @@ public final class LocalServices {
       read(present);
       next = announcer.next(present, own, hasLegacyNodes());
     }
-    if (own != null) {
-      own.flush(); // A command that sees the new tags must find the record that they name.
+    try {
+      // A command that sees the new tags must find the record that they name.
+      if (writer.awaitBriefly() && own != null) {
+        own.flush();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // The request to the Serf agent then fails.
     }
     return next;
   }

@@ -1,7 +1,6 @@
 package io.github.serfhandler.service.registry;
 
 import io.github.serfhandler.client.SafeText;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.problem.Incident;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.service.check.CheckResult;
@@ -30,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>This class authorizes each request and decides which registration is evicted when a limit is
  * reached. Invalid calls throw an {@link IllegalArgumentException} with a one-line message for the
  * user.
+ *
+ * <p>No method waits for the disk. To learn when a change is saved, make the call within {@link
+ * LocalServices#saving}. A registration that then cannot be saved is undone.
  */
 public final class Registrar {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
@@ -41,13 +43,16 @@ public final class Registrar {
   private final Drains drains;
   private final AnnouncedTags tags;
   private final Announcer announcer;
+  private final RegistryWriter writer;
 
   Registrar(
       LocalServices services,
       Registrations registrations,
       Drains drains,
       AnnouncedTags tags,
-      Announcer announcer) {
+      Announcer announcer,
+      RegistryWriter writer) {
+    this.writer = writer;
     this.services = services;
     this.registrations = registrations;
     this.drains = drains;
@@ -71,8 +76,6 @@ public final class Registrar {
    *     such a service are not signed, and its checks cannot take another owner's instance at the
    *     same endpoint out of rotation
    * @throws NotAllowedException if the service would replace one of another user
-   * @throws StoreException if the registration cannot be saved; nothing has changed then, unless
-   *     only the states of its TTL checks could not be saved
    */
   public void register(LocalService service, Owner by) {
     synchronized (services) {
@@ -114,6 +117,25 @@ public final class Registrar {
       }
       services.changedByRequest();
       registrations.reports.save(added);
+      if (writer.isAwaited()) {
+        registrations.unlessSaved(() -> revert(added, replaced, old));
+      }
+    }
+  }
+
+  /**
+   * Undoes a registration that could not be saved.
+   *
+   * @param announced the announced registration with the same ID that it has replaced
+   */
+  private void revert(
+      Registration added, List<Registration> replaced, Optional<Registration> announced) {
+    synchronized (services) {
+      if (registrations.revert(added, replaced)) {
+        announced.ifPresent(before -> drains.move(added.endpoint(), before));
+        replaced.forEach(before -> drains.rename(added, before));
+        services.changed();
+      }
     }
   }
 
@@ -174,16 +196,11 @@ public final class Registrar {
     }
   }
 
-  /** Removes the service of a container, even if that cannot be saved now. */
+  /** Removes the service of a container. Returns false if there is none with this ID. */
   public boolean deregisterContainer(String id) {
     synchronized (services) {
       Registration found = registrations.find(id);
-      try {
-        return found != null && found.isContainer() && remove(id);
-      } catch (StoreException e) {
-        LOG.log(Level.WARNING, "cannot save the drain of " + found + ": " + e.getMessage());
-        return true;
-      }
+      return found != null && found.isContainer() && remove(id);
     }
   }
 
@@ -381,8 +398,6 @@ public final class Registrar {
    * service is unknown.
    *
    * @throws NotAllowedException if another user registered the service
-   * @throws StoreException if the service was removed but the change cannot be saved, so that a
-   *     daemon restart would restore it
    */
   public boolean deregister(String id, Owner by) {
     synchronized (services) {
@@ -396,10 +411,7 @@ public final class Registrar {
     }
   }
 
-  /**
-   * Removes a service when no client is waiting for the result. A failed write is retried later.
-   * Returns false if the service is unknown.
-   */
+  /** Removes a service, and returns false if it is unknown. */
   boolean remove(String id) {
     synchronized (services) {
       boolean isAnnounced = tags.announced(id).isPresent();
@@ -499,7 +511,6 @@ public final class Registrar {
    *
    * @throws NotAllowedException if the check belongs to another user, or another user reports for
    *     it
-   * @throws StoreException if the report applies but cannot be saved
    */
   public boolean report(String checkId, HealthStatus status, String output, Owner by) {
     synchronized (services) {

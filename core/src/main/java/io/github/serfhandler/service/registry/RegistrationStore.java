@@ -5,7 +5,6 @@ import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.JournaledFile;
 import io.github.serfhandler.files.StateFile;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
 import io.github.serfhandler.json.JsonObject;
@@ -17,10 +16,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Saves the registrations of the HTTP API in a configuration directory. Used under the lock of
- * {@link LocalServices}.
+ * {@link LocalServices}, except for the action that {@link #prepareWrite} returns.
  *
  * <p>A change in the journal is {@code {"remove": [IDs], "put": ENTRY}}, where the entry is
  * optional and has the format of the {@link RegistrationFile}. Older releases do not read the
@@ -35,13 +35,34 @@ final class RegistrationStore {
   /** The file in {@link StateFile#FOLDER} that stores the services registered through the API. */
   static final String FILE = NAME + ".json";
 
+  /** While the disk is stalled, more changes than these are saved by replacing the file. */
+  private static final int MAX_CHANGES = 1000;
+
+  /** One line of the journal. */
+  private record Change(List<String> removed, @Nullable Registration added) {
+    JsonObject json() {
+      JsonObject json = JsonObject.builder().put(REMOVE, JsonArray.ofTexts(removed)).build();
+      return added == null ? json : json.with(PUT, JsonValue.parse(added.text()));
+    }
+  }
+
   private final RegistrationIndex services;
   private final JournaledFile file;
 
   /** Node checks have their own file because older releases would mistake them for a service. */
   private final StateFile nodeFile;
 
+  /** Whether changes may be appended to the journal. */
   private boolean usesJournal;
+
+  /** The changes since the last write; null if the next write has to replace the file. */
+  private @Nullable List<Change> changes = new ArrayList<>();
+
+  /** Whether the next write must leave the current registrations on disk, even without a change. */
+  private boolean isRequired;
+
+  private boolean isInvalid;
+  private boolean hasNodeChanges;
 
   RegistrationStore(RegistrationIndex services, FileStore store, Path confDir) {
     this.services = services;
@@ -87,93 +108,126 @@ final class RegistrationStore {
     return List.copyOf(byId.values());
   }
 
-  /** Sets whether changes may be appended to the journal. If not, the journal is merged now. */
+  /** Sets whether changes may be appended to the journal. If not, the next write merges it. */
   void useJournal(boolean isAllowed) {
     usesJournal = isAllowed;
-    if (!isAllowed) {
-      file.compact(this::text);
-    }
   }
 
-  /**
-   * Saves a registration before it is added to the index.
-   *
-   * @param length the total length of the entries afterwards
-   * @throws StoreException if it cannot be saved
-   */
-  void add(Registration added, List<Registration> replaced, long length) {
+  /** Notes a registration before it is added to the index. */
+  void add(Registration added, List<Registration> replaced) {
     List<String> removed =
         replaced.stream().map(Registration::id).filter(id -> !id.equals(added.id())).toList();
-    if (added.isNode) {
-      nodeFile.writeOrThrow(textWith(services.nodes(), added, removed));
-      return;
-    }
     Registration old = services.find(added.id());
-    boolean isSame = old != null && removed.isEmpty() && old.text().equals(added.text());
-    if (isSame && file.isSaved()) {
-      return;
-    }
-    if (!append(removal(removed).with(PUT, JsonValue.parse(added.text())), length)) {
-      file.write(textWith(services.services(), added, removed));
+    if (added.isNode) {
+      hasNodeChanges = true;
+    } else if (old != null && removed.isEmpty() && old.text().equals(added.text())) {
+      isRequired = true;
+    } else {
+      note(new Change(removed, added));
     }
   }
 
-  /** Saves the removal of a registration from the index. A failed write is retried later. */
+  /** Notes the removal of a registration from the index. */
   void removed(Registration one) {
     if (one.isNode) {
-      nodeFile.write(text(services.nodes()));
-    } else if (!append(removal(List.of(one.id())), services.length())) {
-      file.tryWrite(text());
+      hasNodeChanges = true;
+    } else {
+      note(new Change(List.of(one.id()), null));
     }
   }
 
-  private boolean append(JsonObject change, long length) {
-    return usesJournal && file.append(change, length);
+  private void note(Change change) {
+    if (changes != null && changes.size() < MAX_CHANGES) {
+      changes.add(change);
+    } else {
+      changes = null;
+    }
   }
 
-  private static JsonObject removal(List<String> ids) {
-    return JsonObject.builder().put(REMOVE, JsonArray.ofTexts(ids)).build();
-  }
-
-  /** Saves all registrations. A failed write is retried later. */
+  /** Makes the next write replace the files. */
   void saveAll() {
-    file.tryWrite(text());
-    nodeFile.write(text(services.nodes()));
+    changes = null;
+    hasNodeChanges = true;
   }
 
   /** Notes a change of the index that need not be saved before the next one. */
   void invalidate() {
-    file.invalidate();
+    isInvalid = true;
+  }
+
+  /** Makes the next write ensure that the files hold the current registrations. */
+  void requireSaved() {
+    isRequired = true;
+    hasNodeChanges = true;
+  }
+
+  /** See {@link RegistryWriter.Part#prepareWrite}. The action also retries failed writes. */
+  Runnable prepareWrite() {
+    Write write =
+        new Write(
+            services.services(),
+            hasNodeChanges ? services.nodes() : null,
+            changes,
+            services.length(),
+            usesJournal,
+            isRequired,
+            isInvalid);
+    changes = new ArrayList<>();
+    isRequired = false;
+    isInvalid = false;
+    hasNodeChanges = false;
+    return () -> write(write);
   }
 
   /**
-   * Ensures that the files hold the current registrations.
+   * The state to save. Immutable.
    *
-   * @throws StoreException if a file cannot be written
+   * @param nodes the node checks; null if they are unchanged
+   * @param length the total length of the entries
    */
-  void requireSaved() {
-    if (!file.isSaved()) {
-      file.write(text());
+  private record Write(
+      List<Registration> all,
+      @Nullable List<Registration> nodes,
+      @Nullable List<Change> changes,
+      long length,
+      boolean usesJournal,
+      boolean isRequired,
+      boolean isInvalid) {}
+
+  private void write(Write next) {
+    if (next.isInvalid) {
+      file.invalidate();
     }
-    nodeFile.writeOrThrow(text(services.nodes()));
+    try {
+      writeServices(next);
+    } finally {
+      writeNodes(next.nodes);
+    }
   }
 
-  /** Retries failed writes. */
-  void retry() {
-    file.retry(this::text);
-    nodeFile.retry();
+  private void writeServices(Write next) {
+    List<Change> noted = next.changes;
+    boolean isSaved =
+        noted != null
+            && (noted.isEmpty()
+                ? !next.isRequired || file.isSaved()
+                : next.usesJournal
+                    && file.append(noted.stream().map(Change::json).toList(), next.length));
+    if (!isSaved) {
+      file.write(text(next.all));
+    } else if (next.usesJournal) {
+      file.retry(() -> text(next.all));
+    } else {
+      file.compact(() -> text(next.all));
+    }
   }
 
-  private String text() {
-    return text(services.services());
-  }
-
-  private static String textWith(List<Registration> all, Registration added, List<String> removed) {
-    Map<String, Registration> next = new LinkedHashMap<>();
-    all.forEach(one -> next.put(one.id(), one));
-    removed.forEach(next::remove);
-    next.put(added.id(), added);
-    return text(next.values());
+  private void writeNodes(@Nullable List<Registration> nodes) {
+    if (nodes == null) {
+      nodeFile.retry();
+    } else {
+      nodeFile.writeOrThrow(text(nodes));
+    }
   }
 
   private static String text(Collection<Registration> all) {

@@ -15,9 +15,11 @@ import io.github.serfhandler.service.tags.ServiceTags;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -52,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A service without a product belongs to the node's first product. It stays in that product as
  * long as the node has it, even if another product becomes the first.
  */
-final class Registrations {
+final class Registrations implements RegistryWriter.Part {
   private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
   private static final int MAX_SERVICES = 1000;
   private static final int NEARLY_FULL = 900;
@@ -69,7 +71,6 @@ final class Registrations {
    */
   private static final int MAX_LENGTH = 4 * 1024 * 1024;
 
-  /** The services. A registration is added only after it has been saved. */
   private final RegistrationIndex services = new RegistrationIndex();
 
   /** The states of the checks. */
@@ -89,9 +90,15 @@ final class Registrations {
   /** Null until a directory is opened. */
   private @Nullable RegistrationStore saved;
 
-  Registrations(Clock clock, LongSupplier nanoTime) {
+  /** What undoes each registration since the last write if that cannot be saved, newest first. */
+  private Deque<Runnable> undo = new ArrayDeque<>();
+
+  private final RegistryWriter writer;
+
+  Registrations(Clock clock, LongSupplier nanoTime, RegistryWriter writer) {
+    this.writer = writer;
     this.checks = new CheckScheduler(this, clock, nanoTime);
-    this.reports = new SavedReports(this, clock, nanoTime);
+    this.reports = new SavedReports(this, clock, nanoTime, writer);
   }
 
   /**
@@ -106,15 +113,53 @@ final class Registrations {
       next.read().forEach(this::restore);
     } else {
       // This process has switched directories, so its state is newer than the files.
-      next.saveAll();
+      save(RegistrationStore::saveAll);
     }
     reports.open(store, confDir);
   }
 
-  /** Retries failed writes. */
-  void retry() {
-    save(RegistrationStore::retry);
-    reports.retry();
+  @Override
+  public Runnable prepareWrite() {
+    Runnable write = saved == null ? () -> {} : saved.prepareWrite();
+    Deque<Runnable> unsaved = undo;
+    undo = new ArrayDeque<>();
+    return () -> {
+      try {
+        write.run();
+      } catch (StoreException e) {
+        unsaved.forEach(Runnable::run);
+        throw e;
+      }
+    };
+  }
+
+  /** Sets what happens, without the registry's lock, if the last registration cannot be saved. */
+  void unlessSaved(Runnable action) {
+    undo.addFirst(action);
+    if (undo.size() > MAX_SERVICES) {
+      undo.removeLast(); // The disk is stalled, and that client has stopped waiting.
+    }
+  }
+
+  /**
+   * Replaces a registration with those that it has replaced. Returns false if it has itself been
+   * replaced or removed since.
+   */
+  boolean revert(Registration added, List<Registration> replaced) {
+    Registration current = services.find(added.id());
+    if (current == null || !current.entry.equals(added.entry)) {
+      return false;
+    }
+    services.remove(added.id());
+    reports.delete(added.id());
+    for (Registration old : replaced) {
+      if (services.find(old.id()) == null) {
+        services.put(old);
+        reports.save(old);
+      }
+    }
+    save(RegistrationStore::saveAll);
+    return true;
   }
 
   /** See {@link RegistrationStore#useJournal}. */
@@ -125,15 +170,11 @@ final class Registrations {
   private void save(Consumer<RegistrationStore> action) {
     if (saved != null) {
       action.accept(saved);
+      writer.changed(this);
     }
   }
 
-  /**
-   * Ensures that the file holds the current services, so that a restart cannot restore a removed
-   * one.
-   *
-   * @throws StoreException if the file cannot be written
-   */
+  /** Makes the next write ensure that a restart cannot restore a removed service. */
   void requireSaved() {
     save(RegistrationStore::requireSaved);
   }
@@ -474,7 +515,6 @@ final class Registrations {
    * @param isUnverified whether the node's products are not known yet
    * @throws IllegalArgumentException if there are too many services, or the ID belongs to a
    *     configured service
-   * @throws StoreException if the registration cannot be saved; nothing has changed then
    */
   Registration register(LocalService service, Owner by, boolean isUnverified) {
     requireChangeable(service.id(), "change");
@@ -488,7 +528,7 @@ final class Registrations {
     Registration added = create(entry, old, /* isRestored= */ false);
     long length = services.length() - RegistrationIndex.length(replaced) + added.text().length();
     requireSpace(length);
-    save(store -> store.add(added, replaced, length));
+    save(store -> store.add(added, replaced));
     services.put(added);
     for (Registration one : replaced) {
       if (!one.id().equals(service.id())) {

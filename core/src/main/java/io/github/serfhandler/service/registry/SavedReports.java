@@ -14,6 +14,7 @@ import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.CheckTracker;
 import io.github.serfhandler.service.check.HealthStatus;
+import io.github.serfhandler.util.BootId;
 import io.github.serfhandler.util.Sha256;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -28,27 +29,31 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the states of TTL checks on disk, so that a report which the API has acknowledged survives
- * a crash of this process. Used under the lock of {@link LocalServices}.
+ * a crash of this process. Used under the lock of {@link LocalServices}, except for the action that
+ * {@link #prepareWrite} returns.
  *
  * <p>Each service with TTL checks has one small file, so the cost of a report does not depend on
  * the number of services. A report that changes nothing only sets the modification time of that
  * file, at most once a second. The next process restores a failure regardless of its age, and a
  * success if the last report is within the TTL.
  *
- * <p>Writes do not wait for the disk, because no state applies after a reboot.
+ * <p>The files are not synced, because no state applies after a reboot.
  */
-final class SavedReports {
+final class SavedReports implements RegistryWriter.Part {
   /** The directory of the files, in {@link StateFile#FOLDER}. */
   static final String DIRECTORY = "ttl-checks";
 
@@ -72,16 +77,32 @@ final class SavedReports {
   /** The content of a file, and when its modification time was set, as of {@link #nanoTime}. */
   private record Saved(List<Report> reports, long at) {}
 
+  /**
+   * A change of a file.
+   *
+   * @param reports the content; empty to delete the file
+   * @param isSame whether the file should have this content already
+   */
+  private record Write(List<Report> reports, boolean isSame, Instant time) {}
+
   private final Registrations registrations;
   private final Clock clock;
   private final LongSupplier nanoTime;
-  private final String boot = ServiceStatusFile.bootId();
+  private final String boot = BootId.current();
 
-  /** What this process has written, by service ID. */
+  /** What this process has written or is about to write, by service ID. */
   private final Map<String, Saved> saved = new HashMap<>();
 
   /** Why the state of a service is not on disk, by service ID. */
-  private final Map<String, String> failures = new HashMap<>();
+  private final Map<String, String> failures = new ConcurrentHashMap<>();
+
+  /** The next write of each service's file, by service ID. */
+  private Map<String, Write> pending = new HashMap<>();
+
+  private final RegistryWriter writer;
+
+  /** The IDs of the services whose files an earlier process may have left. */
+  private final Set<String> inherited = new HashSet<>();
 
   private @Nullable FileStore store;
   private Path confDir = Path.of("");
@@ -89,7 +110,9 @@ final class SavedReports {
   /** Whether this process owns the files. A command that runs beside the daemon does not. */
   private boolean isStarted;
 
-  SavedReports(Registrations registrations, Clock clock, LongSupplier nanoTime) {
+  SavedReports(
+      Registrations registrations, Clock clock, LongSupplier nanoTime, RegistryWriter writer) {
+    this.writer = writer;
     this.registrations = registrations;
     this.clock = clock;
     this.nanoTime = nanoTime;
@@ -102,7 +125,7 @@ final class SavedReports {
     saved.clear();
     if (isStarted) {
       deleteUnknown();
-      registrations.checked().forEach(this::trySave);
+      registrations.checked().forEach(this::save);
     }
   }
 
@@ -113,6 +136,7 @@ final class SavedReports {
       isStarted = true;
       deleteUnknown();
       for (Registration one : registrations.checked()) {
+        inherited.add(one.id());
         if (!reports(one).isEmpty()) {
           boolean unused =
               new StateFile(files, confDir, DIRECTORY + "/" + name(one.id()), LOG)
@@ -149,57 +173,68 @@ final class SavedReports {
   }
 
   /**
-   * Saves the states of the TTL checks of a service.
-   *
-   * @throws StoreException if they cannot be written; {@link #retry} tries again
+   * Schedules a write of the states of a service's TTL checks. A failure shows in {@link #problem}.
    */
   void save(Registration service) {
-    FileStore files = store;
-    if (!isStarted || files == null) {
-      return;
-    }
     String id = service.id();
     List<Report> reports = reports(service);
-    Saved last = saved.get(id);
+    Saved last = failures.containsKey(id) ? null : saved.get(id);
     long now = nanoTime.getAsLong();
     boolean isSame = last != null && last.reports().equals(reports);
-    if (last != null && isSame && now - last.at() < PRECISION.toNanos()) {
+    if (!isStarted || (last != null && isSame && now - last.at() < PRECISION.toNanos())) {
       return;
     } else if (reports.isEmpty()) {
       delete(id);
       return;
     }
-    Path file = path(id);
-    try {
-      if (!isSame || !touch(file)) {
-        WriteResult unused = files.writeUnsynced(file, text(id, reports), PRIVATE);
-        boolean ignored = touch(file); // The store does not write an unchanged file.
-      }
-      saved.put(id, new Saved(reports, now));
-      failures.remove(id);
-    } catch (StoreException e) {
-      delete(id); // An outdated state must not return, and deleting works on a full disk.
-      failures.put(id, String.valueOf(e.getMessage()));
-      throw e;
-    }
+    saved.put(id, new Saved(reports, now));
+    pending.put(id, new Write(reports, isSame && !pending.containsKey(id), clock.instant()));
+    writer.changed(this);
   }
 
-  /** Saves a change that no client waits for. A failure shows in {@link #problem}. */
-  void trySave(Registration service) {
-    try {
-      save(service);
-    } catch (StoreException e) {
-      LOG.log(Level.DEBUG, String.valueOf(e.getMessage()));
-    }
-  }
-
-  /** Retries failed writes. */
+  /** Schedules the failed writes again. */
   void retry() {
     for (String id : List.copyOf(failures.keySet())) {
       Registration service = registrations.find(id);
-      if (service != null) {
-        trySave(service);
+      if (service == null) {
+        failures.remove(id);
+      } else {
+        save(service);
       }
+    }
+  }
+
+  @Override
+  public Runnable prepareWrite() {
+    Map<String, Write> writes = pending;
+    pending = new HashMap<>();
+    FileStore files = Objects.requireNonNull(store);
+    return () -> {
+      StoreException failure = null;
+      for (Map.Entry<String, Write> one : writes.entrySet()) {
+        try {
+          write(files, one.getKey(), one.getValue());
+          failures.remove(one.getKey());
+        } catch (StoreException e) {
+          // An outdated state must not return, and deleting works on a full disk.
+          delete(path(one.getKey()));
+          failures.put(one.getKey(), String.valueOf(e.getMessage()));
+          failure = e;
+        }
+      }
+      if (failure != null) {
+        throw failure;
+      }
+    };
+  }
+
+  private void write(FileStore files, String id, Write write) {
+    Path file = path(id);
+    if (write.reports.isEmpty()) {
+      delete(file);
+    } else if (!write.isSame || !touch(file, write.time)) {
+      WriteResult unused = files.writeUnsynced(file, text(id, write.reports), PRIVATE);
+      boolean ignored = touch(file, write.time); // The store does not write an unchanged file.
     }
   }
 
@@ -210,10 +245,11 @@ final class SavedReports {
 
   /** Deletes the states of a service. */
   void delete(String id) {
-    saved.remove(id);
     failures.remove(id);
-    if (isStarted) {
-      delete(path(id));
+    boolean isInherited = inherited.remove(id);
+    if (saved.remove(id) != null || isInherited) {
+      pending.put(id, new Write(List.of(), /* isSame= */ false, clock.instant()));
+      writer.changed(this);
     }
   }
 
@@ -242,11 +278,11 @@ final class SavedReports {
     }
   }
 
-  /** Sets the modification time of a file to now. Returns false if that fails. */
-  private boolean touch(Path file) {
+  /** Sets the modification time of a file. Returns false if that fails. */
+  private static boolean touch(Path file, Instant time) {
     try {
       Files.getFileAttributeView(file, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
-          .setTimes(FileTime.from(clock.instant()), null, null);
+          .setTimes(FileTime.from(time), null, null);
       return true;
     } catch (IOException e) {
       return false;

@@ -6,6 +6,7 @@ import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
+import io.github.serfhandler.util.BootId;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
@@ -63,7 +64,7 @@ record SavedStates(
             .map(time -> Instant.parse(time.asText()))
             .orElse(Instant.EPOCH),
         file.member(ServiceStatusFile.BOOT)
-            .filter(id -> !id.asText().equals(ServiceStatusFile.bootId()))
+            .filter(id -> !id.asText().equals(BootId.current()))
             .isPresent());
   }
 

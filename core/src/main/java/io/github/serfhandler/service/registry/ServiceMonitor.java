@@ -7,6 +7,7 @@ import io.github.serfhandler.client.SerfClient;
 import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.client.SerfInterruptedException;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.FileAccess;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
@@ -48,9 +49,9 @@ import org.jspecify.annotations.Nullable;
  * Runs the checks of the {@link LocalServices} when they are due, and announces the services'
  * states in the tags of the Serf agent. Thread-safe.
  *
- * <p>One thread runs the checks with a {@link CheckRunner}, one updates the service record, one
- * sets the tags, and one runs the {@link PortWatch}. The threads start once a snapshot has arrived
- * and there is work to do.
+ * <p>One thread runs the checks with a {@link CheckRunner}. Tasks on the shared threads update the
+ * service record, set the tags, run the {@link PortWatch} and write the status files. All start
+ * once a snapshot has arrived and there is work to do.
  */
 public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   /** The name of the status file in {@link StateFile#FOLDER}. */
@@ -109,11 +110,13 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
   private final GossipBudget budget;
   private final StateFile statusFile;
   private final StateFile privateFile;
+  private final BackgroundWriter status =
+      new BackgroundWriter("checks-status", this::writeFiles, LOG);
   private final CheckRunner runner = new CheckRunner();
   private final WorkerThread checker = new WorkerThread();
-  private final WorkerThread recorder = new WorkerThread();
-  private final WorkerThread announcer = new WorkerThread();
-  private final WorkerThread watcher = new WorkerThread();
+  private final WorkerThread recorder = WorkerThread.shared();
+  private final WorkerThread announcer = WorkerThread.shared();
+  private final WorkerThread watcher = WorkerThread.shared();
 
   /** Null if ports are not watched. */
   private volatile @Nullable PortWatch ports;
@@ -173,8 +176,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     this.nextUnderOverload = now;
     this.nextTry = now;
     this.nextStatus = now;
-    services.onChange(this::changed, recorder::signal);
-    services.useJournal(true);
+    services.startMonitoring(this::changed, recorder::signal);
   }
 
   /** Makes the checks run as soon as a port closes or opens. Call it before the first snapshot. */
@@ -218,14 +220,15 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
     if (present == null || (!announcer.isStarted() && services.isIdle())) {
       return;
     }
-    checker.start("checks", this::check, LOG);
-    recorder.start("service-record", this::record, LOG);
+    status.start();
+    checker.startWithoutDisk("checks", this::check, LOG);
+    recorder.startWithoutDisk("service-record", this::record, LOG);
     announcer.start("service-tags", () -> announce(System.nanoTime()), LOG);
     runner.wakeup();
     announcer.signal();
     PortWatch watch = ports;
     if (watch != null) {
-      watcher.start("check-ports", () -> watch.step(address), LOG);
+      watcher.startWithoutDisk("check-ports", () -> watch.step(address), LOG);
       watcher.signal();
     }
   }
@@ -303,16 +306,17 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       wait = Math.max(wait, begin + START_NANOS - now);
     }
     boolean isChanging = !isCurrent && wait <= 0;
-    if (isChanging) {
-      nextStatus = now; // Anyone who sees the new tags must find the reason in the status file.
-    }
-    long next = writeStatus(now);
     plans.end(size);
     if (!isChanging) {
-      return Math.min(next, isCurrent ? services.planIn() : wait);
+      return Math.min(writeStatus(now), isCurrent ? services.planIn() : wait);
     }
+    // Anyone who sees the new tags must find the reason in the status file.
+    nextStatus = now + STATUS_NANOS;
+    boolean hasDisk = announcer.interruptibly(status::awaitBriefly);
     try {
-      LocalTags.Change change = announcer.interruptibly(() -> services.announce(client));
+      LocalTags.Change change =
+          announcer.interruptibly(
+              () -> hasDisk ? services.announce(client) : services.announceWithoutLock(client));
       if (!change.before().equals(change.after())) {
         changes.add(1, now);
         nextUnderOverload = now + OVERLOAD_INTERVAL_NANOS;
@@ -330,7 +334,7 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       nextTry = now + retries.next().toNanos();
       failure = String.valueOf(e.getMessage());
     }
-    return Math.min(next, nextTry - now);
+    return nextTry - now;
   }
 
   private long writeStatus(long now) {
@@ -338,6 +342,11 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       return nextStatus - now;
     }
     nextStatus = now + STATUS_NANOS;
+    status.request();
+    return WorkerThread.NEVER;
+  }
+
+  private void writeFiles() {
     if (services.checks().stream()
         .allMatch(check -> check.output().equals(check.unmaskedOutput()))) {
       privateFile.remove();
@@ -345,7 +354,6 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
       privateFile.writeUnsynced(services.status(/* hasValues= */ true));
     }
     statusFile.writeUnsynced(services.status(/* hasValues= */ false));
-    return WorkerThread.NEVER;
   }
 
   /**
@@ -486,15 +494,16 @@ public final class ServiceMonitor implements SnapshotListener, AutoCloseable {
    */
   @Override
   public void close() {
-    services.onChange(() -> {}, () -> {});
-    services.useJournal(false); // The next process may be an older release.
+    services.stopMonitoring();
     checker.close();
     runner.wakeup();
     WorkerThread.closeAll(
         List.of(checker, recorder, announcer, watcher), CheckRunner.CLOSE_TIMEOUT);
+    status.close();
     if (announcer.isStarted() && !announcer.isAlive()) {
-      statusFile.writeUnsynced(services.lastStatus());
+      status.exclusively(() -> statusFile.writeUnsynced(services.lastStatus()));
     }
+    services.save();
     runner.close();
     running.clear();
   }

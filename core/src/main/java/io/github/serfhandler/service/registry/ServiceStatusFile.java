@@ -5,9 +5,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.LocalService;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.github.serfhandler.util.BootId;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -25,15 +23,6 @@ final class ServiceStatusFile {
   static final String STOPPED = "stopped";
 
   private ServiceStatusFile() {}
-
-  /** Returns the Linux boot ID, or an empty string if it is unavailable. */
-  static String bootId() {
-    try {
-      return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-    } catch (IOException e) {
-      return "";
-    }
-  }
 
   /**
    * Returns the content of a status file, which the command {@code checks} reads.
@@ -102,7 +91,7 @@ final class ServiceStatusFile {
                         .build()));
     return JsonObject.builder()
         .put("pid", ProcessHandle.current().pid())
-        .put(BOOT, bootId())
+        .put(BOOT, BootId.current())
         .put("problem", services.problem())
         .put("services", JsonArray.of(all));
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.serfhandler.catalog.InstanceMetadata;
+import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
@@ -52,7 +53,9 @@ public final class LocalRecord {
   private final List<Consumer<SortedMap<String, RecordedService>>> listeners =
       new CopyOnWriteArrayList<>();
 
-  private volatile Runnable onFlush = () -> {};
+  private volatile @Nullable BackgroundWriter writer;
+
+  private volatile boolean isRestored;
 
   /** The name of this node; empty while it cannot have a record. */
   private volatile String self = "";
@@ -100,10 +103,33 @@ public final class LocalRecord {
                   .forEach((endpoint, text) -> services.put(endpoint, RecordedService.parse(text)));
               present = new State(record, saved.required("secret").asText(), services);
               sent = present;
+              isRestored = true;
             });
     saved
         .member("readers")
         .ifPresent(names -> names.asArray().forEach(name -> readers.add(name.asText())));
+  }
+
+  /**
+   * Replaces a restored record with one that has no services. After a reboot, they have all been
+   * restarted, and containers have other ports.
+   */
+  synchronized void forgetServices() {
+    State last = present;
+    if (last != null) {
+      String secret = secret(random);
+      NodeRecord empty =
+          new NodeRecord(last.record.node(), NodeRecord.secretHash(secret), new TreeMap<>());
+      present = new State(empty, secret, new TreeMap<>());
+    }
+  }
+
+  /**
+   * Returns whether the record is still the one that a previous process saved. If that process
+   * could not save its last changes, other nodes have a newer one.
+   */
+  boolean isRestored() {
+    return isRestored;
   }
 
   /** Returns a random 128-bit secret in Base64. */
@@ -118,14 +144,15 @@ public final class LocalRecord {
     listeners.add(listener);
   }
 
-  /** Sets the action of {@link #flush}. */
-  void onFlush(Runnable action) {
-    onFlush = action;
+  /** Sets the writer that {@link #flush} waits for. */
+  void onFlush(BackgroundWriter next) {
+    writer = next;
   }
 
-  /** Writes the record to the file that commands read, without the usual delay. */
-  public void flush() {
-    onFlush.run();
+  /** Writes the record to the file that commands read, and waits briefly for that. */
+  public void flush() throws InterruptedException {
+    BackgroundWriter current = writer;
+    boolean unused = current != null && current.awaitBriefly();
   }
 
   /** Sets the name of this node, or an empty name while a record could not reach other nodes. */
@@ -164,6 +191,7 @@ public final class LocalRecord {
     } else {
       hash = update(node, services).map(NodeRecord::hash).orElse("");
     }
+    isRestored = false;
     listeners.forEach(listener -> listener.accept(services));
     return hash;
   }

@@ -8,11 +8,13 @@ import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.service.replication.RecordAge.Source;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -34,12 +36,8 @@ import org.jspecify.annotations.Nullable;
  * catalog, so that readers of the catalog see all services and not only those that fit into the
  * Serf tags. Thread-safe.
  *
- * <p>A copy applies while its node has the tag {@link Node#RECORD}, and for some seconds after the
- * tag disappears, because a Serf agent drops tags when it reloads its configuration. That grace
- * period does not apply if the node was down in the meantime, because it may have rebooted. Without
- * a copy, the tags apply. Unless the copy is newer than the tags, the tags decide whether the
- * services that they list exist and are down: the tags may have been edited while serf-handler was
- * not running on that node, or this node may have missed the latest changes.
+ * <p>{@link RecordAge} decides between a copy and the tags of its node. This node's own record
+ * always applies. Without a copy, the tags apply.
  *
  * <p>The {@linkplain NodeRecord#memory estimated memory} of all copies is limited. At the limit,
  * the record of a further node is refused, and the copies that are in use stay and keep receiving
@@ -53,16 +51,11 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   /** A placeholder with the length of a record hash that matches no record. */
   public static final String ANY_HASH = "-".repeat(NodeRecord.HASH_CHARACTERS);
 
-  /** Grace period during which a node's tag may lag behind its record or be missing. */
-  private static final long GRACE_NANOS = Duration.ofSeconds(20).toNanos();
+  /** How long the services of a node are kept while its first record is awaited. */
+  private static final long GRACE_NANOS = RecordAge.GRACE_NANOS;
 
-  /**
-   * Maximum age at which a record file is assumed to come from a running daemon, and so to be newer
-   * than a tag that does not match it.
-   */
+  /** Maximum age at which a command trusts a record file whose daemon has stopped. */
   private static final Duration RECENT = Duration.ofMinutes(1);
-
-  private static final int MAX_REPLACED = 64;
 
   /** Maximum estimated memory of all copies, in bytes. */
   private static final long MAX_SIZE = Runtime.getRuntime().maxMemory() / 5 * 2;
@@ -77,11 +70,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   private static final class Copy {
     NodeRecord record;
 
-    /**
-     * The hashes that this copy supersedes, each with the time at which it was superseded, oldest
-     * first.
-     */
-    final Map<String, Long> replaced = new LinkedHashMap<>();
+    final RecordAge age;
 
     /**
      * The modification time of the file from which the copy was loaded; {@link Instant#MIN} if it
@@ -89,25 +78,20 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
      */
     final Instant writtenAt;
 
-    /** Whether the node has had the record tag and has been alive ever since. */
-    boolean isConfirmed;
+    /** Whether the copy is from a file of an earlier release, which lists no predecessors. */
+    boolean isUnordered;
 
-    /** When the node lost the record tag; null while it has the tag. */
-    @Nullable Long lostAt;
-
-    /** When this node's own record was restored, if it supersedes every other hash. */
-    @Nullable Long restoredAt;
-
-    /** Cache of the last merge: this input node, whether the copy was newer, and the result. */
+    /** Cache of the last merge: this input node, how it was merged, and the result. */
     @Nullable Node from;
 
-    boolean fromNewer;
+    List<?> fromRule = List.of();
     @Nullable Node to;
 
     /** Whether {@link #to} lacks the details of unused products. */
     boolean isBrief;
 
-    Copy(NodeRecord record, Instant writtenAt) {
+    Copy(NodeRecord record, RecordAge age, Instant writtenAt) {
+      this.age = age;
       this.record = record;
       this.writtenAt = writtenAt;
     }
@@ -297,45 +281,65 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return copies.values().stream().map(copy -> copy.record).toList();
   }
 
-  /** Stores a copy, replacing the node's previous one. */
+  /** Stores a copy that its owner has sent, replacing the node's previous one. */
   void put(NodeRecord record) {
     boolean unused = put(record, record.hash());
   }
 
+  /** Stores a copy that its owner has sent. */
+  boolean put(NodeRecord record, String older) {
+    return put(record, older, /* isFromOwner= */ true);
+  }
+
   /**
-   * Stores a copy, replacing the node's previous one, unless the record was recently superseded. A
-   * response can arrive after a later change.
+   * Stores a copy, replacing the node's previous one unless that is newer.
    *
    * @param older the hash of a record that this one is known to supersede, or its own hash; the tag
    *     may still show it for a while
    * @return whether a copy of the node's record is stored now
    */
-  boolean put(NodeRecord record, String older) {
+  boolean put(NodeRecord record, String older, boolean isFromOwner) {
     boolean hasCopy;
     synchronized (this) {
-      long now = nanoTime.getAsLong();
       Copy old = copies.get(record.node());
-      if (old != null && isWithinGrace(old.replaced.get(record.hash()), now)) {
+      RecordAge age = old == null ? new RecordAge(record.hash()) : old.age;
+      if (!age.advance(record.hash(), older, isFromOwner, nanoTime.getAsLong())) {
         return true;
       }
-      Copy copy = new Copy(record, Instant.MIN);
-      if (old != null) {
-        copy.isConfirmed = old.isConfirmed;
-        copy.lostAt = old.lostAt;
-        copy.replaced.putAll(old.replaced);
-        copy.replaced.values().removeIf(since -> now - since > GRACE_NANOS);
-        copy.replaced.put(old.record.hash(), now);
-      }
-      copy.replaced.put(older, now);
-      copy.replaced.remove(record.hash());
-      if (copy.replaced.size() > MAX_REPLACED) {
-        copy.replaced.remove(copy.replaced.keySet().iterator().next());
-      }
-      keep(copy, /* isInUse= */ old != null || record.node().equals(own));
+      keep(
+          new Copy(record, age, Instant.MIN),
+          /* isInUse= */ old != null || record.node().equals(own));
       hasCopy = copies.containsKey(record.node());
     }
     listeners.forEach(Runnable::run);
     return hasCopy;
+  }
+
+  /** Returns the hashes of the records that the copy of a node is known to supersede. */
+  synchronized List<String> predecessors(NodeRecord record) {
+    Copy copy = copies.get(record.node());
+    return copy != null && copy.record.hash().equals(record.hash())
+        ? copy.age.predecessors()
+        : List.of();
+  }
+
+  /** Returns the nodes whose copies would outlast a restart of their Serf agents. */
+  synchronized List<String> confirmed() {
+    return copies.values().stream()
+        .filter(one -> one.age.isConfirmed())
+        .map(one -> one.record.node())
+        .sorted()
+        .toList();
+  }
+
+  /** Restores the result of {@link #confirmed} of a process that has only just stopped. */
+  synchronized void confirm(Collection<String> nodes) {
+    nodes.stream().map(copies::get).filter(Objects::nonNull).forEach(copy -> copy.age.confirm());
+  }
+
+  /** Notes that the copies are from before a reboot of this machine, and maybe of others. */
+  synchronized void doubtAll() {
+    copies.values().forEach(copy -> copy.age.doubt());
   }
 
   /** Stores a copy, and evicts it or much larger ones while the total size exceeds the limit. */
@@ -400,25 +404,29 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     }
   }
 
-  /** Stores a copy that was read from a file. */
-  synchronized void restore(NodeRecord record, Instant writtenAt) {
-    Copy copy = new Copy(record, writtenAt);
+  /**
+   * Stores a copy that was read from a file.
+   *
+   * @param predecessors null if the file does not list them
+   */
+  synchronized void restore(
+      NodeRecord record, @Nullable List<String> predecessors, Instant writtenAt) {
+    List<String> earlier = predecessors == null ? List.of() : predecessors;
+    Copy copy =
+        new Copy(record, new RecordAge(record.hash(), earlier, nanoTime.getAsLong()), writtenAt);
+    copy.isUnordered = predecessors == null;
     Copy old = copies.get(record.node());
-    if (old != null && !maintainsCopies()) {
-      copy.isConfirmed = old.isConfirmed;
-      copy.lostAt = old.lostAt;
+    if (old != null && old.age.isConfirmed()) {
+      copy.age.confirm();
     }
     keep(copy, /* isInUse= */ true);
   }
 
-  /** Restores this node's own record, whose last changes may not have reached the tags. */
+  /** Restores this node's own record, unless its copy has been restored with its predecessors. */
   synchronized void restoreOwn(NodeRecord record) {
-    Copy copy = new Copy(record, Instant.now());
-    // The copy is saved before each tag update, so the tags cannot be newer than an equal record.
-    if (get(record.node()).filter(saved -> saved.hash().equals(record.hash())).isPresent()) {
-      copy.restoredAt = nanoTime.getAsLong();
+    if (get(record.node()).filter(saved -> saved.hash().equals(record.hash())).isEmpty()) {
+      restore(record, List.of(), Instant.now());
     }
-    keep(copy, /* isInUse= */ true);
   }
 
   /** Stores this node's own record, which applies regardless of the tags. */
@@ -491,21 +499,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return hash != null
         && node.status() == MemberStatus.ALIVE
         && !node.name().equals(own)
-        && (copy == null
-            || !(hash.equals(copy.record.hash()) || isNewer(copy, node, nanoTime.getAsLong())));
-  }
-
-  /** Returns whether a copy is newer than its node's tags, or the record tag was recently lost. */
-  @GuardedBy("this")
-  private boolean isNewer(Copy copy, Node node, long now) {
-    return node.name().equals(own) || isWithinGrace(tagStaleSince(copy, node), now);
-  }
-
-  /** Returns since when a node's tags have lacked the hash of its copy; null if that is unknown. */
-  private static @Nullable Long tagStaleSince(Copy copy, Node node) {
-    String hash = node.tags().get(Node.RECORD);
-    boolean isRestored = copy.restoredAt != null && !copy.record.hash().equals(hash);
-    return hash == null ? copy.lostAt : isRestored ? copy.restoredAt : copy.replaced.get(hash);
+        && (copy == null || copy.age.needsRequest(hash, nanoTime.getAsLong()));
   }
 
   /**
@@ -517,9 +511,13 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     if (since == null || now - since > GRACE_NANOS) {
       return false;
     }
-    long end = since + GRACE_NANOS + 1;
-    resultExpiry = resultExpiry == null || end - resultExpiry < 0 ? (Long) end : resultExpiry;
+    expireAt(since + GRACE_NANOS + 1);
     return true;
+  }
+
+  @GuardedBy("this")
+  private void expireAt(long end) {
+    resultExpiry = resultExpiry == null || end - resultExpiry < 0 ? (Long) end : resultExpiry;
   }
 
   /**
@@ -559,11 +557,15 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     List<Node> changed = new ArrayList<>();
     for (Node node : catalog.nodes()) {
       Copy copy = copies.get(node.name());
-      if (copy != null && applies(copy, node, now)) {
-        changed.add(merged(copy, node, now));
+      Source source = copy == null ? Source.TAGS : source(copy, node, now);
+      if (copy != null && source != Source.TAGS) {
+        changed.add(merged(copy, node, source));
       } else if (copy == null && maintainsCopies() && isMissing(node)) {
         if (isWithinGrace(awaited.computeIfAbsent(node.name(), name -> now), now)) {
-          result.node(node.name()).ifPresent(last -> changed.add(node.with(last.services())));
+          result
+              .node(node.name())
+              .filter(last -> last.status() == MemberStatus.ALIVE)
+              .ifPresent(last -> changed.add(node.with(last.services())));
         }
       }
     }
@@ -571,42 +573,36 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
   }
 
   @GuardedBy("this")
-  private boolean applies(Copy copy, Node node, long now) {
-    boolean isAlive = node.status() == MemberStatus.ALIVE;
-    boolean hasTag = node.name().equals(own) || node.tags().containsKey(Node.RECORD);
-    copy.isConfirmed = isAlive && (copy.isConfirmed || hasTag);
-    if (!isAlive && node.status() != MemberStatus.FAILED) {
-      // The node's own services keep running while its Serf agent leaves.
-      return node.name().equals(own);
+  private Source source(Copy copy, Node node, long now) {
+    RecordAge.Verdict verdict = copy.age.judge(node, now);
+    if (node.name().equals(own)) {
+      return Source.RECORD_FIRST; // Its services keep running even while its Serf agent leaves.
+    } else if (verdict.until() != null) {
+      expireAt(verdict.until());
     }
-    if (hasTag) {
-      copy.lostAt = null;
-    } else if (copy.isConfirmed && copy.lostAt == null) {
-      copy.lostAt = now;
+    String tag = node.tags().get(Node.RECORD);
+    if (maintainsCopies()
+        || tag == null
+        || tag.equals(copy.record.hash())
+        || verdict.source() == Source.TAGS) {
+      return verdict.source();
+    } else if (!hasDaemon && !copy.isRecent()) {
+      return Source.TAGS; // Nothing has kept the file current.
     }
-    return isWithinGrace(tagStaleSince(copy, node), now)
-        || (hasTag
-            && (maintainsCopies()
-                || hasDaemon
-                || copy.record.hash().equals(node.tags().get(Node.RECORD))
-                || copy.isRecent()));
+    return copy.isUnordered && copy.isRecent() ? Source.RECORD_FIRST : verdict.source();
   }
 
   @GuardedBy("this")
   @SuppressWarnings("ReferenceEquality") // An unchanged node is the same object.
-  private Node merged(Copy copy, Node node, long now) {
-    // For a command, a recent file is newer than tags that do not match it. An old file is not:
-    // the daemon is still requesting the record that the tags name.
-    String tag = node.tags().get(Node.RECORD);
-    boolean isNewer =
-        maintainsCopies()
-            ? isNewer(copy, node, now)
-            : tag == null || (!tag.equals(copy.record.hash()) && copy.isRecent());
+  private Node merged(Copy copy, Node node, Source source) {
+    boolean isNewer = source == Source.RECORD_FIRST;
+    Map<String, String> base = isNewer && !node.name().equals(own) ? copy.age.base() : null;
+    List<?> rule = base == null ? List.of(source) : List.of(source, base);
     Node next = copy.to;
-    if (next == null || copy.from != node || copy.fromNewer != isNewer) {
-      next = merged(copy, node, isNewer);
+    if (next == null || copy.from != node || !copy.fromRule.equals(rule)) {
+      next = merged(copy, node, isNewer, base);
       copy.from = node;
-      copy.fromNewer = isNewer;
+      copy.fromRule = rule;
       copy.isBrief = false;
     }
     Set<String> products = used;
@@ -618,14 +614,36 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
     return next;
   }
 
-  /** Returns the local node with the services added that are in its record but not in its tags. */
+  /**
+   * Returns the local node with the services added that are in its record but not in its tags. If
+   * its Serf agent has just lost the tags, these are all services.
+   */
   public synchronized Node withUntagged(String name, Node node) {
     Copy copy = copies.get(name);
-    return copy == null ? node : merged(copy, node, /* isNewer= */ false);
+    boolean hasLostTags =
+        copy != null && copy.age.isConfirmed() && !node.tags().containsKey(Node.RECORD);
+    return copy == null ? node : merged(copy, node, /* isNewer= */ false, hasLostTags, null);
   }
 
   @GuardedBy("this")
-  private Node merged(Copy copy, Node node, boolean isNewer) {
+  private Node merged(Copy copy, Node node, boolean isNewer, @Nullable Map<String, String> base) {
+    return merged(copy, node, isNewer, /* withTagged= */ isNewer, base);
+  }
+
+  /**
+   * Merges a record into a node.
+   *
+   * @param isNewer whether the entries of the tags are dropped
+   * @param withTagged whether to add the services that the tags listed when the record was made
+   * @param base the tags whose later edits apply in any case; null for none
+   */
+  @GuardedBy("this")
+  private Node merged(
+      Copy copy,
+      Node node,
+      boolean isNewer,
+      boolean withTagged,
+      @Nullable Map<String, String> base) {
     List<String> services = new ArrayList<>();
     List<String> down = new ArrayList<>();
     List<String> starting = new ArrayList<>();
@@ -636,7 +654,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
             (endpoint, text) -> {
               RecordedService service = known.computeIfAbsent(text, RecordedService::parse);
               recorded.put(endpoint, service);
-              if (isNewer || !service.isInTags()) {
+              if (withTagged || !service.isInTags()) {
                 services.add(endpoint);
                 if (service.state().isDown()) {
                   down.add(endpoint);
@@ -646,6 +664,9 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
                 starting.add(endpoint);
               }
             });
+    if (base != null && !base.equals(node.tags())) {
+      applyEdits(node.withServicesOf(base).services(), node.services(), services, down);
+    }
     Map<String, String> tags = new HashMap<>(node.tags());
     put(tags, "svc", services, !isNewer);
     put(tags, "down", down, !isNewer);
@@ -656,6 +677,29 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
       all.add(service == null ? one : one.with(service.metadata()).withReason(service.reason()));
     }
     return node.withRecorded(all);
+  }
+
+  /** Applies the differences between the services of two sets of tags to lists of endpoints. */
+  private static void applyEdits(
+      List<ServiceRegistration> before,
+      List<ServiceRegistration> after,
+      List<String> services,
+      List<String> down) {
+    Map<String, Boolean> wasDown = new HashMap<>();
+    before.forEach(one -> wasDown.put(one.toString(), one.down()));
+    for (ServiceRegistration one : after) {
+      String endpoint = one.toString();
+      Boolean old = wasDown.remove(endpoint);
+      if (old == null && !services.contains(endpoint)) {
+        services.add(endpoint);
+      }
+      if (old == null || old != one.down()) {
+        down.remove(endpoint);
+        down.addAll(one.down() ? List.of(endpoint) : List.of());
+      }
+    }
+    services.removeAll(wasDown.keySet());
+    down.retainAll(new HashSet<>(services));
   }
 
   private static void put(

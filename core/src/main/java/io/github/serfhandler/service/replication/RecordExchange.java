@@ -7,6 +7,7 @@ import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.discovery.SnapshotListener;
+import io.github.serfhandler.files.BackgroundWriter;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.json.JsonArray;
 import io.github.serfhandler.json.JsonException;
@@ -14,6 +15,7 @@ import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.DiskAccess;
 import io.github.serfhandler.util.RateLimiter;
 import io.github.serfhandler.util.WorkerThread;
 import java.lang.System.Logger.Level;
@@ -29,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -180,6 +183,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private final LongSupplier nanoTime;
   private final RandomGenerator random;
   private final WorkerThread worker = new WorkerThread();
+  private final BackgroundWriter writer = new BackgroundWriter("record-files", this::write, LOG);
   private final Runnable listener = this::changed;
   private volatile Catalog catalog = Catalog.EMPTY;
   private volatile String self = "";
@@ -196,6 +200,9 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
   /** Whether a file has to be written. */
   private volatile boolean isUnsaved;
+
+  /** Whether the next write includes the copies of other nodes, and syncs the own record. */
+  private final AtomicBoolean isFullWrite = new AtomicBoolean();
 
   /** Whether this process has sent its record, or at least its hash, to the readers. */
   private volatile boolean hasAnnounced;
@@ -244,16 +251,21 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
     this.reading = RateLimiter.perSecond(READ_BYTES_PER_SECOND, READ_BURST, now);
     this.sending = RateLimiter.perSecond(SENT_BYTES_PER_SECOND, SEND_BURST, now);
-    this.own = files.own(random);
+    this.own = files.restore(records, random);
 
     this.requests = new RecordRequests(records, this::sendsUnasked, random, now);
     this.tcp = new TcpFallback(random, () -> catalog.nodes().size());
-    files.read(records);
-    own.record().ifPresent(records::restoreOwn);
+
+    List.of(this, own, records).forEach(DiskAccess::forbidUnder);
     records.onChange(listener);
-    own.onFlush(() -> files.writeCopy(records, self));
+    own.onFlush(writer);
     own.addListener(
-        services -> own.record().ifPresentOrElse(records::putOwn, () -> records.remove(self)));
+        services -> {
+          own.record().ifPresentOrElse(records::putOwn, () -> records.remove(self));
+          if (!hasAnnounced) {
+            worker.signal();
+          }
+        });
   }
 
   private void changed() {
@@ -302,7 +314,8 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   public void read(Snapshot snapshot) {
     updateMembers(snapshot.self(), snapshot.catalog());
     records.useProductsOf(snapshot);
-    worker.start("records", this::work, LOG);
+    writer.start();
+    worker.startWithoutDisk("records", this::work, LOG);
   }
 
   /** Updates the member list, and requests the records that are missing. */
@@ -461,7 +474,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     if (record != null
         && record.node().equals(node)
         && (request.isForOwner() || record.hash().equals(tag(node)))
-        && records.put(record, request.seen())) {
+        && records.put(record, request.seen(), request.isForOwner())) {
       requests.answered(request, nanoTime.getAsLong());
       if (overTcp && others(answer).isEmpty()) {
         tcp.startProbing(node, nanoTime.getAsLong());
@@ -530,18 +543,20 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
 
     long next = sender.isAvailable() ? sendAll(now) : WorkerThread.NEVER;
 
-    return Math.min(next, save(now)); // Save last, so that no message waits for the disk.
+    return Math.min(next, save(now));
   }
 
   private long sendAll(long now) {
     long next = WorkerThread.NEVER;
     if (sending.waitAt(now) == 0) {
       sendChange(now);
-      if (!hasAnnounced && !self.isEmpty()) {
+      if (!hasAnnounced && !self.isEmpty() && !own.isRestored()) {
         own.record().ifPresent(record -> announce(record, now));
       }
       next = Math.min(repeat(now), sendRequests(now));
-      sendResponses(now);
+      if (!own.isRestored()) {
+        sendResponses(now);
+      }
       next = Math.min(next, sendProbes(now));
     }
     long wait = sending.waitAt(now);
@@ -627,7 +642,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     }
     publishToReaders(message, now);
     // Save now, so that a restart does not briefly announce stale states.
-    files.keep(own, /* isUrgent= */ true);
+    writer.request();
   }
 
   /** Sends a message to all readers of this node's record, and schedules one repetition. */
@@ -779,14 +794,26 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private void save() {
     saveAt = null;
     isUnsaved = false;
-    Set<String> present =
-        catalog.nodes().stream().map(Node::name).collect(Collectors.toUnmodifiableSet());
+    Set<String> present = memberNames();
     own.pruneReaders(present);
     tcp.retain(present);
     formats.keySet().retainAll(present);
     offered.keySet().retainAll(present);
-    files.keep(own, /* isUrgent= */ false);
-    files.write(records, present);
+    isFullWrite.set(true);
+    writer.request();
+  }
+
+  private Set<String> memberNames() {
+    return catalog.nodes().stream().map(Node::name).collect(Collectors.toUnmodifiableSet());
+  }
+
+  private void write() {
+    boolean isFull = isFullWrite.getAndSet(false);
+    files.writeCopy(records, self);
+    files.keep(own, /* isUrgent= */ !isFull);
+    if (isFull) {
+      files.write(records, memberNames());
+    }
   }
 
   /** Stops the worker thread and saves pending changes. */
@@ -801,6 +828,10 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
     records.removeListener(listener);
     if (isUnsaved && !worker.isAlive()) {
       save();
+    }
+    writer.close();
+    if (!writer.isBusy() && !catalog.nodes().isEmpty()) {
+      writer.exclusively(() -> files.keepAtStop(own, records));
     }
   }
 }

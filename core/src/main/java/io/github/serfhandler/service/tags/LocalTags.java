@@ -58,13 +58,18 @@ public final class LocalTags {
       Consumer<String> warnings)
       throws IOException, InterruptedException {
     try (FileLock held = lock(confDir, warnings)) {
-      ServiceTags before = new ServiceTags(client.stats().tags());
-      ServiceTags after = change.apply(before);
-      if (!after.equals(before)) {
-        set(client, before, after);
-      }
-      return new Change(before, after);
+      return changeWithoutLock(client, change);
     }
+  }
+
+  /** Like {@link #change}, but a concurrent change by another process may be lost. */
+  public static Change changeWithoutLock(SerfClient client, UnaryOperator<ServiceTags> change) {
+    ServiceTags before = new ServiceTags(client.stats().tags());
+    ServiceTags after = change.apply(before);
+    if (!after.equals(before)) {
+      set(client, before, after);
+    }
+    return new Change(before, after);
   }
 
   private static @Nullable FileLock lock(@Nullable Path confDir, Consumer<String> warnings)

@@ -68,7 +68,7 @@ public final class Sources implements SnapshotListener, AutoCloseable {
   private final Logger log;
   private final List<SourceWatcher> watchers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private final Set<String> seenProducts = new HashSet<>();
 
   /**

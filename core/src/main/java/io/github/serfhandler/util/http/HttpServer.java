@@ -29,6 +29,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.http.HttpCompliance;
@@ -186,6 +187,8 @@ public final class HttpServer implements AutoCloseable {
   /** Whether the server is shutting down, so that no request may wait any longer. */
   private volatile boolean closing;
 
+  private final Map<String, Supplier<String>> currentHeaders = new ConcurrentHashMap<>();
+
   private final SlowClients sending;
   private final SlowClients reading;
 
@@ -306,6 +309,11 @@ public final class HttpServer implements AutoCloseable {
     Set<String> all = new TreeSet<>();
     routes.forEach((path, methods) -> methods.keySet().forEach(one -> all.add(one + " " + path)));
     return all;
+  }
+
+  /** Computes the value of a header anew for each response that has it, even a cached one. */
+  public void refreshHeader(String name, Supplier<String> value) {
+    currentHeaders.put(name, value);
   }
 
   private HttpServer add(String method, String path, Route route) {
@@ -698,7 +706,12 @@ public final class HttpServer implements AutoCloseable {
         headers.put(HttpHeader.CONTENT_TYPE, sent.contentType());
         headers.put(HttpHeader.CONTENT_LENGTH, body.length);
       }
-      sent.headers().forEach((name, value) -> headers.put(new HttpField(name, value)));
+      sent.headers()
+          .forEach(
+              (name, value) -> {
+                Supplier<String> current = currentHeaders.get(name);
+                headers.put(new HttpField(name, current == null ? value : current.get()));
+              });
       if (token != null) {
         token
             .responseHeaders(request)

@@ -10,14 +10,12 @@ import io.github.serfhandler.catalog.Catalog;
 import io.github.serfhandler.catalog.ProductSubscription;
 import io.github.serfhandler.catalog.Snapshot;
 import io.github.serfhandler.client.MemberStatus;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.Problem.Severity;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.render.ServiceName;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class RequiredServicesTest {
@@ -32,8 +30,7 @@ class RequiredServicesTest {
     ProductSubscription subscription = ProductSubscription.of(List.of(subscribed), List.of());
     Snapshot snapshot =
         new Snapshot("lb1", catalog, catalog.view(subscription), Map.of(), Map.of(), subscription);
-    required.passed(
-        new PassResult(snapshot, List.of(), List.of(), List.of(), List.of(), Optional.empty()));
+    required.read(snapshot);
     return required.problems();
   }
 

@@ -25,7 +25,6 @@ import io.github.serfhandler.cluster.Release;
 import io.github.serfhandler.cluster.SerfOnlyNodes;
 import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RolloutProgress;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.problem.Problem;
@@ -44,7 +43,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -64,7 +62,7 @@ class ClusterMonitorTest {
    */
   private static final ServerSocket SERF = serf();
 
-  private static final PassResult THREE = three(node("web1"));
+  private static final Snapshot THREE = three(node("web1"));
 
   private static final RolloutProgress ROLLOUT =
       new RolloutProgress(new Key("mail", "db"), 13, 1, 2, "web2", false);
@@ -128,21 +126,16 @@ class ClusterMonitorTest {
           exchange.reply(Records.done());
         });
     watch.attach(file(), null);
-    watch.passed(THREE);
+    watch.read(THREE);
   }
 
-  private static PassResult three(Member self) {
+  private static Snapshot three(Member self) {
     return three(self, node("web3"));
   }
 
-  private static PassResult three(Member self, Member web3) {
-    return new PassResult(
-        new Snapshot("web1", Catalog.of(List.of(self, node("web2"), web3)), View.EMPTY, Map.of()),
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of(),
-        Optional.empty());
+  private static Snapshot three(Member self, Member web3) {
+    return new Snapshot(
+        "web1", Catalog.of(List.of(self, node("web2"), web3)), View.EMPTY, Map.of());
   }
 
   private static ServerSocket serf() {
@@ -219,17 +212,17 @@ class ClusterMonitorTest {
   @Test
   void forgetsTheSilenceOfANodeThatFailedAndCameBack() {
     awaitSilenceOfWeb3();
-    watch.passed(three(node("web1"), web3(FAILED, Map.of())));
-    watch.passed(THREE);
+    watch.read(three(node("web1"), web3(FAILED, Map.of())));
+    watch.read(THREE);
     assertThat(problems.evaluate("web1")).isEmpty();
   }
 
   @Test
   void forgetsTheSilenceOfANodeWhoseTagsHaveChanged() {
     awaitSilenceOfWeb3();
-    watch.passed(THREE);
+    watch.read(THREE);
     assertThat(problems.evaluate("web1")).hasSize(1);
-    watch.passed(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
+    watch.read(three(node("web1"), web3(ALIVE, Map.of("svc", "shop/web:80"))));
     assertThat(problems.evaluate("web1")).isEmpty();
   }
 
@@ -239,8 +232,8 @@ class ClusterMonitorTest {
     look(Duration.ofSeconds(5), 1);
     duringNextQuery.set(
         () -> {
-          watch.passed(three(node("web1"), web3(FAILED, Map.of())));
-          watch.passed(THREE);
+          watch.read(three(node("web1"), web3(FAILED, Map.of())));
+          watch.read(THREE);
         });
     missed.set(4);
     look(Duration.ofSeconds(5), 4);
@@ -296,7 +289,7 @@ class ClusterMonitorTest {
   @Test
   void forgetsThatANodeRunsOnlySerfWhenItSendsAMessage() {
     watch.update(known -> known.withSerfOnly(Map.of("web3", Long.MAX_VALUE)));
-    Catalog members = THREE.snapshot().catalog();
+    Catalog members = THREE.catalog();
     assertThat(SerfOnlyNodes.of(members, watch.known(), clock.millis())).containsExactly("web3");
     watch.heard("web3", /* isCurrent= */ true);
     assertThat(SerfOnlyNodes.of(members, watch.known(), clock.millis())).isEmpty();
@@ -305,7 +298,7 @@ class ClusterMonitorTest {
   @Test
   void aNewNodeIntroducesItselfToAnEarlierRelease() {
     watch.heard("web2", /* isCurrent= */ false);
-    watch.passed(THREE);
+    watch.read(THREE);
     await().untilAsserted(() -> assertThat(handled).hasValue(1));
     assertThat(agent.requests("query").get(0).field("Payload"))
         .isEqualTo(Payload.ofText("web1").bytes());

@@ -11,6 +11,7 @@ import io.github.serfhandler.discovery.Discovery;
 import io.github.serfhandler.discovery.MembershipPoller;
 import io.github.serfhandler.discovery.MembershipPoller.FollowSettings;
 import io.github.serfhandler.discovery.ProductSelection;
+import io.github.serfhandler.discovery.SnapshotPipeline;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.handler.SerfHandlerProxy;
@@ -86,15 +87,29 @@ final class DaemonFixture implements AutoCloseable {
             clock,
             System::nanoTime,
             warning -> {});
-    MembershipPoller follower =
+    SnapshotPipeline pipeline =
+        new SnapshotPipeline(
+            discovery,
+            List.of(handlers),
+            FOLLOW_SETTINGS.membersMax(),
+            System::nanoTime,
+            () -> {},
+            () -> {});
+    MembershipPoller poller =
         new MembershipPoller(
             connection.client()::stats,
             connection.client()::members,
-            discovery,
+            pipeline,
             FOLLOW_SETTINGS,
             System::nanoTime,
-            () -> false,
-            List.of(handlers));
+            () -> false);
+    Supplier<Duration> follower =
+        () -> {
+          Duration next = poller.step();
+          pipeline.build();
+          pipeline.write();
+          return next;
+        };
     Thread started = new Thread(() -> follow(follower, handlers, until), "rig");
     started.start();
     return started;
@@ -128,9 +143,9 @@ final class DaemonFixture implements AutoCloseable {
   }
 
   private static void follow(
-      MembershipPoller follower, AgentHandlers handlers, CountDownLatch until) {
+      Supplier<Duration> follower, AgentHandlers handlers, CountDownLatch until) {
     try (handlers) {
-      while (!until.await(follower.step().toMillis(), TimeUnit.MILLISECONDS)) {
+      while (!until.await(follower.get().toMillis(), TimeUnit.MILLISECONDS)) {
         handlers.writeStatus();
       }
     } catch (InterruptedException e) {

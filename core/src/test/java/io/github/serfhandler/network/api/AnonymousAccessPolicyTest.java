@@ -17,6 +17,7 @@ import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.definition.RegistrationBody;
 import io.github.serfhandler.service.registry.LocalServices;
+import io.github.serfhandler.service.registry.Registries;
 import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testing.RecordingLog;
 import io.github.serfhandler.util.http.HttpServer;
@@ -50,6 +51,8 @@ class AnonymousAccessPolicyTest {
           CATALOG.view(ProductSubscription.of(List.of("shop"), List.of())),
           Map.of());
 
+  private final Registries registries = new Registries();
+
   @TempDir private Path folder;
   private final LocalServices services = new LocalServices(Clock.systemUTC());
 
@@ -63,14 +66,14 @@ class AnonymousAccessPolicyTest {
   @Test
   void onlyTheSameUserChangesWhatRegisteredOverTheSocket() {
     FileStore store = new FileStore(Clock.systemUTC(), notice -> {});
-    services.open(store, folder);
+    registries.open(services, store, folder);
     services.adopt(new ServiceTags(Map.of("products", "shop")));
     services.registrar().register(service("web", 80), WEB);
     services.registrar().register(service("old", 81), Owner.ANYBODY);
 
     // Ownership also survives a restart.
     LocalServices next = new LocalServices(Clock.systemUTC());
-    next.open(store, folder);
+    registries.open(next, store, folder);
     for (LocalServices known : List.of(services, next)) {
       for (Owner stranger : List.of(OTHER, Owner.ANYBODY)) {
         assertThatThrownBy(() -> known.registrar().deregister("web", stranger))

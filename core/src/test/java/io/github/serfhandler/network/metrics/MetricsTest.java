@@ -9,6 +9,7 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.client.SerfConnectionException;
 import io.github.serfhandler.discovery.Discovery;
+import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.discovery.ProductSelection;
 import io.github.serfhandler.files.FileSpec;
 import io.github.serfhandler.files.FileStore;
@@ -74,7 +75,9 @@ class MetricsTest {
 
   private void pass(Member... members) {
     clock.advance(Duration.ofSeconds(1));
-    metrics.passed(discovery.pass("node1", List.of(members)));
+    PassResult result = discovery.pass("node1", List.of(members));
+    metrics.read(result.snapshot());
+    metrics.passed(result);
   }
 
   private List<String> lines() {

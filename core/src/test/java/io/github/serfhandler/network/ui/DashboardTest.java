@@ -22,7 +22,6 @@ import io.github.serfhandler.config.Key;
 import io.github.serfhandler.config.RolloutProgress;
 import io.github.serfhandler.config.RolloutProgress.NodeState;
 import io.github.serfhandler.config.Update;
-import io.github.serfhandler.discovery.PassResult;
 import io.github.serfhandler.files.FileStore;
 import io.github.serfhandler.files.managed.GroupStatus;
 import io.github.serfhandler.files.managed.GroupStatus.FileStatus;
@@ -174,8 +173,7 @@ class DashboardTest {
 
   private void show(Catalog catalog) {
     Snapshot snapshot = new Snapshot("a", catalog, View.EMPTY, Map.of());
-    cluster.passed(
-        new PassResult(snapshot, List.of(), List.of(), List.of(), List.of(), Optional.empty()));
+    cluster.read(snapshot);
     dashboard.show(snapshot);
   }
 

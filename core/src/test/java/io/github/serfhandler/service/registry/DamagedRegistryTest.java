@@ -48,6 +48,7 @@ class DamagedRegistryTest {
           "{\"Name\": \"web%d\", \"Port\": %d, \"Tags\": [\"%s\"], \"Checks\": [%s]}"
               .formatted(i, 8000 + i, "x".repeat(2500), check);
       daemon.registrar().register(RegistrationBody.of(json.getBytes(UTF_8)).service("shop", null));
+      daemon.save();
     }
     assertThat(daemon.registrar().report("ttl", HealthStatus.CRITICAL, "error 500")).isTrue();
     daemon.drainer().drain("shop/web1");
@@ -163,8 +164,9 @@ class DamagedRegistryTest {
   @Test
   void isSilentAboutACrashBeforeTheDeletionOfAMergedJournal() throws IOException {
     byte[] journal = Files.readAllBytes(file("registrations.journal"));
-    daemon.useJournal(false);
+    daemon.stopMonitoring();
     assertThat(daemon.registrar().deregister("web9")).isTrue();
+    daemon.save();
     Files.write(file("registrations.journal"), journal);
     assertThat(all(open())).isEqualTo(all(daemon));
     assertThat(DamagedFiles.problems(folder)).isEmpty();

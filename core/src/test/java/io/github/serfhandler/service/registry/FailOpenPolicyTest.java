@@ -52,6 +52,8 @@ class FailOpenPolicyTest {
   private final ManualClock clock = ManualClock.create();
   private final Instant start = clock.instant();
 
+  private final Registries registries = new Registries();
+
   @TempDir private Path folder;
   private LocalServices services;
   private ServiceRecordFixture told;
@@ -61,7 +63,7 @@ class FailOpenPolicyTest {
   @BeforeEach
   void open() {
     services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
-    services.open(new FileStore(clock, notice -> {}), folder);
+    registries.open(services, new FileStore(clock, notice -> {}), folder);
     services.onChange(() -> {}, () -> {});
     told = new ServiceRecordFixture(services, folder);
   }

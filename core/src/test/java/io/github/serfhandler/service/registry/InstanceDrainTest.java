@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that each container and service ID has its own drain and its own health. */
 class InstanceDrainTest {
+  private final Registries registries = new Registries();
   private final LocalServices services = new LocalServices(Clock.systemUTC());
   private final Registrar registrar = services.registrar();
   private final ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
@@ -36,7 +37,7 @@ class InstanceDrainTest {
 
   @BeforeEach
   void start(@TempDir Path folder) {
-    services.open(new FileStore(Clock.systemUTC(), notice -> {}), folder);
+    registries.open(services, new FileStore(Clock.systemUTC(), notice -> {}), folder);
     services.onChange(() -> {}, () -> {});
     told = new ServiceRecordFixture(services, folder);
     services.adopt(tags);

@@ -14,7 +14,6 @@ import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.Node;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.problem.Reason;
@@ -48,6 +47,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,6 +61,7 @@ class LocalServicesTest {
   private static final Duration TTL = Duration.ofSeconds(30);
   private static final ServiceTags EMPTY = new ServiceTags(Map.of("products", "shop"));
 
+  private final Registries registries = new Registries();
   private final ManualClock clock = ManualClock.create();
   private final LocalServices services = create();
 
@@ -71,7 +72,7 @@ class LocalServicesTest {
 
   private LocalServices open(Path folder) {
     LocalServices opened = create();
-    opened.open(new FileStore(clock, notice -> {}), folder);
+    registries.open(opened, new FileStore(clock, notice -> {}), folder);
     opened.onChange(() -> {}, () -> {}); // ServiceMonitor does the same.
     return opened;
   }
@@ -521,12 +522,12 @@ class LocalServicesTest {
   void readsTheReasonOfADrainByAnotherProcess(@TempDir Path folder) {
     LocalServices resident = open(folder);
     resident.registrar().register(web(80));
-    open(folder).drainer().drain("shop/web:80", "by anna");
+    runCommand(folder, drainer -> drainer.drain("shop/web:80", "by anna"));
     resident.refresh();
     assertThat(resident.services().get(0).unmaskedReason())
         .returns(Reason.Code.DRAINED, Reason::code)
         .returns("by anna", Reason::detail);
-    open(folder).drainer().drain("shop/web:80", "new disk");
+    runCommand(folder, drainer -> drainer.drain("shop/web:80", "new disk"));
     resident.refresh();
     assertThat(resident.services().get(0).unmaskedReason())
         .returns(Reason.Code.DRAINED, Reason::code)
@@ -1114,6 +1115,7 @@ class LocalServicesTest {
     first.start().forEach(check -> first.finish(check, CheckResult.of(CRITICAL, "no")));
     List<Instant> times = first.services().stream().map(ServiceState::since).toList();
     ServiceTags announced = first.plan(EMPTY).tags();
+    first.save();
     Files.writeString(
         folder.resolve(".serf-handler/checks.json"), first.status(/* hasValues= */ false));
 
@@ -1572,8 +1574,8 @@ class LocalServicesTest {
     Files.createDirectories(folder.resolve(".serf-handler/drained.json"));
     LocalServices command = open(folder);
     command.registrar().register(web(8080));
-    assertThatThrownBy(() -> command.drainer().drain("shop/web"))
-        .hasMessageContaining("cannot write");
+    assertThat(Registries.unsaved(command, () -> command.drainer().drain("shop/web")))
+        .contains("cannot write");
     // A full disk must not keep a node in rotation.
     assertThat(command.services()).allMatch(ServiceState::drained);
   }
@@ -1588,7 +1590,11 @@ class LocalServicesTest {
           CompletableFuture.runAsync(
               () ->
                   IntStream.range(0, 50)
-                      .forEach(i -> command.drainer().drain("shop/" + name + i))));
+                      .forEach(
+                          i -> {
+                            command.drainer().drain("shop/" + name + i);
+                            command.save();
+                          })));
     }
     commands.forEach(CompletableFuture::join);
     assertThat(new DrainFile(new FileStore(clock, notice -> {}), folder).changed())
@@ -1626,6 +1632,7 @@ class LocalServicesTest {
     first.configure(List.of(service("a", "shop", 9, true)));
     assertThat(first.registrar().deregister("web-8081")).isTrue();
     first.drainer().drain("shop/web");
+    first.save();
     Path file = folder.resolve(".serf-handler/registrations.json");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
@@ -1645,6 +1652,7 @@ class LocalServicesTest {
     first.registrar().register(web(8081));
     first.drainer().drain("shop/web:8081");
     first.drainer().drain("shop/db");
+    first.save();
     Path own = folder.resolve(".serf-handler");
     for (String name : List.of("registrations.json", "drained.json")) {
       String text = Damage.withoutChecksums(Files.readString(own.resolve(name)));
@@ -1666,6 +1674,7 @@ class LocalServicesTest {
     first.registrar().register(web(8080));
     first.registrar().register(web(8081));
     first.drainer().drain("shop/web:8080", "new disk");
+    first.save();
     Files.move(conf, folder.resolve("removed"));
     first.refresh();
     assertThat(first.services()).filteredOn(ServiceState::drained).hasSize(1);
@@ -1678,6 +1687,7 @@ class LocalServicesTest {
         .isEqualTo("new disk");
     // An empty drain file still returns the services to rotation.
     first.drainer().undrain("shop/web:8080");
+    first.save();
     second.refresh();
     assertThat(second.services()).noneMatch(ServiceState::drained);
   }
@@ -1689,6 +1699,7 @@ class LocalServicesTest {
     LocalServices node = open(conf);
     node.registrar().register(web(8080));
     node.drainer().drain("shop/web");
+    node.save();
     Files.move(conf, folder.resolve("removed"));
     Path obstacle = Files.createFile(conf);
     for (int i = 0; i < 2; i++) {
@@ -1706,6 +1717,7 @@ class LocalServicesTest {
     node.registrar().register(web(8080));
     node.registrar().register(web(8081));
     node.drainer().drain("shop/web:8080");
+    node.save();
     Files.writeString(folder.resolve(".serf-handler/drained.json"), "{\"shop/w");
     node.refresh();
     assertThat(node.services()).filteredOn(ServiceState::drained).hasSize(1);
@@ -1736,28 +1748,28 @@ class LocalServicesTest {
   @Test
   void rejectsRegistrationsThatWouldBeLost(@TempDir Path folder) throws IOException {
     LocalServices first = open(folder);
-    first.registrar().register(web(8080));
+    assertThat(Registries.unsaved(first, () -> first.registrar().register(web(8080)))).isEmpty();
     Path file = folder.resolve(".serf-handler/registrations.json");
     Path saved = Files.move(file, folder.resolve("saved"));
     Path obstacle = Files.createDirectory(file);
     // An identical registration succeeds, because nothing has to be written.
-    first.registrar().register(web(8080));
-    assertThatThrownBy(() -> first.registrar().register(web(8081, ttl("ttl", TTL, Duration.ZERO))))
-        .isInstanceOf(StoreException.class)
-        .hasMessageStartingWith("cannot write " + file);
+    assertThat(Registries.unsaved(first, () -> first.registrar().register(web(8080)))).isEmpty();
+    LocalService other = web(8081, ttl("ttl", TTL, Duration.ZERO));
+    assertThat(Registries.unsaved(first, () -> first.registrar().register(other)))
+        .startsWith("cannot write " + file);
     assertThat(first.services()).hasSize(1);
     assertThat(first.checks()).isEmpty();
 
     // An application that is shutting down must not receive requests, even if the file cannot be
     // written.
-    assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
-        .isInstanceOf(StoreException.class);
-    assertThatThrownBy(() -> first.registrar().deregister("web-8080"))
-        .isInstanceOf(StoreException.class);
+    assertThat(Registries.unsaved(first, () -> first.registrar().deregister("web-8080")))
+        .startsWith("cannot write " + file);
+    assertThat(Registries.unsaved(first, () -> first.registrar().deregister("web-8080")))
+        .startsWith("cannot write " + file);
     assertThat(first.services()).isEmpty();
     Files.delete(obstacle);
     Path unused = Files.move(saved, file);
-    assertThat(open(folder).services()).hasSize(1);
+    assertThat(file).content().contains("web-8080");
     first.refresh();
     assertThat(open(folder).services()).isEmpty();
     assertThat(first.registrar().deregister("web-8080")).isFalse();
@@ -1903,7 +1915,7 @@ class LocalServicesTest {
     moved.drainer().drain("shop/web:8081");
     ServiceTags tags = moved.next(EMPTY);
     assertThat(tags.all()).containsEntry("down", "shop/web:8080,shop/web:8081");
-    moved.open(new FileStore(clock, notice -> {}), folder);
+    registries.open(moved, new FileStore(clock, notice -> {}), folder);
     assertThat(moved.next(tags)).isEqualTo(tags);
 
     LocalServices restarted = open(folder);
@@ -1931,7 +1943,7 @@ class LocalServicesTest {
     moved.drainer().undrain("shop/db");
     clock.advance(Duration.ofMinutes(1));
     // The last drain comes from a command that has already read the new settings.
-    open(one).drainer().drain("shop/new");
+    runCommand(one, drainer -> drainer.drain("shop/new"));
     moved.open(store, one);
     moved.adopt(EMPTY.with("svc", "shop/db:1,shop/new:2"));
     assertThat(moved.services()).isEmpty();
@@ -1947,8 +1959,10 @@ class LocalServicesTest {
     finish(resident, PASSING);
     LocalServices command = open(folder);
     command.drainer().drain("shop/web");
+    command.save();
     resident.refresh();
     command.drainer().undrain("shop/web");
+    command.save();
     resident.refresh();
     assertThat(resident.services().get(0).status()).isEqualTo(PENDING);
     assertThat(resident.plan(EMPTY).tags().all()).containsEntry("down", "shop/web:8080");
@@ -1974,7 +1988,7 @@ class LocalServicesTest {
     resident.registrar().register(web(8080, http(1)));
     finish(resident, CRITICAL);
     assertThat(resident.start()).isEmpty();
-    open(folder).drainer().undrain("shop/web");
+    runCommand(folder, drainer -> drainer.undrain("shop/web"));
     resident.refresh();
     finish(resident, PASSING);
   }
@@ -2061,5 +2075,12 @@ class LocalServicesTest {
     List<CheckTracker> due = resident.start();
     assertThat(due).hasSize(1);
     resident.finish(due.get(0), CheckResult.of(status, ""));
+  }
+
+  /** Changes the drains as a command does that finds no daemon's socket. */
+  private void runCommand(Path folder, Consumer<Drainer> change) {
+    LocalServices command = open(folder);
+    change.accept(command.drainer());
+    command.save();
   }
 }

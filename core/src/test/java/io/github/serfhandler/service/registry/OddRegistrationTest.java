@@ -96,6 +96,7 @@ class OddRegistrationTest {
       clock.advance(Duration.ofSeconds(1));
     }
     services.registrar().register(Services.web(81));
+    services.save();
     assertThat(open(clock, folder).services()).as(body).hasSize(kept + 1);
     clock.advance(Duration.ofDays(400));
     services.start().forEach(check -> services.finish(check, null));

@@ -1,10 +1,8 @@
 package io.github.serfhandler.service.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.definition.LocalService;
 import java.io.IOException;
@@ -45,11 +43,15 @@ class RegistrationJournalTest {
   }
 
   private void register(String id, int port) {
+    assertThat(tryToRegister(id, port)).isEmpty();
+  }
+
+  /** Returns why the registration is not saved. */
+  private String tryToRegister(String id, int port) {
     List<String> tags = List.of("x".repeat(2000));
-    daemon
-        .registrar()
-        .register(
-            new LocalService(id, "shop", "web", port, null, tags, Map.of(), List.of(), false));
+    LocalService service =
+        new LocalService(id, "shop", "web", port, null, tags, Map.of(), List.of(), false);
+    return Registries.unsaved(daemon, () -> daemon.registrar().register(service));
   }
 
   private static List<LocalService> all(LocalServices services) {
@@ -67,6 +69,7 @@ class RegistrationJournalTest {
     register("web-2", 81);
     register("successor", 3);
     assertThat(daemon.registrar().deregister("web-4")).isTrue();
+    daemon.save();
 
     assertThat(file).hasContent(before);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(journal)))
@@ -110,7 +113,7 @@ class RegistrationJournalTest {
   @Test
   void leavesACompleteFileForOlderReleasesAtAStop() throws IOException {
     register("new", 80);
-    daemon.useJournal(false);
+    daemon.stopMonitoring();
     assertThat(entriesInFile()).isEqualTo(COUNT + 1);
     register("during-the-stop", 81);
     assertThat(entriesInFile()).isEqualTo(COUNT + 2);
@@ -149,7 +152,7 @@ class RegistrationJournalTest {
   @Test
   void rejectsARegistrationThatCannotBeSaved() throws IOException {
     Path obstacle = Files.createDirectories(journal.resolve("obstacle"));
-    assertThatThrownBy(() -> register("new", 80)).isInstanceOf(StoreException.class);
+    assertThat(tryToRegister("new", 80)).contains("registrations.journal");
     Files.delete(obstacle);
     daemon.refresh();
     assertThat(all(open())).isEqualTo(all(daemon)).hasSize(COUNT);

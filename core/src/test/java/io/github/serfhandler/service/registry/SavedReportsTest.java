@@ -9,10 +9,8 @@ import static io.github.serfhandler.service.check.Services.ttl;
 import static io.github.serfhandler.service.check.Services.web;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.serfhandler.files.FileStore;
-import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.service.check.CheckSpec;
 import io.github.serfhandler.service.check.CheckState;
 import io.github.serfhandler.service.check.HealthStatus;
@@ -51,6 +49,8 @@ class SavedReportsTest {
   private List<LocalService> configured = List.of();
   private ServiceTags tags = EMPTY;
 
+  private final Registries registries = new Registries();
+
   @TempDir private Path folder;
   private LocalServices services;
 
@@ -58,7 +58,7 @@ class SavedReportsTest {
   void restart() {
     Instant start = clock.instant();
     services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
-    services.open(store, folder);
+    registries.open(services, store, folder);
     services.configure(configured);
     services.onChange(() -> {}, () -> {});
     services.adopt(tags);
@@ -66,6 +66,7 @@ class SavedReportsTest {
 
   private void report(HealthStatus status, String output) {
     assertThat(services.registrar().report("a", status, output)).isTrue();
+    services.save();
   }
 
   private void announce() {
@@ -151,6 +152,7 @@ class SavedReportsTest {
     report(PASSING, "");
     announce();
     assertThat(services.registrar().deregister("web-80")).isTrue();
+    services.save();
     assertThat(files()).isEmpty();
     restart();
     assertThat(services.next(tags).entries("svc")).isEmpty();
@@ -226,7 +228,8 @@ class SavedReportsTest {
     Files.delete(file);
     Path obstacle = Files.createDirectories(file.resolve("obstacle"));
     for (int i = 0; i < 2; i++) {
-      assertThatThrownBy(() -> report(CRITICAL, "")).isInstanceOf(StoreException.class);
+      assertThat(Registries.unsaved(services, () -> services.registrar().report("a", CRITICAL, "")))
+          .contains(file.toString());
     }
     assertThat(status()).isEqualTo(CRITICAL);
     assertThat(services.unsavedReports()).contains(file.toString());

@@ -42,6 +42,8 @@ class SharedAddressTest {
   private final ManualClock clock = ManualClock.create();
   private ServiceTags tags = new ServiceTags(Map.of("products", "shop"));
 
+  private final Registries registries = new Registries();
+
   @TempDir private Path folder;
   private LocalServices services;
   private ServiceRecordFixture told;
@@ -50,7 +52,7 @@ class SharedAddressTest {
   void start() {
     Instant start = clock.instant();
     services = new LocalServices(clock, () -> Duration.between(start, clock.instant()).toNanos());
-    services.open(new FileStore(clock, notice -> {}), folder);
+    registries.open(services, new FileStore(clock, notice -> {}), folder);
     services.onChange(() -> {}, () -> {});
     told = new ServiceRecordFixture(services, folder);
     services.adopt(tags);

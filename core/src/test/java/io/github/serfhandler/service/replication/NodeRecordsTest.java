@@ -222,7 +222,7 @@ class NodeRecordsTest {
 
   @Test
   void afterAStartTheTagsKnowBetterWhatTheyName() {
-    records.restore(record, Instant.now());
+    records.restore(record, List.of(), Instant.now());
     assertThat(shown("svc", "shop/web:80,shop/new:1", "down", "shop/web:80", Node.RECORD, "other"))
         .containsExactlyInAnyOrder(
             "shop/web:80 down  [v1]",
@@ -300,7 +300,7 @@ class NodeRecordsTest {
     records.put(record);
     files.write(records, Set.of("n1"));
     assertThat(command.apply(tags).nodes().get(0).services()).hasSize(3);
-    records.put(record("shop/web:80", service(State.FAILS, true)));
+    assertThat(records.put(record("shop/web:80", service(State.FAILS, true)), "other")).isTrue();
     files.write(records, Set.of("n1"));
     assertThat(command.apply(tags).nodes().get(0).services())
         .singleElement()
@@ -351,7 +351,10 @@ class NodeRecordsTest {
     }
     exchange(records, files).close();
     String down = tagged.isDown() ? "shop/web:80" : "";
-    assertThat(shown("products", "shop")).as("after a restart of Serf").isEmpty();
+    assertThat(shown("products", "shop"))
+        .as("after a restart of Serf")
+        .singleElement()
+        .matches(one -> one.contains("down") == last.isDown());
     assertThat(shown("svc", "shop/web:80", "down", down, Node.RECORD, hash))
         .singleElement()
         .matches(one -> one.contains("down") == last.isDown());
@@ -410,14 +413,14 @@ class NodeRecordsTest {
   void aDamagedFileIsIntactOrReported(@TempDir Path folder) throws Exception {
     FileStore store = new FileStore(Clock.systemUTC(), warning -> {});
     Supplier<RecordFiles> files = () -> new RecordFiles(store, folder, System.getLogger("test"));
-    LocalRecord own = files.get().own(new Random(1));
+    LocalRecord own = files.get().restore(new NodeRecords(), new Random(1));
     records.put(
         own.update("n1", new TreeMap<>(Map.of("shop/web:80", service(State.WORKS, true))))
             .orElseThrow());
     files.get().keep(own, /* isUrgent= */ false);
     files.get().write(records, Set.of("n1"));
     Damage.assertIntactOrReported(
-        folder, "record.json", () -> files.get().own(new Random(1)).text());
+        folder, "record.json", () -> files.get().restore(new NodeRecords(), new Random(1)).text());
     Damage.assertIntactOrReported(
         folder,
         "records",

@@ -187,9 +187,20 @@ final class RecordCluster {
     }
 
     @Override
-    LocalRecord own(RandomGenerator random) {
-      return new LocalRecord(JsonValue.parse(own).asObject(), random);
+    LocalRecord restore(NodeRecords into, RandomGenerator random) {
+      read(into);
+      LocalRecord record = new LocalRecord(JsonValue.parse(own).asObject(), random);
+      record.record().ifPresent(into::restoreOwn);
+      return record;
     }
+
+    @Override
+    void keepAtStop(LocalRecord record, NodeRecords records) {
+      own = record.text();
+    }
+
+    @Override
+    void writeCopy(NodeRecords records, String node) {}
 
     @Override
     void keep(LocalRecord record, boolean isUrgent) {
@@ -201,7 +212,7 @@ final class RecordCluster {
 
     @Override
     void read(NodeRecords into) {
-      copies.values().forEach(record -> into.restore(record, Instant.now()));
+      copies.values().forEach(record -> into.restore(record, List.of(), Instant.now()));
     }
 
     @Override

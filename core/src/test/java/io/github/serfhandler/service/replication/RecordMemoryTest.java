@@ -82,7 +82,7 @@ class RecordMemoryTest {
   void savedRecordsAreSubjectToTheLimit() {
     NodeRecords records = new NodeRecords(() -> 0, 3 * TEN_SERVICES);
     for (String node : List.of("a", "b", "c", "d", "e")) {
-      records.restore(record(node, 10), Instant.EPOCH);
+      records.restore(record(node, 10), List.of(), Instant.EPOCH);
     }
     assertThat(nodes(records)).containsExactly("a", "b", "c");
     assertThat(records.refusal("e")).contains(Cause.NO_MEMORY);

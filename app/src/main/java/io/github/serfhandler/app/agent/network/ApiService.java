@@ -41,6 +41,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -85,6 +86,7 @@ final class ApiService implements PortService {
    * @param work supplies this process's status for the dashboard
    * @param statuses see {@link CommandRoutes#add}
    * @param latest returns the latest snapshot; null before the first one
+   * @param served see {@link NetworkServices#follow}, also for {@code silence}
    * @param publisher returns the publisher of keys; null while publishing is unavailable
    * @param agent connects to the Serf agent; the caller closes the client
    * @throws IOException if the certificate cannot be used
@@ -100,6 +102,8 @@ final class ApiService implements PortService {
       Supplier<LocalStatus> work,
       UnaryOperator<String> statuses,
       Supplier<@Nullable Snapshot> latest,
+      Supplier<CompletionStage<?>> served,
+      Supplier<Duration> silence,
       Supplier<@Nullable LocalPublisher> publisher,
       Supplier<SerfClient> agent)
       throws IOException {
@@ -128,6 +132,8 @@ final class ApiService implements PortService {
     api.publisher(publisher);
     api.onServiceRequested(clusterMonitor.reach()::recordLookup);
     this.registration = new RegistrationApi(services, latest);
+    registration.awaitServing(() -> api.afterUpdate(served.get()));
+    server.refreshHeader(ConsulApi.LAST_CONTACT, () -> Long.toString(silence.get().toMillis()));
     this.dashboard =
         new Dashboard(
             new Dashboard.Options(

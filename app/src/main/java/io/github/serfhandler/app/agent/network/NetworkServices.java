@@ -22,10 +22,13 @@ import io.github.serfhandler.problem.ProblemList;
 import io.github.serfhandler.service.registry.LocalServices;
 import io.github.serfhandler.util.WorkerThread;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,10 +54,13 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   private final ProblemList problems;
   private final ClusterMonitor clusterMonitor;
   private final History history;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
 
   private volatile Settings settings = Settings.defaults();
   private volatile @Nullable Snapshot latest;
+  private volatile Supplier<CompletionStage<?>> served =
+      () -> CompletableFuture.completedFuture(null);
+  private volatile Supplier<Duration> silence = () -> Duration.ZERO;
   private volatile Backend backend = new Backend(LocalStatus.NONE, Map.of(), Optional.empty());
 
   /**
@@ -97,6 +103,18 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
     backend = next;
   }
 
+  /**
+   * Sets where the state of discovery comes from.
+   *
+   * @param snapshots returns a stage that completes when {@link #read} has received all changes so
+   *     far
+   * @param age returns for how long the Serf agent has not responded
+   */
+  public void follow(Supplier<CompletionStage<?>> snapshots, Supplier<Duration> age) {
+    served = snapshots;
+    silence = age;
+  }
+
   /** Asynchronously opens and closes ports to match the settings. */
   public synchronized void apply(Settings next) {
     settings = next;
@@ -124,6 +142,11 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
   public void read(Snapshot snapshot) {
     latest = snapshot;
     ports.forEach(port -> port.service.read(snapshot));
+  }
+
+  @Override
+  public void readDuringOutage(Snapshot snapshot) {
+    read(snapshot);
   }
 
   /** Forwards a Serf user event to the services. */
@@ -236,6 +259,8 @@ public final class NetworkServices implements SnapshotListener, Replica.Listener
                   () -> backend.status(),
                   name -> backend.statusFiles().getOrDefault(name, () -> "").get(),
                   () -> latest,
+                  () -> served.get(),
+                  () -> silence.get(),
                   () -> backend.publisher().orElse(null),
                   () -> Factories.client(settings))
               : new DnsService(next, metrics, clusterMonitor.reach()::recordLookup);

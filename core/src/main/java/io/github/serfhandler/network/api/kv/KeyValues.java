@@ -115,7 +115,7 @@ public final class KeyValues implements AutoCloseable {
   private final ExecutorService bulkReader = WorkerThread.executor("api-all", Integer.MAX_VALUE);
 
   private final System.Logger log;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private volatile BiConsumer<ConfigIndex, ConfigIndex.Refreshed> listener = (keys, news) -> {};
 
   /** The products whose keys are served; null until the Serf agent responds. */

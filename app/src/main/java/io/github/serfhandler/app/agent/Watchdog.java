@@ -1,0 +1,176 @@
+package io.github.serfhandler.app.agent;
+
+import io.github.serfhandler.exec.Program;
+import io.github.serfhandler.exec.ProgramResult;
+import io.github.serfhandler.exec.ProgramRunner;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.DiskAccess;
+import io.github.serfhandler.util.RunQueueWait;
+import io.github.serfhandler.util.WorkerThread;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells systemd and {@code /health/live} that the daemon does not hang. Thread-safe.
+ *
+ * <p>The daemon hangs if a step of a {@linkplain #watch watched task} has run for {@link #OVERDUE}.
+ * A restart helps neither a daemon that waits for its disk nor one that waits for CPU time, and
+ * would interrupt DNS and the API. Such a step therefore does not count. If the whole process is
+ * stopped, the heartbeats end too.
+ *
+ * <p>Java 17 cannot send to systemd's datagram socket, so each heartbeat runs {@code
+ * systemd-notify}. The unit sets {@code WATCHDOG_USEC} instead of {@code WatchdogSec}, so that the
+ * first heartbeat starts the timer: a slow start is never interrupted, and neither is a daemon that
+ * cannot run that program.
+ */
+final class Watchdog implements AutoCloseable {
+  static final Duration OVERDUE = Duration.ofSeconds(10);
+
+  private static final Duration MAX_INTERVAL = Duration.ofSeconds(15);
+  private static final Duration RETRY = Duration.ofSeconds(2);
+
+  private static final Problem HANGS =
+      Problem.critical(ProblemCode.DISCOVERY_FAILING, "a part of serf-handler hangs")
+          .because("files, DNS and the API may be out of date; the log shows where it hangs")
+          .fix("unless systemd does so within a minute, restart serf-handler");
+
+  /** A step in progress. */
+  private record Step(Thread thread, long begin) {}
+
+  private final Map<String, Step> steps = new ConcurrentHashMap<>();
+  private final WorkerThread worker = WorkerThread.shared();
+  private final LongSupplier nanoTime;
+  private final BooleanSupplier isWaiting;
+  private volatile List<Problem> problems = List.of();
+
+  // Confined to the task that sends the heartbeats.
+  private @Nullable Step logged;
+  private boolean isArmed;
+  private boolean isFailing;
+
+  /**
+   * Creates a watchdog that sends no heartbeats yet.
+   *
+   * @param isWaiting returns whether the process has waited for its disk or for CPU time since the
+   *     last call
+   */
+  Watchdog(LongSupplier nanoTime, BooleanSupplier isWaiting) {
+    this.nanoTime = nanoTime;
+    this.isWaiting = isWaiting;
+  }
+
+  static Watchdog ofThisProcess() {
+    RunQueueWait cpu = new RunQueueWait();
+    return new Watchdog(
+        System::nanoTime, () -> cpu.isMostOfTheTime() || DiskAccess.stalled().isPresent());
+  }
+
+  /** Wraps a task whose steps are short unless the daemon hangs. */
+  WorkerThread.Task watch(String name, WorkerThread.Task task) {
+    return () -> {
+      Step step = new Step(Thread.currentThread(), nanoTime.getAsLong());
+      steps.put(name, step);
+      try {
+        return task.run();
+      } finally {
+        steps.remove(name, step);
+      }
+    };
+  }
+
+  /**
+   * Starts the heartbeats.
+   *
+   * @param environment the variables of this process, in which systemd asks for heartbeats
+   * @param heartbeat also receives each heartbeat
+   */
+  void start(Map<String, String> environment, Runnable heartbeat) {
+    String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
+    String micros = environment.getOrDefault("WATCHDOG_USEC", "");
+    boolean isRequested = !socket.isEmpty() && micros.matches("[1-9][0-9]{5,11}");
+    long interval =
+        Math.min(
+            MAX_INTERVAL.toNanos(),
+            isRequested ? Long.parseLong(micros) * 1000 / 3 : Long.MAX_VALUE);
+    worker.start(
+        "watchdog",
+        () -> {
+          if (hangs()) {
+            return RETRY.toNanos();
+          }
+          heartbeat.run();
+          return !isRequested || notifySystemd(socket, micros) || !isArmed
+              ? interval
+              : RETRY.toNanos();
+        },
+        Daemon.LOG);
+  }
+
+  /** Returns whether a step hangs, and logs where. */
+  boolean hangs() {
+    boolean isExcused = isWaiting.getAsBoolean();
+    for (Map.Entry<String, Step> one : steps.entrySet()) {
+      Step step = one.getValue();
+      if (isExcused || nanoTime.getAsLong() - step.begin < OVERDUE.toNanos()) {
+        continue;
+      }
+      List<StackTraceElement> stack = List.of(step.thread.getStackTrace());
+      if (!stack.isEmpty() && !isInFileSystem(stack.get(0))) {
+        if (!step.equals(logged)) {
+          Daemon.LOG.log(Level.ERROR, "the task " + one.getKey() + " hangs at " + stack);
+        }
+        logged = step;
+        problems = List.of(HANGS);
+        return true;
+      }
+    }
+    problems = List.of();
+    return false;
+  }
+
+  /** Covers the few file operations that {@link DiskAccess} does not see. */
+  private static boolean isInFileSystem(StackTraceElement frame) {
+    return frame.isNativeMethod() && frame.getClassName().matches("sun\\.nio\\.fs\\..*|.*File.*");
+  }
+
+  private boolean notifySystemd(String socket, String micros) throws InterruptedException {
+    Program notify =
+        new Program(
+            List.of("systemd-notify", "WATCHDOG_USEC=" + micros, "WATCHDOG=1"),
+            MAX_INTERVAL,
+            Map.of("NOTIFY_SOCKET", socket),
+            Optional.of(Path.of("/")));
+    ProgramResult result =
+        worker.awaitProgram(() -> new ProgramRunner().run(notify, ProgramRunner.NO_INPUT));
+    if (!result.succeeded()) {
+      String summary = "cannot send a heartbeat to systemd's watchdog";
+      Daemon.LOG.log(
+          isFailing ? Level.DEBUG : Level.WARNING,
+          Incident.fallback(
+              ProblemCode.PROGRAM_MISSING, summary, summary + ": " + result.reason(notify)));
+    }
+    isFailing = !result.succeeded();
+    isArmed |= result.succeeded();
+    return result.succeeded();
+  }
+
+  /** Returns a problem while a step hangs. */
+  List<Problem> problems() {
+    return problems;
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+  }
+}

@@ -1,0 +1,167 @@
+package io.github.serfhandler.app.log;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.problem.Incident;
+import io.github.serfhandler.problem.Problem;
+import io.github.serfhandler.problem.ProblemCode;
+import io.github.serfhandler.util.MetricSink;
+import io.github.serfhandler.util.WorkerThread;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the daemon's log on a thread of its own, so that a full pipe or a stalled disk blocks no
+ * thread that logs. Thread-safe. Each call of {@link #write} is one log entry.
+ *
+ * <p>Entries wait in memory up to {@link #MAX_BYTES}. Further entries are dropped and counted, and
+ * a line in their place says how many are missing.
+ */
+public final class BackgroundLog extends OutputStream {
+  static final int MAX_BYTES = 1 << 20;
+
+  private static final long STALLED_NANOS = Duration.ofSeconds(8).toNanos();
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final Problem STALLED =
+      Problem.warning(ProblemCode.LOG_STALLED, "the log of serf-handler is stalled")
+          .because("its standard error is not being read, so log lines are delayed or dropped")
+          .fix("check journald, the container's log driver, or the disk of the log file");
+
+  private final OutputStream target;
+  private final LongSupplier nanoTime;
+
+  /** Has a thread only while there is something to write, and for a short time afterwards. */
+  private final Executor writer = WorkerThread.executor("log", /* maxTasks= */ 1);
+
+  @GuardedBy("this")
+  private final Queue<byte[]> entries = new ArrayDeque<>();
+
+  @GuardedBy("this")
+  private int bytes;
+
+  /** The entries that were dropped since the queue was last empty. */
+  @GuardedBy("this")
+  private long missing;
+
+  @GuardedBy("this")
+  private long dropped;
+
+  /** When the write in progress began; null if no thread is writing. */
+  @GuardedBy("this")
+  private @Nullable Long busySince;
+
+  BackgroundLog(OutputStream target, LongSupplier nanoTime) {
+    this.target = target;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Sends the entries of all loggers through a new instance, until it is closed. */
+  public static BackgroundLog install() {
+    BackgroundLog log = new BackgroundLog(StderrLoggerFinder.target, System::nanoTime);
+    StderrLoggerFinder.redirect(log);
+    return log;
+  }
+
+  @Override
+  public void write(int oneByte) {
+    write(new byte[] {(byte) oneByte}, 0, 1);
+  }
+
+  @Override
+  public synchronized void write(byte[] entry, int offset, int length) {
+    if (missing > 0 || (bytes > 0 && bytes + length > MAX_BYTES)) {
+      missing++;
+      dropped++;
+    } else {
+      entries.add(Arrays.copyOfRange(entry, offset, offset + length));
+      bytes += length;
+    }
+    if (busySince == null) {
+      try {
+        writer.execute(this::drain);
+        busySince = nanoTime.getAsLong();
+      } catch (OutOfMemoryError | RejectedExecutionException e) {
+        drain(); // No thread can be started, and the log is needed to find out why.
+      }
+    }
+  }
+
+  private void drain() {
+    for (byte[] entry = next(); entry != null; entry = next()) {
+      try {
+        target.write(entry);
+        target.flush();
+      } catch (IOException closed) {
+        // Standard error is closed: there is no place left to report it.
+      }
+    }
+  }
+
+  /** Returns the next entry to write; null if there is none. */
+  private synchronized byte @Nullable [] next() {
+    byte[] entry = entries.poll();
+    if (entry != null) {
+      bytes -= entry.length;
+    } else if (missing > 0) {
+      entry = reportMissing(missing);
+      missing = 0;
+    }
+    busySince = entry == null ? null : nanoTime.getAsLong();
+    notifyAll();
+    return entry;
+  }
+
+  private static byte[] reportMissing(long count) {
+    String text = count + " log lines were dropped, because the log was not being read";
+    StderrLoggerFinder.incidents.accept(
+        Incident.loss(ProblemCode.LOG_STALLED, "log lines were dropped", text));
+    return (LogLine.of(System.currentTimeMillis(), Level.WARNING, "log: " + text) + "\n")
+        .getBytes(UTF_8);
+  }
+
+  /** Returns a warning while a write does not return. */
+  public synchronized List<Problem> problems() {
+    return busySince != null && nanoTime.getAsLong() - busySince >= STALLED_NANOS
+        ? List.of(STALLED)
+        : List.of();
+  }
+
+  /** Adds the number of dropped entries to the metrics. */
+  public synchronized void collect(MetricSink sink) {
+    sink.counter(
+        "serf_handler_log_dropped_total",
+        "Log messages that were dropped because the log was not being read.",
+        dropped);
+  }
+
+  /**
+   * Waits a moment for the remaining entries, and makes the loggers write directly again. If the
+   * log is stalled, they do not, so that the process can exit.
+   */
+  @Override
+  public synchronized void close() {
+    long end = System.nanoTime() + CLOSE_TIMEOUT.toNanos();
+    try {
+      while (busySince != null && end - System.nanoTime() > 0) {
+        wait((end - System.nanoTime()) / 1_000_000 + 1);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (busySince == null && equals(StderrLoggerFinder.target)) {
+      StderrLoggerFinder.redirect(target);
+    }
+  }
+}

@@ -1,0 +1,296 @@
+package io.github.serfhandler.discovery;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.catalog.Catalog;
+import io.github.serfhandler.catalog.Snapshot;
+import io.github.serfhandler.client.SerfException;
+import io.github.serfhandler.discovery.Discovery.Pass;
+import io.github.serfhandler.util.WorkerThread;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns the members and the other inputs into snapshots, and those into files. It has two stages,
+ * each confined to its own thread. All other methods are thread-safe and do not block.
+ *
+ * <ol>
+ *   <li>{@link #build} works only in memory, and calls {@link SnapshotListener#read}. It waits for
+ *       neither the Serf agent nor a disk, so DNS, the API and the load balancers follow every
+ *       change.
+ *   <li>{@link #write} writes the plain files, and calls {@link SnapshotListener#passed}.
+ * </ol>
+ *
+ * <p>Each stage takes only the latest result of its predecessor. A stage that is blocked therefore
+ * skips changes, and needs no queue. If a stage throws, its input stays pending for the next call.
+ */
+public final class SnapshotPipeline {
+  private static final Duration MIN_INTERVAL = Duration.ofSeconds(3);
+  private static final Duration FAST_TIME = Duration.ofSeconds(5);
+  static final int MAX_FAST_MEMBERS = 20;
+
+  /** A member list, and the name of the Serf agent that it is from. */
+  private record Members(String agentName, Catalog catalog) {}
+
+  private final Discovery discovery;
+  private final List<SnapshotListener> listeners;
+  private final LongSupplier nanoTime;
+  private final Runnable wakeBuilder;
+  private final Runnable wakeWriter;
+
+  /** The last member list; null before the first. */
+  @GuardedBy("this")
+  private @Nullable Members members;
+
+  /** Whether the Serf agent has responded since it last failed to. */
+  @GuardedBy("this")
+  private boolean isCurrent;
+
+  /** A failure of the Serf agent that the listeners have not received yet. */
+  @GuardedBy("this")
+  private @Nullable SerfException loss;
+
+  /** Completes when the changes so far are served; null if there is no change to build. */
+  @GuardedBy("this")
+  private @Nullable CompletableFuture<@Nullable Void> changes;
+
+  /** The last pass, if it has not been written yet. */
+  @GuardedBy("this")
+  private @Nullable Pass unwritten;
+
+  /** Completes when the changes that were taken last are served. */
+  @GuardedBy("this")
+  private CompletableFuture<@Nullable Void> building = CompletableFuture.completedFuture(null);
+
+  @GuardedBy("this")
+  private long fastUntil;
+
+  private volatile long buildNanos;
+  private volatile long writeNanos;
+
+  /** How long the last write took that changed no file. */
+  private volatile long examineNanos;
+
+  /** Whether the listeners were last told that the Serf agent responds. */
+  private volatile boolean isReachable;
+
+  // Confined to the thread that builds.
+  private final Pacer builds;
+  private long nextBuild;
+  private boolean hasSnapshot;
+
+  // Confined to the thread that writes.
+  private final Pacer writes;
+  private @Nullable Pass failed;
+  private long retryAt;
+
+  /** The files that were updated while the Serf agent was unavailable. */
+  private final Set<Path> unreported = new LinkedHashSet<>();
+
+  /**
+   * Creates a pipeline that is idle until it receives members.
+   *
+   * @param maxInterval the longest interval at which the files are examined without a change
+   * @param wakeBuilder causes a call of {@link #build}
+   * @param wakeWriter causes a call of {@link #write}
+   */
+  public SnapshotPipeline(
+      Discovery discovery,
+      List<SnapshotListener> listeners,
+      Duration maxInterval,
+      LongSupplier nanoTime,
+      Runnable wakeBuilder,
+      Runnable wakeWriter) {
+    this.discovery = discovery;
+    this.listeners = List.copyOf(listeners);
+    this.nanoTime = nanoTime;
+    this.wakeBuilder = wakeBuilder;
+    this.wakeWriter = wakeWriter;
+    long now = nanoTime.getAsLong();
+    this.builds = new Pacer(MIN_INTERVAL, maxInterval, now);
+    this.writes = new Pacer(MIN_INTERVAL, maxInterval, now);
+    this.fastUntil = now;
+    this.nextBuild = now;
+  }
+
+  /** Receives a member list that has changed, or is the first after an outage. */
+  void accept(String agentName, Catalog catalog) {
+    synchronized (this) {
+      members = new Members(agentName, catalog);
+      isCurrent = true;
+      changed();
+    }
+    wakeBuilder.run();
+  }
+
+  /** Receives a failure of the Serf agent. */
+  void lose(SerfException reason) {
+    synchronized (this) {
+      loss = reason;
+      isCurrent = false;
+    }
+    wakeBuilder.run();
+  }
+
+  /** Requests a snapshot, because an input other than the member list has changed. */
+  public void refresh() {
+    synchronized (this) {
+      changed();
+    }
+    wakeBuilder.run();
+  }
+
+  /** Returns a stage that completes when the listeners have read the changes so far. */
+  public synchronized CompletionStage<@Nullable Void> served() {
+    return changes == null ? building : changes;
+  }
+
+  @GuardedBy("this")
+  private void changed() {
+    changes = changes == null ? new CompletableFuture<>() : changes;
+    fastUntil = nanoTime.getAsLong() + FAST_TIME.toNanos();
+  }
+
+  /**
+   * Returns whether a small cluster has changed in the last few seconds. In a larger one, something
+   * changes most of the time, and gossip itself takes longer.
+   */
+  public synchronized boolean isFast() {
+    return nanoTime.getAsLong() - fastUntil < 0
+        && (members == null || members.catalog.nodes().size() <= MAX_FAST_MEMBERS);
+  }
+
+  /** Returns how long both stages took for the last change, in nanoseconds. */
+  long cost() {
+    return buildNanos + writeNanos;
+  }
+
+  /** See {@link Discovery#measureDistances}. */
+  boolean measureDistances(String agentName, Catalog catalog) {
+    return discovery.measureDistances(agentName, catalog);
+  }
+
+  /** Builds a snapshot if one is due, and returns the nanoseconds until the next call. */
+  public long build() {
+    long begin = nanoTime.getAsLong();
+    SerfException reason;
+    Members input;
+    boolean hasAgent;
+    CompletableFuture<@Nullable Void> served;
+    synchronized (this) {
+      reason = loss;
+      loss = null;
+      input = members;
+      hasAgent = isCurrent;
+      served = input == null || builds.pause(begin) > 0 ? null : changes;
+      if (served != null) {
+        building = served;
+        changes = null;
+      }
+    }
+    try {
+      if (reason != null) {
+        boolean wasReachable = isReachable;
+        isReachable = false;
+        listeners.forEach(listener -> listener.lost(reason, wasReachable));
+      }
+      if (input == null || builds.pause(begin) > 0) {
+        return input == null ? WorkerThread.NEVER : builds.pause(begin);
+      }
+      if (served != null || (hasAgent && begin - nextBuild >= 0)) {
+        build(input, hasAgent, begin, /* isChange= */ served != null);
+      }
+    } catch (RuntimeException | Error e) {
+      synchronized (this) {
+        changed();
+      }
+      throw e;
+    } finally {
+      if (served != null) {
+        served.complete(null);
+      }
+    }
+    return hasAgent ? nextBuild - nanoTime.getAsLong() : WorkerThread.NEVER;
+  }
+
+  private void build(Members input, boolean hasAgent, long begin, boolean isChange) {
+    if (!hasAgent && !hasSnapshot) {
+      return;
+    }
+    Pass pass = discovery.build(input.agentName, input.catalog, hasAgent);
+    hasSnapshot = true;
+    try {
+      Snapshot snapshot = pass.result().snapshot();
+      for (SnapshotListener listener : listeners) {
+        if (hasAgent) {
+          listener.read(snapshot);
+        } else {
+          listener.readDuringOutage(snapshot);
+        }
+      }
+      if (hasAgent && !isReachable) {
+        listeners.forEach(SnapshotListener::reached);
+        isReachable = true;
+      }
+    } finally {
+      synchronized (this) {
+        unwritten = unwritten == null ? pass : pass.after(unwritten);
+      }
+      wakeWriter.run();
+    }
+    long end = nanoTime.getAsLong();
+    long interval = builds.intervalAfter(end - begin + examineNanos);
+    nextBuild =
+        end
+            + Math.min(
+                interval, pass.result().nextChange().map(Duration::toNanos).orElse(interval));
+    if (isChange) {
+      builds.changed(begin, end);
+      buildNanos = end - begin;
+    }
+  }
+
+  /** Writes the latest snapshot if that is due, and returns the nanoseconds until the next call. */
+  public long write() {
+    long begin = nanoTime.getAsLong();
+    if (writes.pause(begin) > 0) {
+      return writes.pause(begin);
+    }
+    Pass pass;
+    synchronized (this) {
+      pass = unwritten == null && begin - retryAt >= 0 ? failed : unwritten;
+      unwritten = null;
+    }
+    if (pass != null) {
+      write(pass, begin);
+    }
+    return failed == null ? WorkerThread.NEVER : retryAt - nanoTime.getAsLong();
+  }
+
+  private void write(Pass pass, long begin) {
+    failed = pass.repeated();
+    retryAt = begin;
+    PassResult result = discovery.write(pass);
+    unreported.addAll(result.updated());
+    if (isReachable) {
+      PassResult all = result.withUpdated(List.copyOf(unreported));
+      listeners.forEach(listener -> listener.passed(all));
+      unreported.clear();
+    }
+    long end = nanoTime.getAsLong();
+    failed = result.failures().isEmpty() ? null : failed;
+    retryAt = end + MIN_INTERVAL.toNanos();
+    if (result.updated().isEmpty()) {
+      examineNanos = end - begin;
+    } else {
+      writes.changed(begin, end);
+      writeNanos = end - begin;
+    }
+  }
+}

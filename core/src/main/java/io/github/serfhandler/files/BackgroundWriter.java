@@ -1,0 +1,154 @@
+package io.github.serfhandler.files;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.serfhandler.util.WorkerThread;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the latest state of a component to disk on a {@linkplain WorkerThread#shared shared
+ * thread}, so that the component never waits for the disk. Thread-safe.
+ *
+ * <p>There is no queue: all requests that arrive during a write cause one further write. Until
+ * {@link #start}, as in a short-lived command, and after {@link #close}, callers write on their own
+ * thread.
+ */
+public final class BackgroundWriter implements AutoCloseable {
+  /** The longest wait of {@link #awaitBriefly}. A healthy disk needs a few milliseconds. */
+  private static final Duration BRIEF_WAIT = Duration.ofSeconds(1);
+
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
+  private final String name;
+  private final Runnable write;
+  private final System.Logger log;
+  private final WorkerThread worker = WorkerThread.shared();
+
+  /** Held during a write. */
+  private final Object writing = new Object();
+
+  /** The number of requests so far. */
+  @GuardedBy("this")
+  private long requested;
+
+  /** The number of requests that the completed writes cover. */
+  @GuardedBy("this")
+  private long written;
+
+  /** When the write in progress began; null if there is none. */
+  private volatile @Nullable Long busySince;
+
+  /**
+   * Creates a writer that is not started.
+   *
+   * @param write reads the current state and writes it; never runs concurrently with itself
+   */
+  public BackgroundWriter(String name, Runnable write, System.Logger log) {
+    this.name = name;
+    this.write = write;
+    this.log = log;
+  }
+
+  /** Makes later requests run in the background. Idempotent. */
+  public void start() {
+    worker.start(name, this::step, log);
+  }
+
+  /** Returns whether requests run in the background. */
+  public boolean isStarted() {
+    return worker.isAlive();
+  }
+
+  /** Returns whether a write is in progress. */
+  public boolean isBusy() {
+    return busySince != null;
+  }
+
+  private long step() {
+    synchronized (this) {
+      if (written == requested) {
+        return WorkerThread.NEVER;
+      }
+    }
+    flush();
+    return WorkerThread.NEVER;
+  }
+
+  /** Requests a write. Does not block once this writer is started. */
+  public void request() {
+    long unused = requestNumbered();
+  }
+
+  private long requestNumbered() {
+    long number;
+    synchronized (this) {
+      number = ++requested;
+    }
+    if (isStarted()) {
+      worker.signal();
+    } else {
+      flush();
+    }
+    return number;
+  }
+
+  /**
+   * Requests a write and waits up to a second for it, for callers that should keep an order but
+   * must make progress. It does not wait at all if a write has already taken that long.
+   *
+   * @return whether the write has ended
+   */
+  public boolean awaitBriefly() throws InterruptedException {
+    Long since = busySince;
+    long end = (since == null ? System.nanoTime() : since) + BRIEF_WAIT.toNanos();
+    long number = requestNumbered();
+    synchronized (this) {
+      while (written < number) {
+        long left = end - System.nanoTime();
+        if (left <= 0) {
+          return false;
+        }
+        wait(left / 1_000_000 + 1);
+      }
+      return true;
+    }
+  }
+
+  /** Writes on the calling thread, after any write in progress. */
+  public void flush() {
+    exclusively(
+        () -> {
+          long number;
+          synchronized (this) {
+            number = requested;
+          }
+          write.run();
+          synchronized (this) {
+            written = number;
+            notifyAll();
+          }
+        });
+  }
+
+  /** Runs a task on the calling thread while no write is in progress. */
+  public void exclusively(Runnable task) {
+    synchronized (writing) {
+      busySince = System.nanoTime();
+      try {
+        task.run();
+      } finally {
+        busySince = null;
+      }
+    }
+  }
+
+  /** Completes the requested writes, unless one in progress takes more than a few seconds. */
+  @Override
+  public void close() {
+    WorkerThread.closeAll(List.of(worker), CLOSE_TIMEOUT);
+    if (!worker.isAlive()) {
+      long unused = step();
+    }
+  }
+}

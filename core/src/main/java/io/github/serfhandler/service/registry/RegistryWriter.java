@@ -1,0 +1,159 @@
+package io.github.serfhandler.service.registry;
+
+import io.github.serfhandler.files.BackgroundWriter;
+import io.github.serfhandler.files.StoreException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Saves the state of {@link LocalServices} outside its lock, so that a stalled disk delays no check
+ * result, drain or registration. Thread-safe.
+ *
+ * <p>A change applies in memory first, and marks its {@link Part} as changed. A write takes an
+ * immutable copy of each changed part under the lock, and then saves the copies. A request whose
+ * response promises that the change is saved uses {@link #saving}.
+ */
+final class RegistryWriter {
+  private static final System.Logger LOG = System.getLogger("io.github.serfhandler.health");
+
+  /** A part of the registry that has its own files. */
+  interface Part {
+    /**
+     * Called under the registry's lock. Returns the action that saves the current state, which runs
+     * without that lock and throws a {@link StoreException} if it fails.
+     */
+    Runnable prepareWrite();
+  }
+
+  /** A request that waits until the parts that it has changed are saved. */
+  private record Waiter(Set<Part> parts, CompletableFuture<@Nullable Void> saved) {}
+
+  /** The registry, whose lock guards all mutable fields. */
+  private final Object lock;
+
+  private final BackgroundWriter writer = new BackgroundWriter("services", this::write, LOG);
+  private final Set<Part> changed = new LinkedHashSet<>();
+  private final List<Waiter> waiters = new ArrayList<>();
+
+  /** The parts that the change in {@link #saving} has touched so far; null outside that call. */
+  private @Nullable Set<Part> touched;
+
+  RegistryWriter(Object lock) {
+    this.lock = lock;
+  }
+
+  /** Saves later changes in the background. Until then, only the methods that wait save them. */
+  void start() {
+    writer.start();
+    writer.request();
+  }
+
+  void close() {
+    writer.close();
+  }
+
+  boolean isBusy() {
+    return writer.isBusy();
+  }
+
+  /** Marks a part as changed. The caller must hold the registry's lock. */
+  void changed(Part part) {
+    if (touched != null) {
+      touched.add(part);
+    }
+    if (changed.add(part) && writer.isStarted()) {
+      writer.request();
+    }
+  }
+
+  /** Returns whether the caller, which holds the registry's lock, runs within {@link #saving}. */
+  boolean isAwaited() {
+    return touched != null;
+  }
+
+  /**
+   * Applies a change under the registry's lock, which the caller must not hold.
+   *
+   * @return completes when the change is saved, or fails with a {@link StoreException}. A caller
+   *     that stops waiting must complete it
+   */
+  CompletableFuture<@Nullable Void> saving(Runnable change) {
+    Waiter waiter = new Waiter(new LinkedHashSet<>(), new CompletableFuture<>());
+    synchronized (lock) {
+      touched = waiter.parts;
+      try {
+        change.run();
+      } finally {
+        touched = null;
+      }
+      if (waiter.parts.isEmpty()) {
+        return CompletableFuture.completedFuture(null);
+      }
+      waiters.removeIf(one -> one.saved.isDone());
+      waiters.add(waiter);
+    }
+    if (!writer.isStarted()) {
+      writer.flush();
+    }
+    return waiter.saved;
+  }
+
+  /** Saves these parts and all changed ones on the calling thread. Failures are only logged. */
+  void flush(Part... parts) {
+    writer.exclusively(
+        () -> {
+          synchronized (lock) {
+            changed.addAll(List.of(parts));
+          }
+          write();
+        });
+  }
+
+  /** See {@link BackgroundWriter#awaitBriefly}. */
+  boolean awaitBriefly() throws InterruptedException {
+    return writer.awaitBriefly();
+  }
+
+  /** See {@link BackgroundWriter#exclusively}. */
+  void exclusively(Runnable task) {
+    writer.exclusively(task);
+  }
+
+  private void write() {
+    Map<Part, Runnable> writes = new LinkedHashMap<>();
+    List<Waiter> waiting;
+    synchronized (lock) {
+      changed.forEach(part -> writes.put(part, part.prepareWrite()));
+      changed.clear();
+      waiting = List.copyOf(waiters);
+      waiters.clear();
+    }
+    Map<Part, RuntimeException> failures = new HashMap<>();
+    writes.forEach(
+        (part, write) -> {
+          try {
+            write.run();
+          } catch (StoreException e) {
+            failures.put(part, e);
+          } catch (RuntimeException e) {
+            LOG.log(Level.ERROR, "internal error while saving the services; retrying", e);
+            failures.put(part, e);
+          }
+        });
+    for (Waiter waiter : waiting) {
+      waiter.parts.stream()
+          .filter(failures::containsKey)
+          .findFirst()
+          .map(failures::get)
+          .ifPresentOrElse(waiter.saved::completeExceptionally, () -> waiter.saved.complete(null));
+    }
+  }
+}
