@@ -1,5 +1,6 @@
 package io.github.serfhandler.app;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.targetOwner;
@@ -13,6 +14,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
@@ -106,6 +108,41 @@ class ArchitectureTest {
           .accessTargetWhere(
               targetOwner(type(LegacyReasons.class))
                   .and(not(target(nameMatching("code|remedySeparator|commandStart")))));
+
+  /**
+   * On the path of a failover, only the classes that save state use the JDK's file operations. All
+   * others would need the package {@code files}, in which {@code DiskAccess} checks the thread.
+   * {@code MemberPorts} reads only {@code /proc}.
+   */
+  @ArchTest
+  static final ArchRule THE_PATH_OF_A_FAILOVER_TOUCHES_NO_FILE_UNCHECKED =
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              packages(
+                  "catalog",
+                  "discovery",
+                  "gossip",
+                  "memberlist",
+                  "network.dns",
+                  "service.registry",
+                  "service.replication"))
+          .and()
+          .haveNameNotMatching(".*\\.(DrainFile|SavedReports|RecordFiles|MemberPorts)")
+          .should()
+          .accessTargetWhere(
+              targetOwner(
+                      nameMatching(
+                          "java\\.nio\\.file\\.Files|java\\.nio\\.channels\\.FileChannel|java\\.io\\.(RandomAccess)?File.*"))
+                  .and(
+                      not(
+                          describe(
+                              "serves commands",
+                              (JavaAccess<?> access) ->
+                                  access
+                                      .getOrigin()
+                                      .getName()
+                                      .matches("hasReadableRegistrations|isCurrentFor")))));
 
   /** The client is a standalone library. */
   @ArchTest

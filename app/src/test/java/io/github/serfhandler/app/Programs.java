@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.testkit.FakeAgent;
 import io.github.serfhandler.testkit.FakeMember;
 import io.github.serfhandler.testkit.FreePort;
+import io.github.serfhandler.util.DiskAccess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -42,6 +43,7 @@ public final class Programs
   private static final Path JAR = Path.of("target", "serf-handler.jar").toAbsolutePath();
   private static final List<String> FLAGS =
       List.of(
+          "-ea:" + DiskAccess.class.getName(),
           "-XX:TieredStopAtLevel=1",
           // Most commands end before compiled code pays off.
           "-XX:CompileThresholdScaling=2",

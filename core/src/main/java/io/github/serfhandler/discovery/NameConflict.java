@@ -13,11 +13,14 @@ import io.github.serfhandler.client.SerfException;
 import io.github.serfhandler.problem.Problem;
 import io.github.serfhandler.problem.ProblemCode;
 import io.github.serfhandler.util.Addresses;
+import io.github.serfhandler.util.WorkerThread;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
@@ -65,6 +68,11 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   private static final Pattern LINE =
       Pattern.compile("Conflicting address for (.+)\\. Mine: (\\S+) Theirs: (\\S+)");
 
+  private static final System.Logger LOG = System.getLogger(NameConflict.class.getPackageName());
+
+  /** Shorter than {@link #REPLAY_WINDOW}. The stream buffers the lines meanwhile. */
+  private static final Duration READ_INTERVAL = Duration.ofMillis(500);
+
   private static final String DEAD = "Old state: 2";
 
   private final SerfClient client;
@@ -74,8 +82,14 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   private volatile long reachedAt;
   private volatile String reason = "";
 
-  @GuardedBy("this")
-  private @Nullable Thread reader;
+  private final WorkerThread reader = WorkerThread.shared();
+
+  /** Whether the Serf agent has responded since the last attempt to open its log. */
+  private final AtomicBoolean mayOpen = new AtomicBoolean();
+
+  // Confined to the reader.
+  private String self = "";
+  private long connectedAt;
 
   @GuardedBy("this")
   private @Nullable LogStream open;
@@ -156,14 +170,11 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   }
 
   @Override
-  public synchronized void reached() {
+  public void reached() {
     reachedAt = nanoTime.getAsLong();
-    // The log stream survives a restart of the Serf agent.
-    if (reader == null || !reader.isAlive()) {
-      reader = new Thread(this::read, "serf-log");
-      reader.setDaemon(true);
-      reader.start();
-    }
+    mayOpen.set(true);
+    reader.start("serf-log", this::read, LOG);
+    reader.signal();
   }
 
   @Override
@@ -184,41 +195,69 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
     return nanoTime.getAsLong() - since < time.toNanos();
   }
 
-  private void read() {
-    try (LogStream log = client.monitor(LogLevel.WARN)) {
-      synchronized (this) {
-        if (closed) {
-          return;
+  /** Reads the lines that have arrived, and returns the nanoseconds until the next call. */
+  private long read() {
+    LogStream log;
+    synchronized (this) {
+      log = open;
+    }
+    try {
+      // The log stream survives a restart of the Serf agent.
+      if (log == null && mayOpen.getAndSet(false)) {
+        log = client.monitor(LogLevel.WARN);
+        if (!keep(log)) {
+          log.close();
         }
-        open = log;
+        connected();
       }
-      String self = client.stats().agentName();
-      long connectedAt = nanoTime.getAsLong();
-      while (true) {
-        LogEvent next = log.take();
-        if (!(next instanceof LogLine line)) {
-          connectedAt = nanoTime.getAsLong();
-          self = client.stats().agentName(); // The name may have changed with the restart.
-          continue;
-        }
-        Matcher conflict = LINE.matcher(line.text());
-        if (conflict.find()) {
-          String name = SafeText.escape(conflict.group(1));
-          String mine = SafeText.escape(conflict.group(2));
-          String theirs = SafeText.escape(conflict.group(3));
-          if (conflict.group(1).equals(self) && isWithin(STARTUP_WINDOW, reachedAt)) {
-            reason =
-                "the machine at %s also has the node name %s, so the Serf agent on this machine (%s) exits; if only its address has changed, Serf can rejoin in a minute. Otherwise, to rename this machine, %s"
-                    .formatted(theirs, name, mine, remedy);
-          } else if (!isWithin(REPLAY_WINDOW, connectedAt) && !line.text().contains(DEAD)) {
-            add(new Conflict(name, mine, theirs));
-          }
-        } else if (!isWithin(REPLAY_WINDOW, connectedAt)) {
-          otherLines.accept(line.text());
+      if (log == null) {
+        return WorkerThread.NEVER;
+      }
+      for (Optional<LogEvent> next = log.poll(Duration.ZERO);
+          next.isPresent();
+          next = log.poll(Duration.ZERO)) {
+        if (next.get() instanceof LogLine line) {
+          examine(line);
+        } else {
+          connected();
         }
       }
-    } catch (SerfException e) {
-      return; // The Serf agent has a different key, or this process is stopping.
+      return READ_INTERVAL.toNanos();
+    } catch (SerfException e) { // The Serf agent has a different key, or this process is stopping.
+      boolean unused = keep(null);
+      if (log != null) {
+        log.close();
+      }
+      return mayOpen.get() ? READ_INTERVAL.toNanos() : WorkerThread.NEVER;
+    }
+  }
+
+  /** Remembers the open stream, and returns false if this detector is closed. */
+  private synchronized boolean keep(@Nullable LogStream log) {
+    open = log;
+    return !closed;
+  }
+
+  private void connected() {
+    self = client.stats().agentName(); // The name may have changed with a restart.
+    connectedAt = nanoTime.getAsLong();
+  }
+
+  private void examine(LogLine line) {
+    Matcher conflict = LINE.matcher(line.text());
+    if (conflict.find()) {
+      String name = SafeText.escape(conflict.group(1));
+      String mine = SafeText.escape(conflict.group(2));
+      String theirs = SafeText.escape(conflict.group(3));
+      if (conflict.group(1).equals(self) && isWithin(STARTUP_WINDOW, reachedAt)) {
+        reason =
+            "the machine at %s also has the node name %s, so the Serf agent on this machine (%s) exits; if only its address has changed, Serf can rejoin in a minute. Otherwise, to rename this machine, %s"
+                .formatted(theirs, name, mine, remedy);
+      } else if (!isWithin(REPLAY_WINDOW, connectedAt) && !line.text().contains(DEAD)) {
+        add(new Conflict(name, mine, theirs));
+      }
+    } else if (!isWithin(REPLAY_WINDOW, connectedAt)) {
+      otherLines.accept(line.text());
     }
   }
 
@@ -256,6 +295,7 @@ public final class NameConflict implements SnapshotListener, AutoCloseable {
   /** Stops the thread that reads the log. */
   @Override
   public void close() {
+    reader.close();
     LogStream log;
     synchronized (this) {
       closed = true;

@@ -1,6 +1,7 @@
 package io.github.serfhandler.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.github.serfhandler.catalog.Fixtures;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,7 +57,21 @@ class MembershipPollerTest {
   private static final class RecordedEvents implements SnapshotListener {
     final List<String> lines = new ArrayList<>();
     final List<PassResult> passes = new ArrayList<>();
+    final List<Snapshot> read = new ArrayList<>();
+    final List<Snapshot> duringOutage = new ArrayList<>();
+    Runnable onRead = () -> {};
     Runnable onPass = () -> {};
+
+    @Override
+    public void read(Snapshot snapshot) {
+      onRead.run();
+      read.add(snapshot);
+    }
+
+    @Override
+    public void readDuringOutage(Snapshot snapshot) {
+      duringOutage.add(snapshot);
+    }
 
     @Override
     public void reached() {
@@ -562,5 +578,59 @@ class MembershipPollerTest {
     clock.advance(Duration.ofSeconds(3));
     follower.step();
     assertThat(text()).contains("\"node1\"");
+  }
+
+  @Test
+  void servesEachChangeWhileNoFileIsWrittenAndThenWritesTheLast() throws IOException {
+    for (int port = 81; port <= 83; port++) {
+      agent.changed(SELF, web("node2", MemberStatus.ALIVE, port));
+      follower.poller.step();
+      follower.pipeline.build();
+    }
+    assertThat(events.read).hasSize(3);
+    assertThat(json()).doesNotExist();
+    follower.pipeline.write();
+    assertThat(text()).contains("\"port\": 83");
+    assertThat(events.passes).hasSize(1);
+  }
+
+  @Test
+  void repeatsAChangeAtOnceIfAListenerHasThrown() {
+    Runnable fault =
+        () -> {
+          throw new IllegalStateException("a fault");
+        };
+    events.onRead = fault;
+    events.onPass = fault;
+    assertThatThrownBy(follower::step).hasMessage("a fault");
+    events.onRead = () -> {};
+    assertThatThrownBy(follower::step).hasMessage("a fault");
+    assertThat(events.read).hasSize(1);
+    events.onPass = () -> {};
+    follower.step();
+    assertThat(events.passes).hasSize(2).last().matches(pass -> !pass.updated().isEmpty());
+  }
+
+  @Test
+  void servesLocalChangesAndEndsNoRetentionWhileTheAgentIsDown() {
+    agent.changed(SELF, web("node2", MemberStatus.ALIVE, 81), web("node3", MemberStatus.ALIVE, 82));
+    follower.step();
+    agent.changed(
+        SELF, web("node2", MemberStatus.FAILED, 81), web("node3", MemberStatus.FAILED, 82));
+    follower.step();
+    assertThat(follower.poller.silence()).isZero();
+    agent.away("gone");
+    follower.step();
+    clock.advance(Duration.ofHours(1));
+    follower.pipeline.refresh();
+    CompletableFuture<?> served = follower.pipeline.served().toCompletableFuture();
+    assertThat(served).isNotDone();
+    follower.step();
+
+    assertThat(served).isDone();
+    assertThat(events.duringOutage)
+        .singleElement()
+        .matches(one -> one.view().retained().size() == 2);
+    assertThat(follower.poller.silence()).isEqualTo(Duration.ofHours(1));
   }
 }

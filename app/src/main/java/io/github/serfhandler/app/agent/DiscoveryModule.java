@@ -128,6 +128,7 @@ final class DiscoveryModule implements AgentModule {
     long unused = pipeline.write();
   }
 
+  /** {@link #pipeline} is not assigned yet when this method is first passed on. */
   private void refresh() {
     pipeline.refresh();
   }

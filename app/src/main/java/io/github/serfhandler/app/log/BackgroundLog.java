@@ -16,8 +16,9 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +44,7 @@ public final class BackgroundLog extends OutputStream {
   private final LongSupplier nanoTime;
 
   /** Has a thread only while there is something to write, and for a short time afterwards. */
-  private final Executor writer = WorkerThread.executor("log", /* maxTasks= */ 1);
+  private final ThreadPoolExecutor writer = WorkerThread.executor("log", /* maxTasks= */ 1);
 
   @GuardedBy("this")
   private final Queue<byte[]> entries = new ArrayDeque<>();
@@ -65,6 +66,7 @@ public final class BackgroundLog extends OutputStream {
   BackgroundLog(OutputStream target, LongSupplier nanoTime) {
     this.target = target;
     this.nanoTime = nanoTime;
+    writer.setKeepAliveTime(2, TimeUnit.SECONDS);
   }
 
   /** Sends the entries of all loggers through a new instance, until it is closed. */

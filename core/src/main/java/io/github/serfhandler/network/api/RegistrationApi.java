@@ -70,7 +70,7 @@ public final class RegistrationApi implements AutoCloseable {
   private static final Duration REPORT_TIMEOUT = Duration.ofMillis(500);
 
   /** How long a request waits until DNS and the API show its change. */
-  private static final Duration SERVE_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration SERVE_TIMEOUT = Duration.ofSeconds(3);
 
   /** The warnings about registrations that have already been logged. */
   private final Set<String> reported = ConcurrentHashMap.newKeySet();
@@ -176,7 +176,8 @@ public final class RegistrationApi implements AutoCloseable {
 
   private RequestHandler change(Change change) {
     return checked(
-        request -> apply(request, change, SAVE_TIMEOUT).thenApply(RegistrationApi::done));
+        request ->
+            whenServed(apply(request, change, SAVE_TIMEOUT)).thenApply(RegistrationApi::done));
   }
 
   private RequestHandler report(Change change) {
@@ -191,11 +192,11 @@ public final class RegistrationApi implements AutoCloseable {
         services.drainer().loadChanges().thenCompose(loaded -> handler.handle(request));
   }
 
-  private CompletionStage<String> apply(ServerRequest request, Change change, Duration timeout) {
+  private CompletableFuture<String> apply(ServerRequest request, Change change, Duration timeout) {
     requireLocal(request);
     // Hold the lock so that the access check still holds when the change is applied.
     synchronized (openAccess) {
-      return whenServed(services.saving(() -> change.apply(request), timeout));
+      return services.saving(() -> change.apply(request), timeout);
     }
   }
 

@@ -208,7 +208,7 @@ public final class NodeRecords implements UnaryOperator<Catalog> {
 
           @Override
           public void run() {
-            if (RecordFiles.folder(confDir).toFile().exists()) {
+            if (RecordFiles.exist(confDir)) {
               files = files == null ? new RecordFiles(store, confDir, log()) : files;
               files.read(records);
               records.hasDaemon = isReplicated && files.hasDaemon();

@@ -182,7 +182,7 @@ public final class RecordExchange implements SnapshotListener, AutoCloseable {
   private final Releases releases;
   private final LongSupplier nanoTime;
   private final RandomGenerator random;
-  private final WorkerThread worker = new WorkerThread();
+  private final WorkerThread worker = WorkerThread.shared();
   private final BackgroundWriter writer = new BackgroundWriter("record-files", this::write, LOG);
   private final Runnable listener = this::changed;
   private volatile Catalog catalog = Catalog.EMPTY;

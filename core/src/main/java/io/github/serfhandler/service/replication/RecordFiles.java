@@ -105,6 +105,11 @@ class RecordFiles {
     return confDir.resolve(StateFile.FOLDER).resolve(FOLDER);
   }
 
+  /** Returns whether a daemon has ever saved a copy in a configuration directory. */
+  static boolean exist(Path confDir) {
+    return folder(confDir).toFile().exists();
+  }
+
   /** Loads all copies, and returns this node's record as a previous process saved it. */
   LocalRecord restore(NodeRecords into, RandomGenerator random) {
     read(into);

@@ -19,6 +19,7 @@ import io.github.serfhandler.files.StateFile;
 import io.github.serfhandler.json.JsonObject;
 import io.github.serfhandler.json.JsonValue;
 import io.github.serfhandler.service.replication.RecordedService.State;
+import io.github.serfhandler.service.tags.ServiceTags;
 import io.github.serfhandler.testing.Damage;
 import io.github.serfhandler.testing.HeardReleases;
 import java.io.IOException;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class NodeRecordsTest {
   private static final String SECRET = "secret";
+  private static final long MINUTE = Duration.ofMinutes(1).toNanos();
 
   private long now = 1;
   private final NodeRecords records = new NodeRecords(() -> now);
@@ -429,5 +431,129 @@ class NodeRecordsTest {
           files.get().read(read);
           return read.get("n1").map(NodeRecord::jsonText);
         });
+  }
+
+  private void fail() {
+    Member member =
+        new Member(
+            "n1",
+            InetAddress.getLoopbackAddress(),
+            7946,
+            Map.of(Node.RECORD, record.hash()),
+            MemberStatus.FAILED);
+    assertThat(records.apply(Catalog.of(List.of(member))).nodes()).hasSize(1);
+  }
+
+  @Test
+  void olderTagsNeverReviveAnInstanceButLaterEditsApply() {
+    String both = "shop/web:80,shop/api:81";
+    NodeRecord first =
+        record(
+            "shop/web:80", service(State.WORKS, true), "shop/api:81", service(State.WORKS, true));
+    records.put(first);
+    assertThat(shown("svc", both, Node.RECORD, first.hash())).hasSize(2);
+    records.put(
+        record(
+            "shop/web:80", service(State.FAILS, true), "shop/api:81", service(State.WORKS, true)));
+    now += 60 * MINUTE;
+    assertThat(records.put(first, first.hash(), /* isFromOwner= */ false)).isTrue();
+
+    assertThat(shown("svc", both, Node.RECORD, first.hash()))
+        .containsExactlyInAnyOrder("shop/web:80 down connection refused [v1]", "shop/api:81 [v1]");
+    assertThat(shown("svc", both, "down", "shop/api:81", Node.RECORD, first.hash()))
+        .hasSize(2)
+        .allMatch(one -> one.contains(" down"));
+  }
+
+  @Test
+  void anOwnerMayReturnToTheRecordThatItHadSaved() {
+    records.put(record);
+    records.put(record("shop/web:80", service(State.FAILS, true)));
+    now += MINUTE;
+    records.put(record);
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash()))
+        .contains("shop/web:80 [v1]");
+  }
+
+  @Test
+  void tagsOfAnUnknownRecordReviveAnInstanceOnlyIfThatRecordDoesNotArrive() {
+    records.put(record);
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash()))
+        .contains("shop/web:80 [v1]");
+    records.put(record("shop/web:80", service(State.FAILS, true)));
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, "skipped"))
+        .singleElement()
+        .asString()
+        .contains(" down");
+    now += MINUTE;
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, "skipped"))
+        .containsExactly("shop/web:80 [v1]");
+  }
+
+  @Test
+  void aNodeThatHasRebootedHasNoneOfItsOldPorts() {
+    records.put(record);
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash())).hasSize(3);
+    fail();
+    assertThat(shown("svc", "shop/web:81", Node.RECORD, "new")).containsExactly("shop/web:81 []");
+  }
+
+  @Test
+  void aSavedCopyKnowsWhichTagsAreOlder(@TempDir Path folder) {
+    NodeRecords before = new NodeRecords(() -> now);
+    before.put(record);
+    before.put(record("shop/web:80", service(State.FAILS, true)));
+    files(folder, "boot").write(before, Set.of("n1"));
+    files(folder, "boot").read(records);
+    now += MINUTE;
+    assertThat(shown("svc", "shop/web:80", Node.RECORD, record.hash()))
+        .singleElement()
+        .asString()
+        .contains(" down");
+  }
+
+  /** The daemon and the Serf agents of both nodes restart, so that the tags are missing. */
+  @ParameterizedTest
+  @CsvSource({"first, 3", "second, 0"})
+  void copiesOutlastARestartOfAllUnitsButNotAReboot(
+      String boot, int services, @TempDir Path folder) {
+    NodeRecords before = new NodeRecords(() -> now);
+    before.put(record);
+    Member member =
+        new Member(
+            "n1",
+            InetAddress.getLoopbackAddress(),
+            7946,
+            Map.of(Node.RECORD, record.hash()),
+            MemberStatus.ALIVE);
+    assertThat(before.apply(Catalog.of(List.of(member))).nodes().get(0).isRecorded()).isTrue();
+    RecordFiles files = files(folder, "first");
+    files.write(before, Set.of("n1"));
+    files.keepAtStop(new LocalRecord(JsonObject.EMPTY, new Random(1)), before);
+
+    assertThat(files(folder, boot).restore(records, new Random(1)).exists()).isFalse();
+
+    assertThat(shown("products", "shop")).hasSize(services);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"first, 1", "second, 0"})
+  void aNodeKnowsItsServicesAfterARestartOfSerfButNotAfterAReboot(
+      String boot, int services, @TempDir Path folder) {
+    LocalRecord own = new LocalRecord(JsonObject.EMPTY, new Random(1));
+    assertThat(own.update("n1", new TreeMap<>(Map.of("shop/web:80", service(State.WORKS, true)))))
+        .isPresent();
+    files(folder, "first").keep(own, /* isUrgent= */ true);
+
+    LocalRecord restored = files(folder, boot).restore(records, new Random(2));
+
+    assertThat(restored.record().orElseThrow().services()).hasSize(services);
+    Node untagged = new ServiceTags(Map.of("products", "shop")).node();
+    assertThat(records.withUntagged("n1", untagged).services()).hasSize(services);
+  }
+
+  private static RecordFiles files(Path folder, String boot) {
+    return new RecordFiles(
+        new FileStore(Clock.systemUTC(), warning -> {}), folder, boot, System.getLogger("test"));
   }
 }

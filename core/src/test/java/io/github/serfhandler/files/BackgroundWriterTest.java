@@ -1,0 +1,64 @@
+package io.github.serfhandler.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.serfhandler.testing.RecordingLog;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(120)
+class BackgroundWriterTest {
+  private final Semaphore begun = new Semaphore(0);
+  private final Semaphore disk = new Semaphore(0);
+  private final AtomicInteger state = new AtomicInteger();
+  private final List<Integer> written = new CopyOnWriteArrayList<>();
+  private final BackgroundWriter writer =
+      new BackgroundWriter("test", this::write, new RecordingLog());
+
+  private void write() {
+    int value = state.get();
+    begun.release();
+    disk.acquireUninterruptibly();
+    written.add(value);
+  }
+
+  private void change() {
+    state.incrementAndGet();
+    writer.request();
+  }
+
+  @Test
+  void combinesTheRequestsDuringAStallAndWritesThemAtTheEnd() throws InterruptedException {
+    writer.start();
+    change();
+    begun.acquire();
+    for (int i = 0; i < 1000; i++) {
+      change();
+    }
+    disk.release(2);
+    writer.close();
+    assertThat(written).containsExactly(1, 1001);
+  }
+
+  @Test
+  @Tag("slow")
+  void letsACallerGoOnIfTheDiskDoesNotRespond() throws InterruptedException {
+    writer.start();
+    assertThat(writer.awaitBriefly()).isFalse();
+    assertThat(written).isEmpty();
+    disk.release(1);
+    writer.close();
+  }
+
+  @Test
+  void writesOnTheCallersThreadUntilItIsStarted() {
+    disk.release(1);
+    change();
+    assertThat(written).containsExactly(1);
+  }
+}
