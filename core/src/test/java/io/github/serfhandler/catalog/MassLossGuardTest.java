@@ -712,4 +712,30 @@ class MassLossGuardTest {
   private static MassLossGuard reloaded(MassLossGuard guard) {
     return new MassLossGuard(GuardSettings.DEFAULT, guard.state());
   }
+
+  @Test
+  void dropsOnlyTheDynamicPortsOfRetainedNodesThatReturnWithoutTags() {
+    for (MemberStatus status : List.of(MemberStatus.ALIVE, MemberStatus.FAILED)) {
+      for (String name : List.of("a", "b")) {
+        members.put(name, Fixtures.member(name, addr(name), status, "svc=p/web:80,p/web:32768"));
+      }
+      assertThat(web()).hasSize(4);
+    }
+    members.put("a", Fixtures.member("a", addr("a"), MemberStatus.ALIVE));
+    assertThat(pass().instances("p", "web"))
+        .extracting(one -> one.node() + ":" + one.port())
+        .containsExactlyInAnyOrder("a:80", "b:80", "b:32768");
+  }
+
+  @Test
+  void retainsTheInstancesOfAReturningNodeUntilItsRecordArrives() {
+    set(MemberStatus.ALIVE, "a", "b");
+    pass();
+    set(MemberStatus.FAILED, "a", "b");
+    pass();
+    members.put("a", Fixtures.member("a", addr("a"), MemberStatus.ALIVE, "record=unknown"));
+    assertThat(web()).containsExactly("a", "b");
+    after(MassLossGuard.RESTART_GRACE);
+    assertThat(web()).containsExactly("b");
+  }
 }
