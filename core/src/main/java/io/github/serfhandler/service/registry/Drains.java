@@ -3,12 +3,14 @@ package io.github.serfhandler.service.registry;
 import io.github.serfhandler.catalog.Listing;
 import io.github.serfhandler.catalog.ServiceRegistration;
 import io.github.serfhandler.files.FileStore;
+import io.github.serfhandler.files.StoreException;
 import io.github.serfhandler.service.check.CheckResult;
 import io.github.serfhandler.service.check.HealthStatus;
 import io.github.serfhandler.service.definition.NotAllowedException;
 import io.github.serfhandler.service.definition.Owner;
 import io.github.serfhandler.service.registry.DrainedServices.Drain;
 import io.github.serfhandler.service.tags.ServiceTags;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
@@ -54,6 +56,9 @@ final class Drains implements RegistryWriter.Part {
 
   /** Whether this process has made a change, or a command without effect, that is not saved. */
   private boolean isUnsaved;
+
+  /** Whether the last write has failed. Confined to the writes. */
+  private boolean isFailing;
 
   private final Object lock;
   private final RegistryWriter writer;
@@ -281,6 +286,13 @@ final class Drains implements RegistryWriter.Part {
         next = target.change(present, now -> isLost ? own : now.withChanges(base, own));
         present = next;
       }
+      isFailing = false;
+    } catch (StoreException e) {
+      LOG.log(
+          isFailing ? Level.DEBUG : Level.WARNING,
+          "cannot save the drains, which a restart would lose; retrying: " + e.getMessage());
+      isFailing = true;
+      throw e;
     } finally {
       synchronized (lock) {
         saved = present;
