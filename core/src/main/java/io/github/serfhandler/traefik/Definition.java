@@ -24,11 +24,14 @@ import java.util.stream.Collectors;
  */
 final class Definition {
   final Variant variant;
+  final Origin origin;
   final TraefikTags tags;
   final Map<ObjectId, Router> routers = new LinkedHashMap<>();
 
   /** The routers that send requests to the instance itself, by route. */
   final Map<String, Router> routes = new TreeMap<>();
+
+  final boolean hasHttpRoute;
 
   /** The objects that get a name of their own. */
   final Set<ObjectId> renamed = new HashSet<>();
@@ -39,9 +42,6 @@ final class Definition {
   /** The services whose health check is omitted. */
   final Set<ObjectId> unchecked = new HashSet<>();
 
-  /** The versions that protect the same requests better. */
-  final Set<Definition> safer = new HashSet<>();
-
   /** Whether no request may reach the instances. Their middlewares stay. */
   boolean isWithheld;
 
@@ -49,10 +49,13 @@ final class Definition {
 
   private final TraefikTags written;
   private final String suffix;
+  private final Set<ObjectId> servicesWithHosts = new HashSet<>();
+  private final Map<ObjectId, List<Router>> writtenRouters = new HashMap<>();
 
   /** Creates the definition from the tags that all replicas of a variant have in common. */
   Definition(Variant variant, List<String> common) {
     this.variant = variant;
+    origin = Origin.of(variant.origin());
     written = new TraefikTags(common);
     tags = variant.tags().isEmpty() ? written : written.withDefaults(variant.service(), any -> 0);
     for (ObjectId id : tags.ids(Kind.ROUTER)) {
@@ -62,7 +65,22 @@ final class Definition {
     routers.values().stream()
         .filter(router -> !router.isRedirect() && tags.defines(router.service()))
         .forEach(router -> router.routes().forEach(route -> routes.put(route, router)));
-    String identity = variant.image() + new TreeSet<>(tags.texts(TraefikTag::text));
+    hasHttpRoute =
+        routes.values().stream().anyMatch(router -> router.id().protocol().equals("http"));
+    for (Router router : routers.values()) {
+      if (!router.hosts().isEmpty()) {
+        servicesWithHosts.add(router.service());
+      }
+      if (written.defines(router.id())) {
+        writtenRouters.computeIfAbsent(router.service(), id -> new ArrayList<>()).add(router);
+      }
+    }
+    for (List<Router> users : writtenRouters.values()) {
+      if (!users.stream().allMatch(this::isAuxiliary)) {
+        users.removeIf(this::isAuxiliary);
+      }
+    }
+    String identity = origin.image() + new TreeSet<>(tags.texts(TraefikTag::text));
     suffix = "-" + HexFormat.of().formatHex(Sha256.of(identity.getBytes(UTF_8)), 0, 6);
   }
 
@@ -118,64 +136,53 @@ final class Definition {
 
   /** Returns whether there is evidence that an instance of the same service is no replica. */
   boolean isUnrelatedTo(Definition other) {
-    boolean hasOtherRules = !variant.origin().isEmpty() && hasHttpRoute() && other.hasHttpRoute();
-    return variant.hasOtherImage(other.variant)
-        || ((hasOtherRules || variant.hasOtherOrigin(other.variant))
+    boolean hasOtherRules = origin.isKnown() && hasHttpRoute && other.hasHttpRoute;
+    return origin.hasOtherImage(other.origin)
+        || ((hasOtherRules || origin.differsFrom(other.origin))
             && Collections.disjoint(routes.keySet(), other.routes.keySet()));
-  }
-
-  private boolean hasHttpRoute() {
-    return routes.values().stream().anyMatch(router -> router.id().protocol().equals("http"));
   }
 
   /** Returns whether there is evidence that both mean the same application by a service. */
   boolean isReplicaOf(Definition other, ObjectId service) {
     List<Router> mine = writtenRouters(service);
     List<Router> theirs = other.writtenRouters(service);
-    boolean isStranger = variant.hasOtherImageOrProject(other.variant);
+    boolean isStranger = origin.hasOtherImageOrProject(other.origin);
     if (mine.isEmpty() || theirs.isEmpty()) {
       boolean isDeliberate = written.defines(service) && other.written.defines(service);
       return (isDeliberate || mine.size() == theirs.size()) && !isStranger;
     }
-    return mine.stream()
-        .anyMatch(
-            one ->
-                theirs.stream()
-                    .filter(router -> !isStranger || router.id().equals(one.id()))
-                    .anyMatch(one::servesSameSite));
+    for (Router one : mine) {
+      for (Router router : theirs) {
+        if ((!isStranger || router.id().equals(one.id())) && one.servesSameSite(router)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Returns what {@link #isReplicaOf} examines, apart from the image and the project. */
+  List<?> useOf(ObjectId service) {
+    return List.of(
+        origin.isKnown(),
+        written.defines(service),
+        writtenRouters(service).stream().map(one -> List.of(one.id(), one.routes())).toList());
   }
 
   /** Returns the routers in the labels that use a service; auxiliary ones only if none is left. */
   private List<Router> writtenRouters(ObjectId service) {
-    List<Router> all =
-        routers.values().stream()
-            .filter(router -> router.service().equals(service) && written.defines(router.id()))
-            .toList();
-    List<Router> main = all.stream().filter(router -> !isAuxiliary(router)).toList();
-    return main.isEmpty() ? all : main;
+    return writtenRouters.getOrDefault(service, List.of());
   }
 
   /** Returns whether unrelated applications may have such a router too, as for /.well-known. */
   boolean isAuxiliary(Router router) {
     return router.isRedirect()
-        || (router.hosts().isEmpty()
-            && routers.values().stream()
-                .anyMatch(one -> one.service().equals(router.service()) && !one.hosts().isEmpty()));
+        || (router.hosts().isEmpty() && servicesWithHosts.contains(router.service()));
   }
 
   /** Returns whether a middleware cannot deny access. */
   boolean isHarmless(ObjectId middleware) {
     return Router.middlewareTypes(tags, middleware).stream().allMatch(Router::isHarmless);
-  }
-
-  /** Returns whether a middleware of both admits other clients, as with another password. */
-  boolean admitsOthersThan(Definition other) {
-    return tags.ids(Kind.MIDDLEWARE).stream()
-        .anyMatch(
-            id ->
-                other.tags.defines(id)
-                    && !isHarmless(id)
-                    && !content(id).equals(other.content(id)));
   }
 
   boolean isChanged() {

@@ -1,6 +1,7 @@
 package io.github.serfhandler.traefik;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.groupingBy;
 
 import io.github.serfhandler.traefik.Conflict.Fault;
 import io.github.serfhandler.traefik.ObjectId.Kind;
@@ -29,6 +30,10 @@ import java.util.function.Predicate;
  * <p>For example, if an update adds a host name to the router {@code blog}, both versions of the
  * router send requests to all replicas. If it adds {@code basicauth}, only the updated replicas get
  * requests. Conflicts in which no container takes part are left to Traefik.
+ *
+ * <p>Thousands of containers may share a name, so the plan does not compare all pairs of them. It
+ * looks up protections in a {@link ProtectionIndex}, and makes the other comparisons only with the
+ * {@linkplain #representatives representatives} of a group.
  */
 public final class RoutePlan {
   private final Map<Variant, Definition> definitions = new HashMap<>();
@@ -54,9 +59,11 @@ public final class RoutePlan {
       definitions.put(variant, one);
     }
     all = List.copyOf(distinct.values());
-    forPairs(Definition::names, (name, one, other) -> compareProtections(one, other));
-    forPairs(one -> one.routes.keySet(), this::compareApplications);
-    forPairs(Definition::foreignServices, this::compareUsers);
+    List<List<Definition>> namesakes =
+        shared(Definition::names).values().stream().distinct().toList();
+    namesakes.forEach(this::compareProtections);
+    shared(one -> one.routes.keySet()).forEach(this::compareApplications);
+    shared(Definition::foreignServices).forEach(this::compareUsers);
     shared(one -> List.of(one.variant.service())).forEach(this::compareOrigins);
     shared(one -> one.ids(Kind.SERVICE)).forEach(this::separateApplications);
     for (long before = -1; before != renamedCount(); ) {
@@ -66,13 +73,13 @@ public final class RoutePlan {
       }
     }
     checkReferences();
-    for (Definition one : all) {
-      boolean hasSuccessor = one.safer.stream().anyMatch(other -> !other.isWithheld);
-      if (one.isWithheld && !hasSuccessor) {
-        one.block();
-      }
-    }
+    Set<Definition> superseded = new HashSet<>();
+    namesakes.forEach(group -> superseded.addAll(superseded(group)));
+    all.stream()
+        .filter(one -> one.isWithheld && !superseded.contains(one))
+        .forEach(Definition::block);
     groups(
+            all,
             one ->
                 one.checkPorts.keySet().stream().map(id -> Map.entry(id, one.suffix(id))).toList())
         .forEach((name, group) -> compareCheckPorts(name.getKey(), group));
@@ -100,9 +107,10 @@ public final class RoutePlan {
     return Optional.ofNullable(conflicts.get(definitions.get(variant)));
   }
 
-  private <K> Map<K, List<Definition>> groups(Function<Definition, Collection<K>> keys) {
+  private static <K> Map<K, List<Definition>> groups(
+      List<Definition> definitions, Function<Definition, Collection<K>> keys) {
     Map<K, List<Definition>> groups = new LinkedHashMap<>();
-    for (Definition one : all) {
+    for (Definition one : definitions) {
       keys.apply(one).forEach(key -> groups.computeIfAbsent(key, k -> new ArrayList<>()).add(one));
     }
     return groups;
@@ -110,7 +118,7 @@ public final class RoutePlan {
 
   /** Returns the keys that a container shares with another definition. */
   private <K> Map<K, List<Definition>> shared(Function<Definition, Collection<K>> keys) {
-    Map<K, List<Definition>> groups = groups(keys);
+    Map<K, List<Definition>> groups = groups(all, keys);
     groups.values().removeIf(group -> group.size() < 2 || !hasContainer(group));
     return groups;
   }
@@ -119,15 +127,38 @@ public final class RoutePlan {
     return group.stream().anyMatch(one -> one.variant.isContainer());
   }
 
-  private interface Comparison<K> {
-    void compare(K key, Definition one, Definition other);
+  /**
+   * Returns the definitions that suffice to find everyone's first and worst conflict in a group, in
+   * the order of the group. Of those with equal traits, these are the first one, and for each
+   * distinction the first one that differs from it.
+   *
+   * @param traits returns everything that the comparison examines, apart from the distinctions
+   * @param distinctions return values that make a conflict worse, never better, if they differ
+   */
+  private static List<Definition> representatives(
+      List<Definition> group,
+      Function<Definition, List<?>> traits,
+      List<Function<Definition, ?>> distinctions) {
+    Set<Definition> chosen = new HashSet<>();
+    for (List<Definition> alike : group.stream().collect(groupingBy(traits)).values()) {
+      Definition first = alike.get(0);
+      chosen.add(first);
+      for (Function<Definition, ?> value : distinctions) {
+        alike.stream()
+            .filter(one -> !value.apply(one).equals(value.apply(first)))
+            .findFirst()
+            .ifPresent(chosen::add);
+      }
+    }
+    return group.stream().filter(chosen::contains).toList();
   }
 
-  private <K> void forPairs(Function<Definition, Collection<K>> keys, Comparison<K> comparison) {
-    shared(keys)
-        .forEach(
-            (key, group) ->
-                group.forEach(one -> group.forEach(other -> comparison.compare(key, one, other))));
+  /** Returns the representatives for {@link Definition#isReplicaOf}. */
+  private static List<Definition> representativeUsers(ObjectId service, List<Definition> group) {
+    return representatives(
+        group,
+        one -> one.useOf(service),
+        List.of(one -> List.of(one.origin.image(), one.origin.project())));
   }
 
   private void report(Definition one, Fault fault, Object subject, Definition other) {
@@ -140,62 +171,86 @@ public final class RoutePlan {
   /** Withholds all routers, because a less protected one may match the same requests. */
   private void withhold(Definition one, Fault fault, Object subject, Definition other) {
     one.isWithheld = true;
-    if (fault == Fault.UNPROTECTED) {
-      one.safer.add(other);
-    }
     report(one, fault, subject, other);
   }
 
   /** Compares the versions of each router, which an update may also have renamed. */
-  private void compareProtections(Definition one, Definition other) {
-    for (Router mine : one.routers.values()) {
-      for (Router theirs : other.routers.values()) {
-        if (mine.protections().equals(theirs.protections()) || !mine.mayOverlap(theirs)) {
-          continue;
-        }
-        boolean isRenamed =
-            !mine.isRedirect()
-                && !other.tags.defines(mine.id())
-                && !one.tags.defines(theirs.id())
-                && mine.path().equals(theirs.path());
-        if (isRenamed || mine.id().equals(theirs.id())) {
-          theirs.protections().stream()
-              .filter(protection -> !mine.protections().contains(protection))
-              .forEach(
-                  protection ->
-                      withhold(one, Fault.UNPROTECTED, mine.id() + " lacks " + protection, other));
-        }
+  private void compareProtections(List<Definition> group) {
+    ProtectionIndex index = new ProtectionIndex(group);
+    for (Definition one : group) {
+      Definition other = one.isWithheld ? null : index.firstSaferThan(one).orElse(null);
+      if (other != null) {
+        withhold(one, Fault.UNPROTECTED, ProtectionIndex.lack(one, other).orElseThrow(), other);
       }
     }
   }
 
-  private void compareApplications(String route, Definition one, Definition other) {
-    Router mine = requireNonNull(one.routes.get(route));
-    Router theirs = requireNonNull(other.routes.get(route));
+  /** Returns the withheld definitions whose requests go to a better protected version. */
+  private static List<Definition> superseded(List<Definition> group) {
+    List<Definition> withheld = group.stream().filter(one -> one.isWithheld).toList();
+    if (withheld.isEmpty()) {
+      return withheld;
+    }
+    ProtectionIndex served =
+        new ProtectionIndex(group.stream().filter(one -> !one.isWithheld).toList());
+    return withheld.stream().filter(one -> served.firstSaferThan(one).isPresent()).toList();
+  }
+
+  private void compareApplications(String route, List<Definition> group) {
+    Function<Definition, Router> routerOf = one -> requireNonNull(one.routes.get(route));
+    List<Definition> others =
+        representatives(
+            group,
+            one -> {
+              Router router = routerOf.apply(one);
+              return List.of(
+                  router.id(),
+                  router.service(),
+                  router.routes(),
+                  one.origin.isKnown(),
+                  one.origin.image());
+            },
+            List.of(one -> one.origin, one -> one.variant.service()));
+    List<Router> theirs = others.stream().map(routerOf).toList();
+    for (Definition one : group) {
+      Router mine = routerOf.apply(one);
+      for (int i = 0; i < others.size() && !one.isWithheld; i++) {
+        compareApplications(one, mine, others.get(i), theirs.get(i));
+      }
+    }
+  }
+
+  private void compareApplications(Definition one, Router mine, Definition other, Router theirs) {
     boolean isOneService = mine.service().equals(theirs.service());
     boolean isOneRouter = mine.id().equals(theirs.id());
     boolean areRivals =
-        one.variant.hasOtherImage(other.variant)
+        one.origin.hasOtherImage(other.origin)
             ? !(isOneService
                 && isOneRouter
                 && mine.routes().equals(theirs.routes())
                 && !mine.hosts().isEmpty())
             : isOneRouter && !isOneService && !isOneName(one, other);
-    if (mine.hasDefaultRule() && one.variant.hasOtherOrigin(other.variant)) {
+    if (mine.hasDefaultRule() && one.origin.differsFrom(other.origin)) {
       withhold(one, Fault.AMBIGUOUS, "the default rule of " + mine.id(), other);
     } else if (areRivals && mine.servesSameSite(theirs) && !one.isAuxiliary(mine)) {
       withhold(one, Fault.AMBIGUOUS, mine.id(), other);
     } else if (!isOneService || !mine.servesSameSite(theirs)) {
       report(one, isOneName(one, other) ? Fault.DIFFERENT : Fault.SAME_RULE, mine.id(), other);
-    } else if (one.variant.hasOtherImage(other.variant)) {
+    } else if (one.origin.hasOtherImage(other.origin)) {
       report(one, Fault.MIXED, mine.service(), other);
     }
   }
 
   /** Withholds different sites of one project name, which each mean their own project's service. */
-  private void compareUsers(ObjectId service, Definition one, Definition other) {
-    if (isOneName(one, other) && !one.isReplicaOf(other, service)) {
-      withhold(one, Fault.SHARED, service, other);
+  private void compareUsers(ObjectId service, List<Definition> group) {
+    for (List<Definition> users : groups(group, one -> List.of(one.variant.service())).values()) {
+      List<Definition> others = representativeUsers(service, users);
+      for (Definition one : users) {
+        others.stream()
+            .filter(other -> !one.isReplicaOf(other, service))
+            .findFirst()
+            .ifPresent(other -> withhold(one, Fault.SHARED, service, other));
+      }
     }
   }
 
@@ -205,26 +260,54 @@ public final class RoutePlan {
 
   /** Reports applications that DNS and all other consumers of the catalog would mix. */
   private void compareOrigins(String service, List<Definition> group) {
+    Set<String> common = new HashSet<>(group.get(0).routes.keySet());
+    group.forEach(one -> common.retainAll(one.routes.keySet()));
+    List<Definition> others =
+        representatives(
+            group,
+            one ->
+                List.of(
+                    common.isEmpty() ? one.routes.keySet() : common,
+                    one.hasHttpRoute,
+                    one.origin.isKnown(),
+                    one.origin.image()),
+            List.of(one -> one.origin));
     for (Definition one : group) {
-      group.stream()
-          .filter(one::isUnrelatedTo)
-          .findFirst()
-          .ifPresent(other -> report(one, Fault.MIXED, service, other));
-    }
-  }
-
-  private void separateApplications(ObjectId id, List<Definition> group) {
-    for (Definition one : group) {
-      if (group.stream()
-          .anyMatch(other -> !one.isReplicaOf(other, id) || one.admitsOthersThan(other))) {
-        rename(id, group);
-        return;
+      if (one.origin.isKnown()) {
+        others.stream()
+            .filter(one::isUnrelatedTo)
+            .findFirst()
+            .ifPresent(other -> report(one, Fault.MIXED, service, other));
       }
     }
   }
 
+  private void separateApplications(ObjectId id, List<Definition> group) {
+    List<Definition> others = representativeUsers(id, group);
+    if (group.stream()
+            .anyMatch(one -> !others.stream().allMatch(other -> one.isReplicaOf(other, id)))
+        || admitsDifferentClients(group)) {
+      rename(id, group);
+    }
+  }
+
+  /** Returns whether versions of a middleware admit different clients, as with two passwords. */
+  private static boolean admitsDifferentClients(List<Definition> group) {
+    return groups(group, one -> one.tags.ids(Kind.MIDDLEWARE)).entrySet().stream()
+        .anyMatch(
+            owners ->
+                hasVersions(owners.getKey(), owners.getValue())
+                    && !owners.getValue().stream()
+                        .allMatch(one -> one.isHarmless(owners.getKey())));
+  }
+
+  private static boolean hasVersions(ObjectId id, List<Definition> group) {
+    Set<String> first = group.get(0).content(id);
+    return group.stream().skip(1).anyMatch(one -> !one.content(id).equals(first));
+  }
+
   private void separateVersions(ObjectId id, List<Definition> group) {
-    if (group.stream().map(one -> one.content(id)).distinct().count() > 1) {
+    if (hasVersions(id, group)) {
       rename(id, group);
       Definition first = group.get(0);
       // Other applications may use a middleware. One version keeps the name if any will do.
@@ -251,8 +334,15 @@ public final class RoutePlan {
   }
 
   private void checkReferences() {
-    Map<ObjectId, List<Definition>> owners = groups(one -> one.ids(Kind.MIDDLEWARE));
-    owners.putAll(groups(one -> one.ids(Kind.SERVICE)));
+    Map<ObjectId, List<Definition>> owners = groups(all, one -> one.ids(Kind.MIDDLEWARE));
+    owners.putAll(groups(all, one -> one.ids(Kind.SERVICE)));
+    Set<ObjectId> kept = new HashSet<>();
+    owners.forEach(
+        (id, group) -> {
+          if (!group.stream().allMatch(owner -> owner.renamed.contains(id))) {
+            kept.add(id);
+          }
+        });
     for (Definition one : all) {
       for (ObjectId id : one.tags.options().flatMap(tag -> tag.references().stream()).toList()) {
         List<Definition> group = owners.getOrDefault(id, List.of());
@@ -261,7 +351,7 @@ public final class RoutePlan {
         }
         if (group.isEmpty()) {
           report(one, Fault.UNDEFINED, id, one);
-        } else if (group.stream().allMatch(owner -> owner.renamed.contains(id))) {
+        } else if (!kept.contains(id)) {
           withhold(one, Fault.UNRESOLVED, id, group.get(0));
         }
       }

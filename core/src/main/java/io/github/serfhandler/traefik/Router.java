@@ -40,6 +40,8 @@ record Router(
   private static final Pattern HOST = Pattern.compile("\\(*host(?:sni)?\\(`([^`*]+)`\\).*");
   private static final Pattern PATH =
       Pattern.compile("[^|!]*path(?:prefix)?\\(`([^`{]+)`\\)[^|!]*");
+  private static final Pattern TYPE = Pattern.compile("(?s)^((?:plugin\\.)?[^.]*).*");
+  private static final Pattern BLANK = Pattern.compile("\\s");
   private static final Pattern OR = Pattern.compile("\\|\\|");
 
   /** The types of middleware that do not decide who gets access. */
@@ -58,7 +60,7 @@ record Router(
     String priority = tags.option(id, "priority").map(TraefikTag::value).orElse("");
     boolean hasTls = tags.options(id).stream().anyMatch(tag -> tag.option().startsWith("tls"));
     String scope = id.protocol() + new TreeSet<>(entryPoints) + priority + hasTls;
-    text = text.replaceAll("\\s", "").replace('"', '`');
+    text = BLANK.matcher(text).replaceAll("").replace('"', '`');
     List<String> alternatives = OR.splitAsStream(text).toList();
     List<Matcher> hosts = alternatives.stream().map(HOST::matcher).toList();
     // With &&, an alternative may be only a part of a condition.
@@ -97,7 +99,7 @@ record Router(
       for (TraefikTag tag : tags.options(id)) {
         tag.references().stream().filter(seen::add).forEach(pending::add);
         if (id.kind() == Kind.MIDDLEWARE && !tag.option().startsWith("chain.")) {
-          types.add(tag.option().replaceFirst("(?s)^((?:plugin\\.)?[^.]*).*", "$1"));
+          types.add(TYPE.matcher(tag.option()).replaceFirst("$1"));
         }
       }
     }
@@ -108,9 +110,28 @@ record Router(
     return HARMLESS.matcher(middlewareType).matches();
   }
 
+  /**
+   * Returns a copy with only the fields that decide which requests the router protects, and how.
+   */
+  Router withoutTarget() {
+    return new Router(
+        id,
+        id,
+        /* hasDefaultRule= */ false,
+        Set.of(),
+        hosts,
+        path,
+        0,
+        entryPoints,
+        protections,
+        isRedirect);
+  }
+
   /** Returns whether the rules are equal, or one only adds alternatives to the other. */
   boolean servesSameSite(Router other) {
-    return routes.containsAll(other.routes) || other.routes.containsAll(routes);
+    return routes.size() >= other.routes.size()
+        ? routes.containsAll(other.routes)
+        : other.routes.containsAll(routes);
   }
 
   /** Returns false only if no request can match both routers. */

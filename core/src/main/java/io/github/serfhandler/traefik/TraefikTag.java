@@ -43,11 +43,14 @@ public record TraefikTag(String text, ObjectId id, String option) {
    * Unicode's case folding, in which a long s (U+017F) equals {@code s}.
    */
   public static String fold(String key) {
-    StringBuilder folded = new StringBuilder();
-    key.strip()
-        .codePoints()
-        .forEach(c -> folded.appendCodePoint(Character.toLowerCase(Character.toUpperCase(c))));
-    return INDEX.matcher(folded).replaceAll("");
+    String text = key.strip();
+    StringBuilder folded = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); ) {
+      int c = text.codePointAt(i);
+      folded.appendCodePoint(Character.toLowerCase(Character.toUpperCase(c)));
+      i += Character.charCount(c);
+    }
+    return text.indexOf('[') < 0 ? folded.toString() : INDEX.matcher(folded).replaceAll("");
   }
 
   /** Returns the key as the user wrote it. */

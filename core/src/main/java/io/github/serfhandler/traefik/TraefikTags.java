@@ -106,7 +106,9 @@ public final class TraefikTags {
    */
   public TraefikTags withDefaults(String name, ToIntFunction<String> port) {
     String normal = name.replaceAll("[^\\p{L}\\p{N}]+", " ").strip().replace(' ', '-');
-    TraefikTags all = new TraefikTags(texts(TraefikTag::text));
+    TraefikTags all = new TraefikTags(List.of());
+    all.others.addAll(others);
+    objects.forEach((id, options) -> all.objects.put(id, new ArrayList<>(options)));
     for (String protocol : protocols()) {
       String portOption = "." + TraefikTag.SERVER_PORT + "=" + port.applyAsInt(protocol);
       String prefix = "traefik." + protocol;

@@ -46,25 +46,4 @@ public record Variant(String service, String origin, boolean isContainer, List<S
         ? tag.substring(0, value) + 0
         : tag;
   }
-
-  String image() {
-    return origin.split(" ", 2)[0];
-  }
-
-  /** Returns the Compose project; empty if it is unknown. */
-  private String project() {
-    return origin.replaceAll("^\\S*\\s?|/.*", "");
-  }
-
-  boolean hasOtherOrigin(Variant other) {
-    return !origin.isEmpty() && !other.origin.isEmpty() && !origin.equals(other.origin);
-  }
-
-  boolean hasOtherImage(Variant other) {
-    return hasOtherOrigin(other) && !image().equals(other.image());
-  }
-
-  boolean hasOtherImageOrProject(Variant other) {
-    return hasOtherImage(other) || (hasOtherOrigin(other) && !project().equals(other.project()));
-  }
 }

@@ -11,8 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -244,5 +247,47 @@ class RoutePlanTest {
     assertThat(served(first).texts(TraefikTag::text))
         .isEqualTo(served(second).texts(TraefikTag::text));
     assertThat(conflict(first)).contains(Fault.UNCHECKED);
+  }
+
+  @Test
+  void findsTheProtectedVersionOfARouterAtAShorterOrLongerPath() {
+    String rule = "routers.web.rule=Host(`blog`) && PathPrefix(`%s`)";
+    Variant longer = web(rule.formatted("/admin/users"));
+    Variant shorter = web(rule.formatted("/ad"));
+    Variant elsewhere = web(rule.formatted("/adverts"));
+    web(rule.formatted("/admin"), USES, PASSWORD + "a");
+    web(rule.formatted("/admin/groups"), USES, PASSWORD + "a");
+    assertThat(conflict(longer)).contains(Fault.UNPROTECTED);
+    assertThat(conflict(shorter)).contains(Fault.UNPROTECTED);
+    assertThat(conflict(elsewhere)).isNotEqualTo(Optional.of(Fault.UNPROTECTED));
+  }
+
+  /** A comparison of all pairs would not finish within the timeout. */
+  @Tag("slow")
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Test
+  void findsTheOneConflictAmongThousandsOfCopiesOfAComposeFile() {
+    List<Variant> copies =
+        IntStream.range(0, 10_000)
+            .mapToObj(
+                i ->
+                    container(
+                        "site" + i,
+                        "nginx site" + i + "/web",
+                        "routers.web.rule=Host(`site" + i + "`)",
+                        "routers.admin.rule=Host(`site" + i + "`) && PathPrefix(`/admin`)",
+                        "routers.admin.middlewares=m",
+                        "routers.acme.rule=PathPrefix(`/.well-known`)",
+                        PASSWORD + "a",
+                        SERVICE))
+            .toList();
+    Variant open = container("open", "nginx", "routers.admin.rule=Host(`site7`)");
+
+    RoutePlan plan = new RoutePlan(all);
+
+    assertThat(plan.conflict(open).map(Conflict::other)).contains(copies.get(7));
+    assertThat(copies)
+        .filteredOn(one -> plan.conflict(one).orElseThrow().fault() != Fault.RENAMED)
+        .containsExactly(copies.get(7));
   }
 }
