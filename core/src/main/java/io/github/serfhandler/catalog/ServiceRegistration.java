@@ -227,7 +227,8 @@ public record ServiceRegistration(
 
   @Override
   public int hashCode() {
-    return (product.hashCode() * 31 + service.hashCode()) * 31 + port;
+    int name = product.hashCode() * 31 + service.hashCode();
+    return (name * 31 + port) * 31 + Objects.hashCode(addr);
   }
 
   /**

@@ -4,7 +4,10 @@ import io.github.serfhandler.client.Member;
 import io.github.serfhandler.util.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +74,7 @@ public final class TagReader {
   private final boolean hasDetails;
 
   private final List<ServiceRegistration> services = new ArrayList<>();
+  private final Set<ServiceRegistration> distinct = new HashSet<>();
   private final List<TagProblem> problems = new ArrayList<>();
 
   /** Whether the {@code products} tag contains {@code *}. */
@@ -204,35 +208,60 @@ public final class TagReader {
   }
 
   private void readDown() {
+    Map<ServiceRegistration, List<Integer>> positions = positionsByEntry();
     for (String entry : ServiceRegistration.entries(list("down"))) {
       ServiceRegistration named = entry("down", entry);
-      if (named != null && !change(named, ServiceRegistration::withDown)) {
+      if (named != null && !change(positions.get(named), ServiceRegistration::withDown)) {
         report("down", entry, "this node has no such service; ignored");
       }
     }
     for (String entry : ServiceRegistration.entries(list("starting"))) {
       ServiceRegistration named = entry("starting", entry);
       if (named != null) {
-        boolean unused = change(named, ServiceRegistration::withStarting);
+        boolean unused = change(positions.get(named), ServiceRegistration::withStarting);
       }
     }
   }
 
-  /** Applies {@code next} to the services that match an entry, and returns whether any matched. */
-  private boolean change(ServiceRegistration named, UnaryOperator<ServiceRegistration> next) {
-    boolean found = false;
+  /** Returns the positions of the services that each possible entry of {@code down} matches. */
+  private Map<ServiceRegistration, List<Integer>> positionsByEntry() {
+    Map<ServiceRegistration, List<Integer>> positions = new HashMap<>();
     for (int i = 0; i < services.size(); i++) {
       ServiceRegistration one = services.get(i);
       InetAddress addr = one.addr() == null ? member.addr() : one.addr();
-      if (one.product().equals(named.product())
-          && one.service().equals(named.service())
-          && (named.port() == 0 || named.port() == one.port())
-          && (named.addr() == null || named.addr().equals(addr))) {
-        services.set(i, next.apply(one));
-        found = true;
+      // An entry may omit the port, the address, or both.
+      for (int port : new int[] {0, one.port()}) {
+        for (InetAddress written : Arrays.asList(null, addr)) {
+          ServiceRegistration entry =
+              new ServiceRegistration(
+                  one.product(),
+                  one.service(),
+                  port,
+                  ServiceRegistration.DEFAULT_WEIGHT,
+                  ServiceRegistration.CHECK_TCP,
+                  written);
+          List<Integer> matches = positions.get(entry);
+          if (matches == null) {
+            matches = new ArrayList<>(1);
+            positions.put(entry, matches);
+          }
+          matches.add(i);
+        }
       }
     }
-    return found;
+    return positions;
+  }
+
+  /** Applies {@code next} to the services at these positions, and returns whether there are any. */
+  private boolean change(
+      @Nullable List<Integer> positions, UnaryOperator<ServiceRegistration> next) {
+    if (positions == null) {
+      return false;
+    }
+    for (int i : positions) {
+      services.set(i, next.apply(services.get(i)));
+    }
+    return true;
   }
 
   /**
@@ -337,10 +366,11 @@ public final class TagReader {
   }
 
   private void add(ServiceRegistration added) {
-    if (services.contains(added)) {
+    if (distinct.contains(added)) {
       return;
     } else if (services.size() < MAX_SERVICES || isUnlimited) {
       services.add(added);
+      distinct.add(added);
     } else {
       report("svc", added.toString(), "more than " + MAX_SERVICES + " services on one node");
     }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.serfhandler.client.Member;
 import io.github.serfhandler.client.MemberStatus;
 import io.github.serfhandler.util.Addresses;
+import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +18,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -563,5 +567,25 @@ class TagReaderTest {
             .withChars('a', 'b', ':', ',', '/', '.', '1', '9', '-', '\n', '\u0000', '\uD800', '٣')
             .ofMaxLength(40);
     return Arbitraries.maps(keys, values);
+  }
+
+  /** A comparison of each entry with all others would not finish within the timeout. */
+  @Tag("slow")
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Test
+  void readsAnyNumberOfServicesThatAreDown() {
+    List<String> entries = new ArrayList<>();
+    for (int i = 0; i < 200_000; i++) {
+      entries.add("shop/web:10.0.0." + (1 + i % 200) + ":" + (1 + i / 200));
+    }
+    Member member =
+        new Member("n1", InetAddress.getLoopbackAddress(), 7946, Map.of(), MemberStatus.ALIVE);
+    String down = String.join(",", entries.subList(1, entries.size()));
+
+    Node node = TagReader.read(member, Map.of("svc", String.join(",", entries), "down", down));
+
+    assertThat(node.services().size()).isEqualTo(entries.size());
+    assertThat(node.services().stream().filter(one -> !one.down()).map(Object::toString))
+        .containsExactly(entries.get(0));
   }
 }
