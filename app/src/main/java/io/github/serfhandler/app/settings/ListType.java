@@ -2,7 +2,9 @@ package io.github.serfhandler.app.settings;
 
 import io.github.serfhandler.app.settings.InvalidValueException.LineError;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The settings type of a list, written as a YAML sequence or as a string with separators. Duplicate
@@ -33,13 +35,13 @@ class ListType<E> extends ValueType<List<E>> {
 
   @Override
   public List<E> parse(String text) {
-    List<E> entries = new ArrayList<>();
+    Set<E> entries = new LinkedHashSet<>();
     int start = 0;
     for (int i = 0; i <= text.length(); i++) {
       if (i == text.length() || text.charAt(i) == '\n' || separators.indexOf(text.charAt(i)) >= 0) {
         String part = text.substring(start, i).strip();
         if (!part.isEmpty()) {
-          add(entry.parse(part), entries);
+          entries.add(entry.parse(part));
         }
         start = i + 1;
       }
@@ -57,13 +59,11 @@ class ListType<E> extends ValueType<List<E>> {
     if (items == null) {
       return super.read(node);
     }
-    List<E> entries = new ArrayList<>();
+    Set<E> entries = new LinkedHashSet<>();
     List<LineError> problems = new ArrayList<>();
     for (YamlNode item : items) {
       try {
-        for (E value : entries(item)) {
-          add(value, entries);
-        }
+        entries.addAll(entries(item));
       } catch (IllegalArgumentException e) {
         problems.addAll(InvalidValueException.problems(e, "", item.line()));
       }
@@ -94,12 +94,6 @@ class ListType<E> extends ValueType<List<E>> {
     throw new InvalidValueException(
         mapping.line(),
         "expected a list, but found a mapping; start each entry with a dash and a space, and remove the colon");
-  }
-
-  private static <E> void add(E value, List<E> entries) {
-    if (!entries.contains(value)) {
-      entries.add(value);
-    }
   }
 
   @Override

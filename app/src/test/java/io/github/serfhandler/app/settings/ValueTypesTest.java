@@ -10,6 +10,8 @@ import io.github.serfhandler.source.KeyLayout;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -395,5 +397,30 @@ class ValueTypesTest {
     assertThatThrownBy(() -> ValueTypes.publicKeys().parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("NAME:KEY, as printed by `config keygen`");
+  }
+
+  @Test
+  void dropsDuplicatesFromAListWithoutComparingAllPairs() {
+    AtomicInteger comparisons = new AtomicInteger();
+    record Entry(String text, AtomicInteger comparisons) {
+      @Override
+      public boolean equals(Object other) {
+        comparisons.incrementAndGet();
+        return other instanceof Entry that && text.equals(that.text);
+      }
+
+      @Override
+      public int hashCode() {
+        return text.hashCode();
+      }
+    }
+    ListType<Entry> type =
+        new ListType<>(ValueTypes.converted("TEXT", text -> new Entry(text, comparisons)));
+    List<String> texts = IntStream.range(0, 1000).mapToObj(i -> "s" + i).toList();
+
+    List<Entry> entries = type.parse(String.join("\n", texts) + "\ns0");
+
+    assertThat(comparisons).hasValueLessThan(texts.size());
+    assertThat(entries).map(Entry::text).isEqualTo(texts);
   }
 }
